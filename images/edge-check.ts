@@ -1,8 +1,8 @@
 import { copyFileSync, existsSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { DiscoError } from "../lib/errors.ts";
 import { silentLogger } from "../lib/log/index.ts";
-import { dockerAddress } from "../registrator/docker-address.ts";
-import { connectDocker } from "../registrator/docker-events.ts";
+import { dockerAddress } from "../registrator/docker/address.ts";
+import { connectDocker } from "../registrator/docker/events.ts";
 import { type ChildOptions, childEnded, startChild, userOf } from "./child.ts";
 import { hasIdentity } from "./edge-agent.ts";
 import { balancerCommand, balancerFolder } from "./edge-balancer.ts";

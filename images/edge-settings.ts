@@ -3,7 +3,7 @@ import { networkInterfaces } from "node:os";
 import { readForContainers } from "../lib/node/for-containers.ts";
 import { writeFileAtomic } from "../lib/node/index.ts";
 import { edgeQuietVariable } from "../lib/process/edge-start.ts";
-import { parseDialects } from "../registrator/labels/index.ts";
+import { parseDialects } from "../registrator/mapping/labels/index.ts";
 import type { Environment } from "./child.ts";
 import { agentFolder, hasIdentity } from "./edge-agent.ts";
 import { withLinkPort } from "./edge-link.ts";

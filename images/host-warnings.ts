@@ -1,9 +1,9 @@
 import { pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { MissingHosts } from "../registrator/missing-hosts.ts";
+import { MissingHosts } from "../registrator/mapping/missing-hosts.ts";
 import type { Overview } from "../registrator/reconcile/types.ts";
-import type { Embedding } from "../registrator/sync.ts";
+import type { Embedding } from "../registrator/sync/sync.ts";
 import { internalNames } from "./edge-agent.ts";
 
 const intervalMs = 10_000;

@@ -2,11 +2,11 @@ import { DiscoError } from "../lib/errors.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../lib/flags.ts";
 import { tryParseListenAddress } from "../lib/listen-address.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
-import type { DeregistrationPolicy } from "./deregistration.ts";
-import { type LabelDialect, parseDialects, type TraefikSettings, traefikSettings } from "./labels/index.ts";
-import { type MetadataSpelling, metadataSpelling } from "./metadata.ts";
-import { type ContainerPattern, parsePattern } from "./selection.ts";
+import { type LabelDialect, parseDialects, type TraefikSettings, traefikSettings } from "./mapping/labels/index.ts";
+import { type MetadataSpelling, metadataSpelling } from "./mapping/metadata.ts";
+import { type ContainerPattern, parsePattern } from "./mapping/selection.ts";
 import { parseSource, type SourceOption } from "./sources/source-option.ts";
+import type { DeregistrationPolicy } from "./sync/deregistration.ts";
 
 const specs = {
 	ip: { kind: "string", usage: "Address for all services with published ports" },

@@ -5,21 +5,21 @@ import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { startTelemetry } from "../lib/start-telemetry.ts";
 import { version } from "../lib/version.ts";
-import { type AnnouncedSource, announcedState } from "./announcement.ts";
 import { dryBackend } from "./backends/dry.ts";
 import { openBackend } from "./backends/open.ts";
-import { withContainerMark } from "./container-mark.ts";
-import { ContainerTimes } from "./container-times.ts";
-import { JoinedNetworks } from "./join-networks.ts";
-import { isOff } from "./metadata.ts";
-import { difference, runOnce } from "./once.ts";
+import { isOff } from "./mapping/metadata.ts";
+import { type ForcedTags, serviceSource } from "./mapping/service-source.ts";
 import { helpText, type Options, parseCommandLine, unusedOptions } from "./options.ts";
 import { protectFromOutages, type SelfRestart } from "./outage/index.ts";
 import type { Overview } from "./reconcile/types.ts";
-import { type ForcedTags, serviceSource } from "./service-source.ts";
+import { type AnnouncedSource, announcedState } from "./report/announcement.ts";
+import { ContainerTimes } from "./report/container-times.ts";
+import { createStatus } from "./report/status.ts";
 import { openSites, type Site } from "./sites.ts";
-import { createStatus } from "./status.ts";
-import { type Embedding, reachDocker, reachRegistry, runSync, type SyncOptions } from "./sync.ts";
+import { withContainerMark } from "./sync/container-mark.ts";
+import { JoinedNetworks } from "./sync/join-networks.ts";
+import { difference, runOnce } from "./sync/once.ts";
+import { type Embedding, reachDocker, reachRegistry, runSync, type SyncOptions } from "./sync/sync.ts";
 
 const always = async () => true;
 
@@ -111,7 +111,7 @@ async function start(
 	const server =
 		options.http === ""
 			? undefined
-			: await (await import("./status-server.ts")).startStatusServer(options.http, {
+			: await (await import("./report/status-server.ts")).startStatusServer(options.http, {
 					logger,
 					version,
 					registry: backend.name,
@@ -120,7 +120,7 @@ async function start(
 	const stopTelemetry = await startTelemetry(environment, {
 		name: "disco-registrator",
 		load: async () => {
-			const { familiesOfSources } = await import("./status-server.ts");
+			const { familiesOfSources } = await import("./report/status-server.ts");
 			return () => familiesOfSources(sources);
 		},
 		clock: nodeClock,
@@ -217,8 +217,8 @@ async function diff(syncs: readonly SyncOptions[], signal: AbortSignal): Promise
 async function forcedTags(text: string): Promise<ForcedTags> {
 	if (!text.includes("{{")) return { render: async () => text };
 	const [{ tagsTemplate }, { httpDocument, sharedDocuments }] = await Promise.all([
-		import("./tags-template.ts"),
-		import("./http-document.ts"),
+		import("./mapping/tags/template.ts"),
+		import("./mapping/tags/http-document.ts"),
 	]);
 	return tagsTemplate(text, sharedDocuments(httpDocument, nodeClock));
 }

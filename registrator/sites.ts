@@ -1,13 +1,13 @@
 import { existsSync, readFileSync } from "node:fs";
 import type { Logger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import type { Docker } from "./docker.ts";
-import { dockerAddress, namedDockerAddresses } from "./docker-address.ts";
-import { connectDocker } from "./docker-events.ts";
-import { doubtHostAddress } from "./host-address-doubt.ts";
+import { dockerAddress, namedDockerAddresses } from "./docker/address.ts";
+import type { Docker } from "./docker/docker.ts";
+import { connectDocker } from "./docker/events.ts";
+import { doubtHostAddress } from "./docker/host-address-warning.ts";
+import { addressOfHost, thisHost } from "./docker/this-host.ts";
 import type { Options } from "./options.ts";
 import type { SourceOption } from "./sources/source-option.ts";
-import { addressOfHost, thisHost } from "./this-host.ts";
 
 /** A source of containers: a Docker host, or files or units instead. */
 export interface Site {

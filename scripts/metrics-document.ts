@@ -10,7 +10,7 @@ import { envMetrics } from "../envconsul/metrics.ts";
 import { edgeMetrics } from "../images/edge-metrics.ts";
 import { type MetricTable, processMetrics, prometheusName } from "../lib/metrics/index.ts";
 
-import { registratorMetrics } from "../registrator/metrics.ts";
+import { registratorMetrics } from "../registrator/report/metrics.ts";
 import { templateMetrics } from "../template/report/metrics.ts";
 
 const document = "docs/reference/metrics.md";

@@ -1,5 +1,5 @@
+import type { WantedService } from "../mapping/registration.ts";
 import type { ConditionChange, RegistryEntry } from "../reconcile/types.ts";
-import type { WantedService } from "../registration.ts";
 
 /** The part of a registry that stores whether clients should use a registered service. */
 export interface ConditionBackend {

@@ -1,8 +1,8 @@
 import { type Client, isHttpStatus } from "../../client/index.ts";
 import { type AgentService, serviceMaintenancePrefix } from "../../lib/api/index.ts";
 import { containerKey, healthCheckPrefix, unconfirmedPrefix } from "../../lib/container-instances.ts";
+import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
-import type { WantedService } from "../registration.ts";
 import type { Backend } from "./backend.ts";
 import { retriedOnce } from "./retried-once.ts";
 

@@ -1,8 +1,8 @@
 import { type Client, HttpStatusError, kvText } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { hostAndPort } from "../addresses.ts";
+import { hostAndPort } from "../mapping/addresses.ts";
+import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
-import type { WantedService } from "../registration.ts";
 import type { Backend } from "./backend.ts";
 import { retriedOnce } from "./retried-once.ts";
 

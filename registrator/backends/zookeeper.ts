@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { hostAndPort } from "../addresses.ts";
+import { hostAndPort } from "../mapping/addresses.ts";
+import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
-import type { WantedService } from "../registration.ts";
 import type { Backend } from "./backend.ts";
 import type { ZooKeeperNodes } from "./zookeeper-nodes.ts";
 

@@ -1,12 +1,12 @@
-import { checkOfService } from "../checks.ts";
-import type { Container } from "../container.ts";
-import { serviceHealth } from "../health.ts";
-import { fittingRoutes, pairsMax, serviceMeta } from "../meta.ts";
-import { isOff, type Metadata, metadataValue, serviceDrain } from "../metadata.ts";
-import type { WantedService } from "../registration.ts";
-import { withProblem } from "../route-keys.ts";
+import type { Container } from "../docker/container.ts";
+import { checkOfService } from "./checks.ts";
+import { serviceHealth } from "./health.ts";
+import { fittingRoutes, pairsMax, serviceMeta } from "./meta.ts";
+import { isOff, type Metadata, metadataValue, serviceDrain } from "./metadata.ts";
 import type { NamedPort } from "./name-services.ts";
 import type { MappingOptions } from "./options.ts";
+import type { WantedService } from "./registration.ts";
+import { withProblem } from "./route-keys.ts";
 import { publishingProblem } from "./routes.ts";
 import { withoutSecrets } from "./secrets.ts";
 

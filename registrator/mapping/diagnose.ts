@@ -1,7 +1,7 @@
-import { metadataValue } from "../metadata.ts";
-import { problemsOf } from "../route-keys.ts";
 import type { BuiltService } from "./build-service.ts";
+import { metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
+import { problemsOf } from "./route-keys.ts";
 import type { Candidate, PortSelection } from "./select-ports.ts";
 import { findOptOut, type Settings } from "./settings.ts";
 import { unusedSettings } from "./unused-settings.ts";

@@ -1,6 +1,6 @@
-import type { Container } from "../container.ts";
-import { metadataValue } from "../metadata.ts";
-import { nameFromImage, printable, serviceId } from "../names.ts";
+import type { Container } from "../docker/container.ts";
+import { metadataValue } from "./metadata.ts";
+import { nameFromImage, printable, serviceId } from "./names.ts";
 import type { MappingOptions } from "./options.ts";
 import type { ResolvedPort } from "./resolve-addresses.ts";
 

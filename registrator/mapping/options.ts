@@ -1,8 +1,8 @@
-import { type AddressOptions, hasUserModeNetwork } from "../addresses.ts";
-import type { Container } from "../container.ts";
-import type { MetadataSpelling } from "../metadata.ts";
-import type { ContainerPattern } from "../selection.ts";
+import type { Container } from "../docker/container.ts";
+import { type AddressOptions, hasUserModeNetwork } from "./addresses.ts";
+import type { MetadataSpelling } from "./metadata.ts";
 import type { RouteOptions } from "./routes.ts";
+import type { ContainerPattern } from "./selection.ts";
 
 export interface MappingOptions extends AddressOptions, RouteOptions {
 	/** First part of every id: the host's name or `-owner`. */

@@ -1,6 +1,6 @@
-import { type Endpoint, endpointOfPort, fallbackBridge, isLoopback, networkWarnings } from "../addresses.ts";
-import type { Container } from "../container.ts";
-import { metadataValue } from "../metadata.ts";
+import type { Container } from "../docker/container.ts";
+import { type Endpoint, endpointOfPort, fallbackBridge, isLoopback, networkWarnings } from "./addresses.ts";
+import { metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { publishingProblem } from "./routes.ts";
 import type { SelectedPort } from "./select-ports.ts";

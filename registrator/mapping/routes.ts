@@ -1,5 +1,5 @@
-import { isLoopback } from "../addresses.ts";
-import type { Container } from "../container.ts";
+import type { Container } from "../docker/container.ts";
+import { isLoopback } from "./addresses.ts";
 import {
 	type LabelDialect,
 	metaByPort,
@@ -10,10 +10,10 @@ import {
 	type TranslatedCheck,
 	translateLabels,
 	withNearLabels,
-} from "../labels/index.ts";
-import type { ContainerMetadata } from "../metadata.ts";
-import { nameFromImage } from "../names.ts";
-import { type ServicePort, tcpPorts } from "../ports.ts";
+} from "./labels/index.ts";
+import type { ContainerMetadata } from "./metadata.ts";
+import { nameFromImage } from "./names.ts";
+import { type ServicePort, tcpPorts } from "./ports.ts";
 import {
 	hasAddress,
 	isAddressKey,
@@ -23,8 +23,8 @@ import {
 	type RouteMeta,
 	unquoted,
 	withProblem,
-} from "../route-keys.ts";
-import { hasEmptyRoute, routeSlips } from "./route-slips.ts";
+} from "./route-keys.ts";
+import { hasEmptyRoute, routeSlips } from "./route-typos.ts";
 
 const emptyRoute = "ROUTE is empty, so the container has no route; is a variable of the Compose file not set?";
 

@@ -1,8 +1,8 @@
 import { expect, it } from "vitest";
-import { parseContainer } from "../container.ts";
-import { servicesFromContainer } from "../services-from-container.ts";
+import { parseContainer } from "../docker/container.ts";
 import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
+import { servicesFromContainer } from "./services-from-container.ts";
 
 function map(draft: ContainerDraft, compat = false) {
 	const container = parseContainer(inspectAnswer({ published: { "5000/tcp": ["0.0.0.0:8080"] }, ...draft }));

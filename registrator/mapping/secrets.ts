@@ -1,4 +1,4 @@
-import { isSetting } from "../metadata.ts";
+import { isSetting } from "./metadata.ts";
 
 type Pair = readonly [key: string, value: string];
 

@@ -1,8 +1,8 @@
-import { networkOfPort } from "../addresses.ts";
-import type { Container } from "../container.ts";
-import { type ContainerMetadata, isOff, type Metadata, metadataValue } from "../metadata.ts";
-import { type ServicePort, servicePorts } from "../ports.ts";
+import type { Container } from "../docker/container.ts";
+import { networkOfPort } from "./addresses.ts";
+import { type ContainerMetadata, isOff, type Metadata, metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
+import { type ServicePort, servicePorts } from "./ports.ts";
 import type { ContainerRoutes, PortRoutes } from "./routes.ts";
 import { findOptOut, type Settings } from "./settings.ts";
 

@@ -1,6 +1,6 @@
-import type { Container } from "../container.ts";
-import { withLoginNames } from "../labels/index.ts";
-import { ContainerMetadata, isOff, type Metadata, metadataValue } from "../metadata.ts";
+import type { Container } from "../docker/container.ts";
+import { withLoginNames } from "./labels/index.ts";
+import { ContainerMetadata, isOff, type Metadata, metadataValue } from "./metadata.ts";
 import type { MappingOptions } from "./options.ts";
 import { type ContainerRoutes, containerRoutes } from "./routes.ts";
 

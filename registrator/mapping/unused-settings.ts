@@ -1,7 +1,7 @@
 import { nearest } from "../../lib/nearest.ts";
-import { checkKinds, checkOptions } from "../checks.ts";
-import type { ContainerMetadata, WrittenSetting } from "../metadata.ts";
-import { isRouteKey } from "../route-keys.ts";
+import { checkKinds, checkOptions } from "./checks.ts";
+import type { ContainerMetadata, WrittenSetting } from "./metadata.ts";
+import { isRouteKey } from "./route-keys.ts";
 import type { Candidate, PortSelection } from "./select-ports.ts";
 
 const checkKeys = [...checkKinds, ...checkOptions.keys(), "check_docker"];

@@ -1,8 +1,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { parseContainer } from "../container.ts";
-import type { WantedService } from "../registration.ts";
+import { parseContainer } from "../docker/container.ts";
+import type { WantedService } from "../mapping/registration.ts";
 import { fakeDocker } from "../testing/fake-docker.ts";
 import { type HostNetwork, parseForwardingTable } from "./host-network.ts";
 import { OutageGuard } from "./outage-guard.ts";

@@ -1,10 +1,10 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { type Container, macAddress } from "../container.ts";
-import type { Docker, DockerEvent } from "../docker.ts";
-import type { WantedService } from "../registration.ts";
-import type { ServiceSource } from "../service-source.ts";
+import { type Container, macAddress } from "../docker/container.ts";
+import type { Docker, DockerEvent } from "../docker/docker.ts";
+import type { WantedService } from "../mapping/registration.ts";
+import type { ServiceSource } from "../mapping/service-source.ts";
 import type { HostNetwork } from "./host-network.ts";
 import { type Footprint, Outage } from "./outage.ts";
 

@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { Docker } from "../docker.ts";
-import type { ServiceSource } from "../service-source.ts";
+import type { Docker } from "../docker/docker.ts";
+import type { ServiceSource } from "../mapping/service-source.ts";
 import { hostNetwork } from "./host-network.ts";
 import { OutageGuard } from "./outage-guard.ts";
 import { type LastContact, noContact, ReplacedSocket, type SelfRestart } from "./replaced-socket.ts";

@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import type { Docker, DockerEvent } from "../docker.ts";
+import type { Docker, DockerEvent } from "../docker/docker.ts";
 import { fakeDocker } from "../testing/fake-docker.ts";
 import { noContact, ReplacedSocket } from "./replaced-socket.ts";
 import { type DaemonListeners, daemonListeners } from "./socket-mount.ts";

@@ -1,8 +1,8 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { parseContainer, restartsAfterFailure } from "../container.ts";
-import type { Docker } from "../docker.ts";
+import { parseContainer, restartsAfterFailure } from "../docker/container.ts";
+import type { Docker } from "../docker/docker.ts";
 import type { DaemonListeners, SocketMount } from "./socket-mount.ts";
 
 /**

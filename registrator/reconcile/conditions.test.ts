@@ -1,5 +1,5 @@
 import { describe, expect, test } from "vitest";
-import type { ServiceHealth } from "../health.ts";
+import type { ServiceHealth } from "../mapping/health.ts";
 import { entryOf, reconcilerOfHost, registration } from "./testing/registrations.ts";
 import type { ConditionChange, Outcome, Reconciler } from "./types.ts";
 

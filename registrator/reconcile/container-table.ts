@@ -1,5 +1,5 @@
-import type { WantedService } from "../registration.ts";
-import { isAddressKey } from "../route-keys.ts";
+import type { WantedService } from "../mapping/registration.ts";
+import { isAddressKey } from "../mapping/route-keys.ts";
 import type {
 	ContainerPhase,
 	Generations,

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import type { ServiceHealth } from "../health.ts";
+import type { ServiceHealth } from "../mapping/health.ts";
 import { entryOf, reconcilerOfHost, registration } from "./testing/registrations.ts";
 import type { Inspection, ListedContainer, Operation, RegistryEntry } from "./types.ts";
 

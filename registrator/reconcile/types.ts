@@ -1,5 +1,5 @@
-import type { ServiceHealth } from "../health.ts";
-import type { WantedService } from "../registration.ts";
+import type { ServiceHealth } from "../mapping/health.ts";
+import type { WantedService } from "../mapping/registration.ts";
 
 /** A service in the registry, as its readers see it. */
 export interface RegistryEntry {

@@ -1,5 +1,5 @@
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { printable } from "../names.ts";
+import { printable } from "../mapping/names.ts";
 import { unknownName } from "../reconcile/types.ts";
 import { inspectOfDeclared } from "./declared.ts";
 

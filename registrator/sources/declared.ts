@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { printable } from "../names.ts";
+import { printable } from "../mapping/names.ts";
 import { mistypedKey } from "./keys.ts";
 import { type DeclaredPort, exposedPorts, publishedPorts } from "./ports.ts";
 

@@ -1,5 +1,5 @@
 import { type Clock, pause } from "../../lib/env/index.ts";
-import type { Docker, DockerEvent } from "../docker.ts";
+import type { Docker, DockerEvent } from "../docker/docker.ts";
 import type { Declaration } from "./declaration.ts";
 import type { Reader } from "./readers.ts";
 

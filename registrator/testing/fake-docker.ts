@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import type { Docker, DockerEvent } from "../docker.ts";
+import type { Docker, DockerEvent } from "../docker/docker.ts";
 import { type ContainerDraft, inspectAnswer } from "./containers.ts";
 
 /** A simulated Docker that answers immediately. Its containers change only when a test changes them. */

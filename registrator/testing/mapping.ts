@@ -1,5 +1,5 @@
-import { metadataSpelling } from "../metadata.ts";
-import type { MappingOptions } from "../services-from-container.ts";
+import { metadataSpelling } from "../mapping/metadata.ts";
+import type { MappingOptions } from "../mapping/services-from-container.ts";
 
 /** The mapping options of a registrator without options on the host `host`. */
 export const plainMapping: MappingOptions = {

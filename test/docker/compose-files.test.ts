@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
-import { parseContainer } from "../../registrator/container.ts";
+import { parseContainer } from "../../registrator/docker/container.ts";
 import { type Declaration, parseSource, readerOf } from "../../registrator/sources/index.ts";
 import { outcome } from "../support/programs.ts";
 

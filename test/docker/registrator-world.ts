@@ -1,4 +1,4 @@
-import type { WantedService } from "../../registrator/registration.ts";
+import type { WantedService } from "../../registrator/mapping/registration.ts";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 

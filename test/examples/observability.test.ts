@@ -7,7 +7,7 @@ import { envMetrics } from "../../envconsul/metrics.ts";
 import { edgeMetrics } from "../../images/edge-metrics.ts";
 import { type ProblemCode, problemCodes } from "../../lib/api/index.ts";
 import { prometheusName } from "../../lib/metrics/index.ts";
-import { registratorMetrics } from "../../registrator/metrics.ts";
+import { registratorMetrics } from "../../registrator/report/metrics.ts";
 import { templateMetrics } from "../../template/report/metrics.ts";
 import { outcome } from "../support/programs.ts";
 import { testExamples } from "./run-example.ts";

@@ -1,8 +1,8 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { parseContainer } from "../../registrator/container.ts";
-import { servicesFromContainer } from "../../registrator/services-from-container.ts";
+import { parseContainer } from "../../registrator/docker/container.ts";
+import { servicesFromContainer } from "../../registrator/mapping/services-from-container.ts";
 import { inspectAnswer } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
 import { start, startAgent, type TestAgent } from "../agent/support.ts";

@@ -3,8 +3,8 @@ import { type LocalContainers, localContainersFile } from "../../../lib/containe
 import { errorMessage } from "../../../lib/errors.ts";
 import { type MergedRoute, parseRouteAddress } from "../../../lib/routes/index.ts";
 import { edgeBalancerFolder } from "../../../lib/routes/local-routes.ts";
-import { dockerAddress } from "../../../registrator/docker-address.ts";
-import { dockerClient } from "../../../registrator/docker-client.ts";
+import { dockerAddress } from "../../../registrator/docker/address.ts";
+import { dockerClient } from "../../../registrator/docker/client.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 

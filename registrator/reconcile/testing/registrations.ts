@@ -1,5 +1,5 @@
-import { containerOfOwnId } from "../../names.ts";
-import type { WantedService } from "../../registration.ts";
+import { containerOfOwnId } from "../../mapping/names.ts";
+import type { WantedService } from "../../mapping/registration.ts";
 import { createReconciler } from "../reconciler.ts";
 import type { Reconciler, RegistryEntry } from "../types.ts";
 

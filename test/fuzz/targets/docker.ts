@@ -1,7 +1,7 @@
-import { parseContainer } from "../../../registrator/container.ts";
-import { parseEvent } from "../../../registrator/docker-events.ts";
-import { metadataSpelling } from "../../../registrator/metadata.ts";
-import { servicesFromContainer } from "../../../registrator/services-from-container.ts";
+import { parseContainer } from "../../../registrator/docker/container.ts";
+import { parseEvent } from "../../../registrator/docker/events.ts";
+import { metadataSpelling } from "../../../registrator/mapping/metadata.ts";
+import { servicesFromContainer } from "../../../registrator/mapping/services-from-container.ts";
 import { declarationsOfUnits } from "../../../registrator/sources/systemd.ts";
 import { inspectAnswer } from "../../../registrator/testing/containers.ts";
 import { refused, type Target } from "../target.ts";

@@ -9,7 +9,7 @@ import {
 	releasesKey,
 	replacementReason,
 } from "../../../../lib/deployments.ts";
-import { hasAddress } from "../../../../registrator/route-keys.ts";
+import { hasAddress } from "../../../../registrator/mapping/route-keys.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";
 import type { Maintenance, MaintenanceMode } from "./maintenance.ts";

@@ -8,7 +8,7 @@ import { clientOptionsFromEnvironment, createClient } from "../../../../client/i
 import { errorMessage } from "../../../../lib/errors.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import { signalGroup } from "../../../../lib/process/group.ts";
-import { dockerAddress } from "../../../../registrator/docker-address.ts";
+import { dockerAddress } from "../../../../registrator/docker/address.ts";
 import type { CommandIo } from "../../../command.ts";
 import { deployError } from "../errors.ts";
 import type { Recreation } from "../plan/rescue.ts";

@@ -1,5 +1,5 @@
-import { setNameOf } from "../../../../registrator/labels/traefik-middlewares.ts";
-import { listOf, type Settings } from "../../../../registrator/labels/translation.ts";
+import { setNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
 import { ownRouters } from "./own-routers.ts";
 import type { SetUp } from "./set-up.ts";

@@ -1,6 +1,6 @@
 /** Translates `cipherSuites`. The balancer has one list for all hosts, while Traefik has one in each of its TLS options. */
 import { allCiphers, knownCiphers, tlsSuites } from "../../../../lib/tls/index.ts";
-import { listOf, type Settings } from "../../../../registrator/labels/translation.ts";
+import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { SetUp } from "./set-up.ts";
 
 /** Returns the known ciphers that TLS options allow. Each counts for both kinds of keys, because the balancer's own certificates have ECDSA keys. */

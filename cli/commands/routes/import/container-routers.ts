@@ -1,6 +1,6 @@
 /** Hands the routers of files that lead to containers to the registrator, which knows their addresses. */
-import { setNameOf } from "../../../../registrator/labels/traefik-middlewares.ts";
-import { listOf, type Settings } from "../../../../registrator/labels/translation.ts";
+import { setNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { ContainerTarget } from "./container-targets.ts";
 import type { Middleware } from "./middlewares.ts";
 

@@ -1,10 +1,10 @@
 /** Finds the containers to which the routers of files lead. */
-import type { Container } from "../../../../registrator/container.ts";
-import { dockerNames } from "../../../../registrator/labels/neighbours.ts";
-import { defaultName } from "../../../../registrator/labels/traefik-default-rule.ts";
-import { enableLabel } from "../../../../registrator/labels/traefik-labels.ts";
-import { parseRule } from "../../../../registrator/labels/traefik-rule.ts";
-import { isFalse, type Settings } from "../../../../registrator/labels/translation.ts";
+import type { Container } from "../../../../registrator/docker/container.ts";
+import { dockerNames } from "../../../../registrator/mapping/labels/neighbours.ts";
+import { defaultName } from "../../../../registrator/mapping/labels/traefik-default-rule.ts";
+import { enableLabel } from "../../../../registrator/mapping/labels/traefik-labels.ts";
+import { parseRule } from "../../../../registrator/mapping/labels/traefik-rule.ts";
+import { isFalse, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { SetUp } from "./set-up.ts";
 import { groupsOf, isOn } from "./tree.ts";
 

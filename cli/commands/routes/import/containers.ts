@@ -1,10 +1,10 @@
 /** Reads what the output of `docker inspect` says about Traefik and the containers behind it. */
-import type { Container } from "../../../../registrator/container.ts";
-import { Neighbourhood } from "../../../../registrator/labels/index.ts";
-import { isTraefik } from "../../../../registrator/labels/traefik-labels.ts";
-import type { Settings, TraefikSettings } from "../../../../registrator/labels/translation.ts";
-import { metadataSpelling } from "../../../../registrator/metadata.ts";
-import { type MappingOptions, servicesFromContainer } from "../../../../registrator/services-from-container.ts";
+import type { Container } from "../../../../registrator/docker/container.ts";
+import { Neighbourhood } from "../../../../registrator/mapping/labels/index.ts";
+import { isTraefik } from "../../../../registrator/mapping/labels/traefik-labels.ts";
+import type { Settings, TraefikSettings } from "../../../../registrator/mapping/labels/translation.ts";
+import { metadataSpelling } from "../../../../registrator/mapping/metadata.ts";
+import { type MappingOptions, servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
 import { childOf } from "./tree.ts";
 
 /** The registrator of disco-edge gives services the same names and routes. */

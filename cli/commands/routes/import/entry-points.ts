@@ -1,8 +1,14 @@
-import { shownName } from "../../../../registrator/labels/rows.ts";
-import { enableLabel } from "../../../../registrator/labels/traefik-labels.ts";
-import { setNameOf, tlsSetNameOf } from "../../../../registrator/labels/traefik-middlewares.ts";
-import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/labels/traefik-router.ts";
-import { isFalse, isTrue, listOf, type Options, type Settings } from "../../../../registrator/labels/translation.ts";
+import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { enableLabel } from "../../../../registrator/mapping/labels/traefik-labels.ts";
+import { setNameOf, tlsSetNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/mapping/labels/traefik-router.ts";
+import {
+	isFalse,
+	isTrue,
+	listOf,
+	type Options,
+	type Settings,
+} from "../../../../registrator/mapping/labels/translation.ts";
 import type { SetUp } from "./set-up.ts";
 import { groupsOf, isOn } from "./tree.ts";
 

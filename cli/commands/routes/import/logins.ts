@@ -1,6 +1,6 @@
-import { loginAddress } from "../../../../registrator/labels/middleware-options.ts";
-import { dockerNames } from "../../../../registrator/labels/neighbours.ts";
-import type { Neighbours } from "../../../../registrator/labels/translation.ts";
+import { loginAddress } from "../../../../registrator/mapping/labels/middleware-options.ts";
+import { dockerNames } from "../../../../registrator/mapping/labels/neighbours.ts";
+import type { Neighbours } from "../../../../registrator/mapping/labels/translation.ts";
 import type { Middleware } from "./middlewares.ts";
 import type { SetUp } from "./set-up.ts";
 

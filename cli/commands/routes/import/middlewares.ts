@@ -1,6 +1,6 @@
-import { offeredMiddlewares, settingsText } from "../../../../registrator/labels/traefik-labels.ts";
-import { setNameOf } from "../../../../registrator/labels/traefik-middlewares.ts";
-import type { Settings } from "../../../../registrator/labels/translation.ts";
+import { offeredMiddlewares, settingsText } from "../../../../registrator/mapping/labels/traefik-labels.ts";
+import { setNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { SetUp } from "./set-up.ts";
 
 export type Provider = "file" | "docker";

@@ -1,4 +1,4 @@
-import type { Settings } from "../../../../registrator/labels/translation.ts";
+import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { SetUp } from "./set-up.ts";
 import { groupsOf } from "./tree.ts";
 

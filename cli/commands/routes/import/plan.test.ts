@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
-import { parseContainer } from "../../../../registrator/container.ts";
-import { traefikSettings } from "../../../../registrator/labels/index.ts";
-import { servicesFromContainer } from "../../../../registrator/services-from-container.ts";
+import { parseContainer } from "../../../../registrator/docker/container.ts";
+import { traefikSettings } from "../../../../registrator/mapping/labels/index.ts";
+import { servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
 import { type ContainerDraft, inspectAnswer } from "../../../../registrator/testing/containers.ts";
 import { plainMapping } from "../../../../registrator/testing/mapping.ts";
 import { keyChanges } from "./keys.ts";

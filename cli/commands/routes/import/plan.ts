@@ -1,9 +1,9 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { traefikSettings } from "../../../../registrator/labels/index.ts";
-import { shownName } from "../../../../registrator/labels/rows.ts";
-import { tlsSetNameOf, translateMiddleware } from "../../../../registrator/labels/traefik-middlewares.ts";
-import { listOf, type Neighbours, type Options } from "../../../../registrator/labels/translation.ts";
-import { problemText } from "../../../../registrator/route-keys.ts";
+import { traefikSettings } from "../../../../registrator/mapping/labels/index.ts";
+import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { tlsSetNameOf, translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { listOf, type Neighbours, type Options } from "../../../../registrator/mapping/labels/translation.ts";
+import { problemText } from "../../../../registrator/mapping/route-keys.ts";
 import { parseSet } from "../../../../template/balancer/index.ts";
 import { redirectsAllHosts } from "./catch-all.ts";
 import { ciphersVariable } from "./ciphers.ts";

@@ -1,13 +1,13 @@
 /** Translates the routers of dynamic files with the functions that translate those of labels. */
 import { hash } from "node:crypto";
-import { shownName } from "../../../../registrator/labels/rows.ts";
-import { translateMiddleware } from "../../../../registrator/labels/traefik-middlewares.ts";
-import { routesOf, settledRouters } from "../../../../registrator/labels/traefik-priorities.ts";
-import { type TranslatedRouter, translateRouter } from "../../../../registrator/labels/traefik-router.ts";
-import { anyHost } from "../../../../registrator/labels/traefik-rule.ts";
-import { listOf, metaByPort, type Options, type Settings } from "../../../../registrator/labels/translation.ts";
-import { fittingRoutes, pairsMax } from "../../../../registrator/meta.ts";
-import { problemsOf } from "../../../../registrator/route-keys.ts";
+import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
+import { routesOf, settledRouters } from "../../../../registrator/mapping/labels/traefik-priorities.ts";
+import { type TranslatedRouter, translateRouter } from "../../../../registrator/mapping/labels/traefik-router.ts";
+import { anyHost } from "../../../../registrator/mapping/labels/traefik-rule.ts";
+import { listOf, metaByPort, type Options, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
+import { fittingRoutes, pairsMax } from "../../../../registrator/mapping/meta.ts";
+import { problemsOf } from "../../../../registrator/mapping/route-keys.ts";
 import type { ContainerRouter } from "./container-routers.ts";
 import { hasOwnRouterAt } from "./container-targets.ts";
 import { entryPointsOf } from "./entry-points.ts";

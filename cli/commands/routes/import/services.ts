@@ -1,7 +1,7 @@
-import { findingsOf, shownName } from "../../../../registrator/labels/rows.ts";
-import { table } from "../../../../registrator/labels/table.ts";
-import type { Service } from "../../../../registrator/labels/traefik-service.ts";
-import { isTrue, listOf, type Settings } from "../../../../registrator/labels/translation.ts";
+import { findingsOf, shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { table } from "../../../../registrator/mapping/labels/table.ts";
+import type { Service } from "../../../../registrator/mapping/labels/traefik-service.ts";
+import { isTrue, listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import { type ContainerTarget, containersNamed, dockerService, serviceAtUrls } from "./container-targets.ts";
 import type { SetUp } from "./set-up.ts";
 import { groupsOf, isOn } from "./tree.ts";

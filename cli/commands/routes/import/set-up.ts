@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { type Container, parseContainer } from "../../../../registrator/container.ts";
-import { shownName } from "../../../../registrator/labels/rows.ts";
-import { isTraefik, settingsText } from "../../../../registrator/labels/traefik-labels.ts";
-import type { Settings } from "../../../../registrator/labels/translation.ts";
+import { type Container, parseContainer } from "../../../../registrator/docker/container.ts";
+import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { isTraefik, settingsText } from "../../../../registrator/mapping/labels/traefik-labels.ts";
+import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { CommandIo } from "../../../command.ts";
 import { commandSettings, variablesOf } from "./containers.ts";
 import { type InputFile, isInspection, parseDocument } from "./document.ts";

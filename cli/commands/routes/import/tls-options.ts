@@ -1,5 +1,5 @@
-import { shownName } from "../../../../registrator/labels/rows.ts";
-import type { Options, Settings } from "../../../../registrator/labels/translation.ts";
+import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import type { Options, Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import { ciphersOf, commonCiphers } from "./ciphers.ts";
 import type { SetUp } from "./set-up.ts";
 

@@ -1,7 +1,7 @@
 /** Reads parsed files of Traefik, whose keys may have any letter case. */
 import { DiscoError } from "../../../../lib/errors.ts";
-import { shownName } from "../../../../registrator/labels/rows.ts";
-import type { Settings } from "../../../../registrator/labels/translation.ts";
+import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 
 /** These maps turn something on even if they are empty. */
 const switches =

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { routeKeys } from "../../../../lib/routes/index.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
-import { listOf } from "../../../../registrator/labels/translation.ts";
+import { listOf } from "../../../../registrator/mapping/labels/translation.ts";
 import { parseUsers } from "../../../../template/balancer/index.ts";
 import type { Middleware } from "./middlewares.ts";
 

@@ -1,7 +1,7 @@
-import { shownName } from "../../../../registrator/labels/rows.ts";
-import { parseDefaultRule } from "../../../../registrator/labels/traefik-default-rule.ts";
-import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/labels/traefik-router.ts";
-import { listOf, type Settings } from "../../../../registrator/labels/translation.ts";
+import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
+import { parseDefaultRule } from "../../../../registrator/mapping/labels/traefik-default-rule.ts";
+import { plainEntryPoint, secureEntryPoint } from "../../../../registrator/mapping/labels/traefik-router.ts";
+import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import { TemplateError } from "../../../../template/gotmpl/index.ts";
 import { entryPointsOf } from "./entry-points.ts";
 import { readsOnlyV3 } from "./rule-syntax.ts";

@@ -1,0 +1,139 @@
+import { join } from "node:path";
+import { DiscoError } from "../../lib/errors.ts";
+import { chosenContext, type DockerContext, dockerFolder, type Files, namedContext } from "./context.ts";
+
+/** The address of Docker's API. */
+export type DockerAddress =
+	| { readonly kind: "socket"; readonly path: string; readonly text: string }
+	| {
+			readonly kind: "tcp";
+			readonly protocol: "http" | "https";
+			readonly host: string;
+			readonly port: number;
+			/**
+			 * Folder with `ca.pem`, `cert.pem` and `key.pem`. Undefined if TLS is not used, or if the system's authorities are
+			 * used.
+			 */
+			readonly certFolder: string | undefined;
+			readonly text: string;
+	  };
+
+const usualSocket = "/var/run/docker.sock";
+/** The original registrator's default, because its documentation mounts Docker's socket at this path. */
+const referenceSocket = "/tmp/docker.sock";
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Returns Docker's address. This is `DOCKER_HOST` (with `DOCKER_TLS_VERIFY` and `DOCKER_CERT_PATH`), or else `DOCKER_CONTEXT`, or
+ * else the first of these that exists: the usual socket, the context that `docker context use` selected, Docker Desktop's socket,
+ * and the original registrator's socket. With `compat` only `DOCKER_HOST` and the original registrator's socket are used. Errors:
+ * `DOCKER_HOST_INVALID`, `DOCKER_CONTEXT_INVALID`.
+ */
+export function dockerAddress(
+	environment: Environment,
+	files: Files,
+	compat: boolean,
+	platform = process.platform,
+): DockerAddress {
+	const given = environment["DOCKER_HOST"] ?? "";
+	if (given !== "") return parseDockerHost(given, environment, "DOCKER_HOST");
+	if (compat) return socketAddress(referenceSocket);
+	const named = namedContext(environment["DOCKER_CONTEXT"] ?? "", environment, files);
+	if (named !== undefined) return addressOfContext(named, environment);
+	if (files.exists(usualSocket)) return socketAddress(usualSocket);
+	const chosen = chosenContext(environment, files);
+	if (chosen !== undefined) return addressOfContext(chosen, environment);
+	const folder = dockerFolder(environment);
+	const others = [...(folder === undefined ? [] : [join(folder, "run/docker.sock")]), referenceSocket];
+	const found = others.find((path) => files.exists(path));
+	if (found === undefined && platform === "win32") {
+		throw new DiscoError("DOCKER_HOST_INVALID", `Docker on Windows uses a named pipe, ${pipeAdvice}`);
+	}
+	// If none exists, the error message should name the usual socket.
+	return socketAddress(found ?? usualSocket);
+}
+
+function addressOfContext({ name, host, certFolder }: DockerContext, environment: Environment): DockerAddress {
+	const tls = certFolder === undefined ? {} : { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certFolder };
+	return parseDockerHost(host, { HOME: environment["HOME"], ...tls }, `Docker context "${name}"`);
+}
+
+/** One value of `-docker`. */
+export interface NamedDockerAddress {
+	/** First part of its services' ids; empty for a socket on this machine without a name. */
+	readonly owner: string;
+	readonly address: DockerAddress;
+}
+
+/**
+ * Reads the values of `-docker`: `ADDRESS` or `NAME=ADDRESS`, with addresses as in `DOCKER_HOST`. The default name of a TCP
+ * address is its host. Error: `DOCKER_HOST_INVALID`, also if two have the same name.
+ */
+export function namedDockerAddresses(
+	texts: readonly string[],
+	environment: Environment,
+): readonly NamedDockerAddress[] {
+	const named = texts.map((text): NamedDockerAddress => {
+		const [, name = "", where = ""] = /^(?:([^=:/]+)=)?(.*)$/s.exec(text) ?? [];
+		const address = parseDockerHost(where, environment, "-docker");
+		return { owner: name || (address.kind === "tcp" ? address.host.replaceAll(":", "-") : ""), address };
+	});
+	for (const [index, { owner }] of named.entries()) {
+		if (named.findIndex((other) => other.owner === owner) === index) continue;
+		throw new DiscoError(
+			"DOCKER_HOST_INVALID",
+			`-docker: two hosts with the name "${owner}"; give each a name of its own, as in -docker web2=tcp://10.0.0.2:2376`,
+		);
+	}
+	return named;
+}
+
+const pipeAdvice = "which is not supported; run disco-registrator in WSL";
+
+/** Kinds of addresses that Docker's command line supports but we do not, and what to do instead. */
+const unsupported: Readonly<Record<string, string>> = {
+	npipe: `a named pipe of Windows, ${pipeAdvice}`,
+	ssh: "an SSH address, which is not supported; forward the socket with ssh -L /tmp/docker.sock:/var/run/docker.sock HOST and use unix:///tmp/docker.sock",
+};
+
+/** Reads an address; `option` is the name of its source in messages. */
+function parseDockerHost(text: string, environment: Environment, option: string): DockerAddress {
+	const match = /^(?:([a-z]+):\/\/)?(.*)$/s.exec(text);
+	const scheme = match?.[1] ?? "tcp";
+	const rest = match?.[2] ?? "";
+	if (scheme === "unix" && rest !== "") return socketAddress(rest);
+	const advice = unsupported[scheme];
+	if (advice !== undefined) throw new DiscoError("DOCKER_HOST_INVALID", `${option}: "${text}" is ${advice}`);
+	const parts = /^(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(rest);
+	if (parts === null || !["tcp", "http", "https"].includes(scheme)) {
+		throw new DiscoError(
+			"DOCKER_HOST_INVALID",
+			`${option}: "${text}" is not a Docker address; write unix:///var/run/docker.sock or tcp://host:2376`,
+		);
+	}
+	const tls = scheme === "https" || (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
+	return {
+		kind: "tcp",
+		protocol: tls ? "https" : "http",
+		host: (parts[1] ?? "").replace(/^\[|\]$/g, ""),
+		port: Number(parts[2] ?? (tls ? 2376 : 2375)),
+		certFolder: tls ? certFolderOf(environment) : undefined,
+		text,
+	};
+}
+
+function socketAddress(path: string): DockerAddress {
+	return { kind: "socket", path, text: `unix://${path}` };
+}
+
+/**
+ * Returns the folder with the certificates. As in Docker's own client, the default is `~/.docker` if certificates must be
+ * verified.
+ */
+function certFolderOf(environment: Environment): string | undefined {
+	const given = environment["DOCKER_CERT_PATH"] ?? "";
+	if (given !== "") return given;
+	const home = environment["HOME"] ?? "";
+	return (environment["DOCKER_TLS_VERIFY"] ?? "") !== "" && home !== "" ? `${home}/.docker` : undefined;
+}

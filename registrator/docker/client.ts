@@ -1,0 +1,66 @@
+import { join } from "node:path";
+import type Dockerode from "dockerode";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { clientAuthorities } from "../../lib/tls/client.ts";
+import { keyFault, type PemFile } from "../../lib/tls/key-fault.ts";
+import { certificateBlocks, readPemText } from "../../lib/tls/pem.ts";
+import type { DockerAddress } from "./address.ts";
+
+/** dockerode with options that it accepts but its types do not contain. */
+interface SignalledClient extends Omit<Dockerode, "ping"> {
+	ping(options: { readonly abortSignal: AbortSignal }): Promise<unknown>;
+}
+
+/**
+ * Creates a client with dockerode, which is loaded here and not at the program's start. Our bundle does not contain its parts for
+ * builds and SSH (scripts/build.mjs). Error: `DOCKER_TLS_UNREADABLE`.
+ */
+export async function dockerClient(address: DockerAddress): Promise<SignalledClient> {
+	// For TCP, dockerode calls url.parse(), and Node 24 would log a warning about security on which users cannot act.
+	if (address.kind !== "socket") process.noDeprecation ||= true;
+
+	const { default: Client } = await import("dockerode");
+	const options = clientOptions(address);
+	// dockerode would read this variable itself, and fail if certificates are missing that this address does not need.
+	const host = process.env["DOCKER_HOST"];
+	delete process.env["DOCKER_HOST"];
+	try {
+		return new Client(options) as SignalledClient;
+	} finally {
+		if (host !== undefined) process.env["DOCKER_HOST"] = host;
+	}
+}
+
+/** Returns the HTTP status of an error; undefined if Docker has not answered. */
+export function httpStatus(error: unknown): number | undefined {
+	const status = (error as { readonly statusCode?: unknown }).statusCode;
+	return typeof status === "number" ? status : undefined;
+}
+
+function clientOptions(address: DockerAddress): Dockerode.DockerOptions {
+	// Do not pass an agent, because docker-modem formats its options for a debug log in every call, including all sockets of an
+	// agent. Node's default agent also keeps connections open.
+	if (address.kind === "socket") return { socketPath: address.path };
+	const { protocol, host, port, certFolder } = address;
+	// dockerode accepts an IPv6 address only in a URL.
+	const where = { protocol, host: host.includes(":") ? `${protocol}://[${host}]` : host, port };
+	if (certFolder === undefined) return protocol === "https" ? { ...where, ca: clientAuthorities() } : where;
+	const [ca, cert, key] = [
+		readPem(certFolder, "ca.pem"),
+		readPem(certFolder, "cert.pem"),
+		readPem(certFolder, "key.pem"),
+	];
+	const empty = [ca, cert].find(({ text }) => certificateBlocks(text).length === 0);
+	const fault = empty === undefined ? keyFault(key, cert) : `${empty.path} has no certificate; use a PEM file`;
+	if (fault !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${fault}`);
+	return { ...where, ca: clientAuthorities([ca.text]), cert: cert.text, key: key.text };
+}
+
+function readPem(folder: string, name: string): PemFile {
+	const path = join(folder, name);
+	try {
+		return { path, text: readPemText(path) };
+	} catch (error) {
+		throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${errorMessage(error)}`, { cause: error });
+	}
+}

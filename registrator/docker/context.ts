@@ -1,0 +1,64 @@
+import { createHash } from "node:crypto";
+import { join } from "node:path";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+
+/** A context of Docker's command line other than the default one. */
+export interface DockerContext {
+	readonly name: string;
+	/** Address in the format of `DOCKER_HOST`. */
+	readonly host: string;
+	/** Folder with the context's certificates; undefined if it has none. */
+	readonly certFolder: string | undefined;
+}
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The file functions that are needed here. */
+export interface Files {
+	exists(path: string): boolean;
+	readText(path: string): string;
+}
+
+/** Returns the folder with the settings of Docker's command line; undefined if there is no home folder. */
+export function dockerFolder(environment: Environment): string | undefined {
+	const home = environment["HOME"] || environment["USERPROFILE"];
+	return environment["DOCKER_CONFIG"] || (home ? join(home, ".docker") : undefined);
+}
+
+/** Returns the context that `docker context use` selected; undefined for the default one. Error: `DOCKER_CONTEXT_INVALID`. */
+export function chosenContext(environment: Environment, files: Files): DockerContext | undefined {
+	const folder = dockerFolder(environment);
+	const path = folder === undefined ? undefined : join(folder, "config.json");
+	if (path === undefined || !files.exists(path)) return undefined;
+	const { currentContext: name } = readJson(path, files) as { readonly currentContext?: unknown };
+	return typeof name === "string" ? namedContext(name, environment, files) : undefined;
+}
+
+/** Returns the context with this name; undefined for the default one. Error: `DOCKER_CONTEXT_INVALID`. */
+export function namedContext(name: string, environment: Environment, files: Files): DockerContext | undefined {
+	if (name === "" || name === "default") return undefined;
+	const contexts = join(dockerFolder(environment) ?? "", "contexts");
+	const id = createHash("sha256").update(name).digest("hex");
+	const path = join(contexts, "meta", id, "meta.json");
+	if (!files.exists(path)) throw invalid(`Docker has no context "${name}"; docker context ls lists them`);
+	const { Endpoints: endpoints } = readJson(path, files) as {
+		readonly Endpoints?: { readonly docker?: { readonly Host?: unknown } };
+	};
+	const host = endpoints?.docker?.Host;
+	if (typeof host !== "string" || host === "") throw invalid(`the Docker context "${name}" has no address`);
+	const certFolder = join(contexts, "tls", id, "docker");
+	return { name, host, certFolder: files.exists(certFolder) ? certFolder : undefined };
+}
+
+function readJson(path: string, files: Files): object {
+	try {
+		const value = JSON.parse(files.readText(path)) as unknown;
+		return typeof value === "object" && value !== null ? value : {};
+	} catch (error) {
+		throw invalid(`cannot read ${path}: ${errorMessage(error)}; set DOCKER_HOST`, error);
+	}
+}
+
+function invalid(message: string, cause?: unknown): DiscoError {
+	return new DiscoError("DOCKER_CONTEXT_INVALID", message, { cause });
+}

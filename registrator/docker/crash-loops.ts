@@ -1,0 +1,102 @@
+import type { ToolProblem } from "../../client/index.ts";
+import { BoundedMap } from "../../lib/bounded-map.ts";
+import type { Clock } from "../../lib/env/index.ts";
+import { type Container, restartState } from "./container.ts";
+
+const crashesMin = 3;
+/** A run that lasts longer ends a series of crashes. */
+const runMsMax = 300_000;
+/** Some workers exit with 0 to be restarted. That is a crash only after a shorter run than this. */
+const intendedRunMs = 10_000;
+/** A container has recovered when it has run this long, and twice as long as before. */
+const recoveredMs = 15_000;
+/** Docker waits at most a minute before a restart, so a container that stays down for longer was stopped. */
+const stoppedMs = 70_000;
+const containersMax = 1_000;
+const problemsMax = 10;
+
+type Instances = NonNullable<ToolProblem["Instances"]>;
+
+interface Restarted {
+	readonly name: string;
+	readonly restarts: number;
+	readonly crashes: number;
+	readonly instances: Instances;
+	/** By Docker's clock. */
+	readonly startedAtMs: number;
+	readonly lastRun: { readonly exitCode: number; readonly lengthMs: number } | undefined;
+	readonly isRunning: boolean;
+	readonly changedMs: number;
+}
+
+/** Finds the containers that Docker's restart policy keeps restarting. */
+export class CrashLoops {
+	readonly #clock: Clock;
+	readonly #containers = new BoundedMap<string, Restarted>({ entriesMax: containersMax });
+
+	constructor(clock: Clock) {
+		this.#clock = clock;
+	}
+
+	/** Takes a container, which need not be running, with the services that it has when it runs. */
+	inspected(container: Container, instances: Instances): void {
+		const { id, name, startedAtMs, running: isRunning } = container;
+		const { restarts, exitCode, finishedAtMs } = restartState(container);
+		// Docker resets the count when a user starts the container.
+		if (restarts === 0) {
+			this.forget(id);
+			return;
+		}
+
+		const known = this.#containers.get(id);
+		const lastRun = isRunning ? known?.lastRun : { exitCode, lengthMs: finishedAtMs - startedAtMs };
+		// The restarts of a container that is first seen while it runs may be long past.
+		const added = known === undefined && isRunning ? 1 : restarts - (known?.restarts ?? 0);
+		const crashes = lastRun === undefined || isCrash(lastRun) ? (known?.crashes ?? 0) + added : 0;
+
+		const isSameState = known?.startedAtMs === startedAtMs && known.isRunning === isRunning;
+		const changedMs = isSameState ? known.changedMs : this.#clock.monotonicMs();
+		const services = instances.length > 0 ? instances : (known?.instances ?? []);
+		this.#containers.set(id, {
+			name,
+			restarts,
+			crashes,
+			instances: services,
+			startedAtMs,
+			lastRun,
+			isRunning,
+			changedMs,
+		});
+	}
+
+	died(id: string, exitCode: number, timeMs: number): void {
+		const known = this.#containers.get(id);
+		if (known === undefined || timeMs < known.startedAtMs) return;
+
+		const lastRun = { exitCode, lengthMs: timeMs - known.startedAtMs };
+		const crashes = isCrash(lastRun) ? known.crashes : 0;
+		this.#containers.set(id, { ...known, crashes, lastRun, isRunning: false, changedMs: this.#clock.monotonicMs() });
+	}
+
+	forget(id: string): void {
+		this.#containers.delete(id);
+	}
+
+	problems(): readonly ToolProblem[] {
+		const nowMs = this.#clock.monotonicMs();
+
+		const problems = [...this.#containers.values()].flatMap((container): readonly ToolProblem[] => {
+			const { name, restarts, crashes, lastRun, isRunning, changedMs, instances } = container;
+			if (crashes < crashesMin || lastRun === undefined) return [];
+			if (nowMs - changedMs > (isRunning ? Math.max(recoveredMs, 2 * lastRun.lengthMs) : stoppedMs)) return [];
+
+			const Text = `container ${name} keeps crashing with exit code ${lastRun.exitCode} (${restarts} restarts)`;
+			return [{ Code: "crash-loop", Text, Advice: `docker logs ${name}`, Container: name, Instances: instances }];
+		});
+		return problems.sort((a, b) => (a.Text < b.Text ? -1 : 1)).slice(0, problemsMax);
+	}
+}
+
+function isCrash({ exitCode, lengthMs }: NonNullable<Restarted["lastRun"]>): boolean {
+	return lengthMs < (exitCode === 0 ? intendedRunMs : runMsMax);
+}

@@ -1,0 +1,229 @@
+import type Dockerode from "dockerode";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import type { DockerAddress } from "./address.ts";
+import { dockerClient, httpStatus } from "./client.ts";
+import type { Docker, DockerEvent, DockerListing } from "./docker.ts";
+import { balancerLabel } from "./docker.ts";
+
+/** Maximum length of an event. Real events have a few hundred bytes, so after a longer line the stream is closed. */
+const eventBytesMax = 1024 * 1024;
+/** Time-out of a listing or an inspection. A listing of 500 containers takes far less than a second. */
+const callMsMax = 30_000;
+/** Time-out of `answers`. A working engine answers a ping within a few milliseconds. */
+const pingMsMax = 2_000;
+const kinds = ["start", "die", "destroy", "kill", "update"] as const;
+const healthActions = ["health_status", "pause", "unpause"];
+const eventFilters = JSON.stringify({
+	type: ["container", "network"],
+	event: [...kinds, "remove", "create", "disconnect", ...healthActions],
+});
+
+/**
+ * Connects to Docker's API. `callMs` is the time-out of each call, and of opening the event stream. Error:
+ * `DOCKER_TLS_UNREADABLE`.
+ */
+export async function connectDocker(
+	address: DockerAddress,
+	{ logger, callMs = callMsMax }: { readonly logger: Logger; readonly callMs?: number },
+): Promise<Docker> {
+	const docker = await dockerClient(address);
+	const limit = () => ({ abortSignal: AbortSignal.timeout(callMs) });
+	let pinging: Promise<boolean> | undefined;
+	const call = async <T>(request: () => Promise<T>): Promise<T> => {
+		try {
+			return await request();
+		} catch (error) {
+			throw dockerError(error, address, callMs);
+		}
+	};
+	return {
+		address: address.text,
+		ping: async () => {
+			await call(() => docker.ping(limit()));
+		},
+		answers() {
+			pinging ??= docker
+				.ping({ abortSignal: AbortSignal.timeout(pingMsMax) })
+				.then(
+					() => true,
+					() => false,
+				)
+				.finally(() => {
+					pinging = undefined;
+				});
+			return pinging;
+		},
+		list: ({ ended }) => call(async () => (await docker.listContainers({ all: ended, ...limit() })).map(parseListing)),
+		inspect: (containerId) =>
+			call(async (): Promise<unknown> => {
+				try {
+					return await docker.getContainer(containerId).inspect(limit());
+				} catch (error) {
+					if (httpStatus(error) === 404) return undefined;
+					throw error;
+				}
+			}),
+		connect: (network, containerId, aliases) =>
+			call(async () => {
+				const options = { Container: containerId, EndpointConfig: { Aliases: [...aliases] }, ...limit() };
+				await docker.getNetwork(network).connect(options);
+			}),
+		disconnect: (network, containerId) =>
+			call(async () => {
+				await docker.getNetwork(network).disconnect({ Container: containerId, ...limit() });
+			}),
+		follow: ({ signal, onOpen, onEvent }) =>
+			call(async () => {
+				// An engine sends the headers of its answer immediately, even if there are no events.
+				const silence = new AbortController();
+				const timer = setTimeout(() => silence.abort(), callMs);
+				try {
+					// dockerode accepts this signal in every call, but its types declare it only for some.
+					const options: Dockerode.GetEventsOptions & { abortSignal: AbortSignal } = {
+						filters: eventFilters,
+						abortSignal: AbortSignal.any([signal, silence.signal]),
+					};
+					const stream = await docker.getEvents(options);
+					clearTimeout(timer);
+					onOpen();
+					for await (const line of lines(stream)) {
+						const event = readEvent(line, logger);
+						if (event !== undefined) onEvent(event);
+					}
+				} catch (error) {
+					if (!signal.aborted) throw error;
+				} finally {
+					clearTimeout(timer);
+				}
+			}),
+	};
+}
+
+async function* lines(stream: NodeJS.ReadableStream): AsyncGenerator<string> {
+	let rest = "";
+	for await (const chunk of stream) {
+		rest += chunk.toString();
+		const complete = rest.split("\n");
+		rest = complete.pop() ?? "";
+		if (rest.length > eventBytesMax)
+			throw new Error(`a line of the event stream is longer than ${eventBytesMax} bytes`);
+		yield* complete;
+	}
+}
+
+/** Reads an event like `parseEvent`. An unreadable line is only logged, because the next listing corrects the missed event. */
+function readEvent(line: string, logger: Logger): DockerEvent | undefined {
+	try {
+		return parseEvent(line);
+	} catch (error) {
+		logger.warn(`skipped an unreadable event from Docker: ${errorMessage(error)}`);
+		return undefined;
+	}
+}
+
+/** Reads a line of the event stream; returns undefined if it is not an event that we use. */
+export function parseEvent(line: string): DockerEvent | undefined {
+	if (line.trim() === "") return undefined;
+	const event = JSON.parse(line) as {
+		readonly Type?: string;
+		readonly Action?: string;
+		readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> };
+		readonly timeNano?: number;
+	} | null;
+	const actor = event?.Actor;
+	const timeMs = (event?.timeNano ?? 0) / 1e6;
+	if (event?.Type === "network") {
+		const containerId = actor?.Attributes?.["container"];
+		if (event.Action !== "disconnect" || containerId === undefined) return undefined;
+		return { kind: "network", containerId, containerName: containerId, timeMs, exitCode: undefined, signal: undefined };
+	}
+
+	// Podman calls `destroy` `remove`.
+	const action = event?.Action === "remove" ? "destroy" : event?.Action;
+	const name = actor?.Attributes?.["name"] ?? "";
+	// Compose names a successor after the ID and the name of the container that it replaces.
+	const isSuccessor = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;
+	const replaced = isSuccessor ? /^([0-9a-f]{12})_/.exec(name)?.[1] : undefined;
+	// The action is `health_status: healthy`; some engines leave out the state.
+	const own = healthActions.some((start) => action?.startsWith(start))
+		? "health"
+		: kinds.find((known) => known === action);
+	const kind = replaced === undefined ? own : "replace";
+	if (kind === undefined || actor?.ID === undefined) return undefined;
+	const number = (key: string) => {
+		const value = actor.Attributes?.[key];
+		return value === undefined ? undefined : Number(value);
+	};
+	return {
+		kind,
+		containerId: replaced ?? actor.ID,
+		containerName: name,
+		timeMs,
+		exitCode: number("exitCode"),
+		signal: number("signal"),
+	};
+}
+
+export function parseListing(container: Dockerode.ContainerInfo): DockerListing {
+	// Lists can be missing or `null` if they are empty, depending on the engine.
+	const { Id: id, State: state, Status: status = "" } = container;
+	const names = container.Names ?? [];
+	const ports = container.Ports ?? [];
+	const name = (names.find((candidate) => candidate.lastIndexOf("/") === 0) ?? names[0] ?? "").replace(/^\//, "");
+	const health = state === "paused" ? state : (/\((?:healthy|unhealthy|health: starting)\)/.exec(status)?.[0] ?? "");
+	const exitCode = /^Exited \((\d+)\)/.exec(status)?.[1];
+	const addresses = Object.entries(container.NetworkSettings?.Networks ?? {}).map(([network, settings]) => [
+		network,
+		settings?.IPAddress ?? "",
+	]);
+	const shownPorts = ports.map((port) => JSON.stringify([port.IP, port.PrivatePort, port.PublicPort, port.Type]));
+	return {
+		id,
+		name,
+		running: state === "running" || state === "paused",
+		exitCode: exitCode === undefined ? undefined : Number(exitCode),
+		digest: JSON.stringify([name, shownPorts.sort(), addresses.sort(), health]),
+		...(container.Labels?.[balancerLabel] === "true" ? { balancerNetworks: listedNetworks(container) } : {}),
+	};
+}
+
+function listedNetworks({ NetworkSettings, HostConfig }: Dockerode.ContainerInfo): readonly string[] {
+	const networks = Object.keys(NetworkSettings?.Networks ?? {}).sort();
+	// Podman lists neither a network nor a mode for a container in the host's network.
+	return networks.length === 0 && HostConfig?.NetworkMode === undefined ? ["host"] : networks;
+}
+
+/** File modes do not restrict root, so its access is denied by SELinux, or because it is root only in a user namespace. */
+export function permissionAdvice(uid: number | undefined): string {
+	return uid === 0
+		? "start the container with --security-opt label=disable under SELinux, or with --userns=host if Docker remaps users"
+		: "run as root or as a member of the group docker";
+}
+
+function dockerError(error: unknown, address: DockerAddress, callMs: number): DiscoError {
+	if (error instanceof DiscoError) return error;
+	if (httpStatus(error) !== undefined) {
+		return new DiscoError("DOCKER_REFUSED", `Docker at ${address.text}: ${errorMessage(error).trim()}`, {
+			cause: error,
+			retryable: true,
+		});
+	}
+	const code = errorCode(error) ?? "";
+	const advice =
+		address.kind === "socket" && code === "ENOENT"
+			? "no such socket; start Docker, mount the socket there, or set DOCKER_HOST"
+			: code === "EACCES"
+				? `no permission to open the socket; ${permissionAdvice(process.getuid?.())}`
+				: code === "ECONNREFUSED"
+					? "the connection was refused; is Docker running?"
+					: code === "ECONNRESET"
+						? "the connection broke"
+						: code === "ABORT_ERR"
+							? `it accepts connections but did not answer in ${callMs / 1000} s; is the engine overloaded or stopped?`
+							: errorMessage(error);
+	return new DiscoError("DOCKER_UNREACHABLE", `cannot reach Docker at ${address.text}: ${advice}`, {
+		cause: error,
+		retryable: true,
+	});
+}

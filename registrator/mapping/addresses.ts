@@ -1,0 +1,230 @@
+import { type Container, findNetwork } from "../docker/container.ts";
+import type { ServicePort } from "./ports.ts";
+
+export interface AddressOptions {
+	/** Register the container's own address and port (`-internal`). */
+	readonly internal: boolean;
+	/** Address from `-ip`; empty if not given. */
+	readonly ip: string;
+	/** Name of the label that contains the address (`-useIpFromLabel`); empty if not given. */
+	readonly addressLabel: string;
+	/** Network through which containers are reached if they are in it (`-network`); empty if not given. */
+	readonly network: string;
+	/** Network whose address is used if the container is reached at its own address, and no other option names one. */
+	readonly preferredNetwork?: string | undefined;
+	/** Returns whether an address is on a bridge of this machine. It is set only if the balancer runs next to the registrator. */
+	readonly isBridged?: ((address: string) => boolean) | undefined;
+	/** The address that the host's name resolves to; empty if it does not resolve. */
+	readonly hostAddress: string;
+	/** Why `hostAddress` is probably not the address of the host; undefined if there is no such sign. */
+	readonly hostAddressDoubt?: string | undefined;
+	/** Only this machine can reach its containers, so a loopback address is correct. */
+	readonly localOnly: boolean;
+	readonly compat: boolean;
+}
+
+/** The address and port of a service. An empty address means that of the agent's own node. */
+export interface Endpoint {
+	readonly address: string;
+	readonly port: number;
+	/** The IPv6 address and port, if `address` is an IPv4 address. */
+	readonly ipv6?: { readonly address: string; readonly port: number };
+}
+
+/**
+ * Returns the address and port with which a port of a container is registered; undefined if the port cannot be reached.
+ *
+ * `peer` is the container whose network this one uses (`--net=container:X`), if there is one. `network` is the result of
+ * `networkOfPort`: the container is then reached at its own address and port in this network, even if the port is not published.
+ * By default, address and port always belong together. With `compat`, a published port in a user network gets the container's
+ * address with the host's port, which no client can reach, and a container without a network is registered with an empty address.
+ */
+export function endpointOfPort(
+	container: Container,
+	port: ServicePort,
+	peer: Container | undefined,
+	network: string | undefined,
+	options: AddressOptions,
+): Endpoint | undefined {
+	const registeredPort = options.internal || network !== undefined ? port.innerPort : port.binding?.hostPort;
+	if (registeredPort === undefined) return undefined;
+	const labelled = addressFromLabel(container, options.addressLabel);
+	const own = network === undefined ? undefined : addressIn(container, network);
+	if (options.compat) {
+		return { address: addressInReference(container, port, peer, labelled, options), port: registeredPort };
+	}
+	const address = labelled ?? own ?? addressOfPort(container, port, peer, options);
+	if (address === undefined) return undefined;
+	const ipv6 = labelled === undefined ? ipv6OfPort(container, port, network, options) : undefined;
+	return { address, port: registeredPort, ...(ipv6 === undefined || ipv6.address === address ? {} : { ipv6 }) };
+}
+
+/**
+ * Returns the container's own IPv6 address if the service is reached at the container's address, otherwise a published IPv6
+ * address of the host.
+ */
+function ipv6OfPort(
+	container: Container,
+	port: ServicePort,
+	network: string | undefined,
+	options: AddressOptions,
+): Endpoint["ipv6"] {
+	if (options.internal || network !== undefined) {
+		const address = container.addresses6[network ?? mainNetwork(container, options) ?? ""];
+		return address === undefined ? undefined : { address, port: port.innerPort };
+	}
+	const bindings = container.bindings[`${port.innerPort}/${port.protocol}`] ?? [];
+	const binding = bindings.find(({ hostAddress }) => hostAddress.includes(":") && hostAddress !== "::");
+	return binding === undefined ? undefined : { address: binding.hostAddress, port: binding.hostPort };
+}
+
+/**
+ * Returns the network through which a service is reached: the one in its metadata, or else `-network`. Returns undefined
+ * if the container is in neither of them.
+ */
+export function networkOfPort(
+	container: Container,
+	named: string | undefined,
+	options: AddressOptions,
+): string | undefined {
+	const fullName = named === undefined ? undefined : findNetwork(container, named);
+	if (fullName !== undefined) return fullName;
+
+	return options.network !== "" && addressIn(container, options.network) !== undefined ? options.network : undefined;
+}
+
+/** Returns a warning if the container is not in the network that its metadata names, or if nothing chooses among several. */
+export function networkWarnings(
+	container: Container,
+	named: string | undefined,
+	options: AddressOptions,
+): readonly string[] {
+	const networks = networksOf(container);
+	const list = networks.join(", ") || "none";
+	if (named !== undefined) {
+		if (findNetwork(container, named) !== undefined) return [];
+		return [`SERVICE_NETWORK: the container is not in the network "${named}"; its networks: ${list}`];
+	}
+
+	const isChosen = networks.includes(options.network) || networks.includes(options.preferredNetwork ?? "");
+	if (!options.internal || isChosen || networks.length < 2 || container.networkMode.startsWith("container:")) return [];
+
+	const used = mainNetwork(container, options);
+	return [`registered in the network ${used}, one of ${list}; choose another with SERVICE_NETWORK or -network`];
+}
+
+/**
+ * Returns a bridge network for the routes of a container whose main network is of another kind, because a machine cannot reach its own
+ * containers through macvlan, ipvlan or overlay networks. Returns undefined if the main network is a bridge, or if none is.
+ */
+export function fallbackBridge(container: Container, options: AddressOptions): string | undefined {
+	const { isBridged } = options;
+	const networks = networksOf(container);
+	if (isBridged === undefined || networks.length < 2) return undefined;
+
+	const bridges = networks.filter((network) => isBridged(addressIn(container, network) ?? ""));
+	return bridges.includes(mainNetwork(container, options) ?? "") ? undefined : bridges[0];
+}
+
+/**
+ * Returns the label's value up to its last slash, so that `10.1.2.3/24` is accepted; undefined if the container does not have
+ * this label.
+ */
+function addressFromLabel(container: Container, label: string): string | undefined {
+	const value = label === "" ? undefined : container.labels[label];
+	if (value === undefined || value === "") return undefined;
+	const slash = value.lastIndexOf("/");
+	return slash < 0 ? value : value.slice(0, slash);
+}
+
+function addressOfPort(
+	container: Container,
+	port: ServicePort,
+	peer: Container | undefined,
+	options: AddressOptions,
+): string | undefined {
+	const mode = container.networkMode;
+	if (mode.startsWith("container:")) return peer && sharedAddress(container, peer, options);
+	if (mode === "none") return undefined;
+	if (mode === "host") return options.ip || options.hostAddress;
+	if (options.internal) return isDisconnected(container) ? undefined : ownAddress(container, options);
+	if (options.ip !== "") return options.ip;
+	const bound = port.binding?.hostAddress ?? "";
+	return bound === "" || bound === "0.0.0.0" || bound === "::" ? options.hostAddress : bound;
+}
+
+/** Returns the address of a container that uses the network of `owner`. */
+function sharedAddress(container: Container, owner: Container, options: AddressOptions): string | undefined {
+	if (owner.networkMode === "host") return "";
+
+	// A restart gives the owner a new network, while the container stays in the old one.
+	const hasRestarted = owner.startedAtMs > container.startedAtMs;
+	if (hasRestarted || hasUserModeNetwork(owner) || isDisconnected(owner)) return undefined;
+	return ownAddress(owner, options);
+}
+
+/**
+ * Returns whether a started container is in no network. Its empty address would mean that of the machine, where another program may have
+ * the port. Services from files have no start time, and do mean the machine.
+ */
+function isDisconnected(container: Container): boolean {
+	return container.startedAtMs > 0 && networksOf(container).length === 0;
+}
+
+/**
+ * Returns the address that the original registrator would use. The address of the other container (in the default bridge network)
+ * overrides everything, and a published port in a user network gets the container's address there.
+ */
+function addressInReference(
+	container: Container,
+	port: ServicePort,
+	peer: Container | undefined,
+	labelled: string | undefined,
+	options: AddressOptions,
+): string {
+	const mode = container.networkMode;
+	if (mode.startsWith("container:") && peer !== undefined) return peer.addresses["bridge"] ?? "";
+	if (labelled !== undefined) return labelled;
+	if (options.internal) return ownAddress(container, options);
+	if (options.ip !== "") return options.ip;
+	if (!["bridge", "default", "host"].includes(mode)) return container.addresses[mode] ?? "";
+	const bound = port.binding?.hostAddress ?? "";
+	return bound === "" || bound === "0.0.0.0" ? options.hostAddress : bound;
+}
+
+/** Returns the container's address in its main network; empty if it has none. */
+function ownAddress(container: Container, options: AddressOptions): string {
+	return addressIn(container, mainNetwork(container, options) ?? "") ?? "";
+}
+
+/** Returns the first of these that the container is in: the preferred network, the one that it was started with, and the first one by name. */
+function mainNetwork(container: Container, { preferredNetwork = "" }: AddressOptions): string | undefined {
+	const mode = container.networkMode === "default" ? "bridge" : container.networkMode;
+	return [preferredNetwork, mode].find((each) => addressIn(container, each) !== undefined) ?? networksOf(container)[0];
+}
+
+/** Returns the container's IPv4 address in a network, or else its IPv6 address. */
+function addressIn(container: Container, network: string): string | undefined {
+	return container.addresses[network] ?? container.addresses6[network];
+}
+
+/** Returns the names of the networks in which the container has an address, sorted. */
+function networksOf(container: Container): string[] {
+	return [...new Set([...Object.keys(container.addresses), ...Object.keys(container.addresses6)])].sort();
+}
+
+/** Returns whether a container is in the default network of rootless Podman, where only its published ports can be reached. */
+export function hasUserModeNetwork({ networkMode }: Container): boolean {
+	return /^(?:slirp4netns|pasta)(?::|$)/.test(networkMode);
+}
+
+/** Returns whether the address is in 127.0.0.0/8 or is ::1, so that no other machine can use it. */
+export function isLoopback(address: string): boolean {
+	return address.startsWith("127.") || address === "::1";
+}
+
+/** Returns `address:port`, with brackets around an IPv6 address. */
+export function hostAndPort(endpoint: Endpoint): string {
+	const address = endpoint.address.includes(":") ? `[${endpoint.address}]` : endpoint.address;
+	return `${address}:${endpoint.port}`;
+}

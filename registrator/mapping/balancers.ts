@@ -1,0 +1,47 @@
+import { unconnectedKeys } from "../../lib/unconnected-network.ts";
+import type { Container } from "../docker/container.ts";
+import { balancerLabel, type DockerListing } from "../docker/docker.ts";
+import { pairsMax } from "./meta.ts";
+import type { MappingResult } from "./services-from-container.ts";
+
+/** A running container with `balancerLabel`. */
+export interface Balancer {
+	readonly name: string;
+	readonly networks: readonly string[];
+}
+
+/** Returns the running load balancers of a listing, sorted by name. */
+export function balancersOf(listing: readonly DockerListing[]): readonly Balancer[] {
+	return listing
+		.flatMap(({ name, running, balancerNetworks: networks }) =>
+			running && networks !== undefined ? [{ name, networks }] : [],
+		)
+		.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/**
+ * Adds a warning and Meta for each service in a network to which no load balancer is connected. Docker drops packets between its
+ * networks, so the load balancer answers 503 although the service is healthy. `owner` is the container that has the addresses.
+ */
+export function withUnconnected(
+	mapped: MappingResult,
+	owner: Pick<Container, "addresses" | "addresses6">,
+	balancers: readonly Balancer[],
+): MappingResult {
+	const [balancer] = balancers;
+	const connected = new Set(balancers.flatMap(({ networks }) => networks));
+	// The host reaches all of its bridge networks.
+	if (balancer === undefined || connected.has("host")) return mapped;
+	const addresses = [...Object.entries(owner.addresses), ...Object.entries(owner.addresses6)];
+	const warnings = [...mapped.warnings];
+	const services = mapped.services.map((service) => {
+		const network = addresses.find(([, address]) => address === service.address)?.[0];
+		if (network === undefined || connected.has(network)) return service;
+		warnings.push(
+			`the load balancer cannot reach service ${service.id}, because it is not connected to the network ${network}; run: docker network connect ${network} ${balancer.name}`,
+		);
+		const meta = { ...service.meta, [unconnectedKeys.network]: network, [unconnectedKeys.balancer]: balancer.name };
+		return Object.keys(meta).length > pairsMax ? service : { ...service, meta };
+	});
+	return { ...mapped, services, warnings };
+}

@@ -1,0 +1,171 @@
+import type { AgentCheckRegistration, CheckStatus } from "../../lib/api/index.ts";
+import { tryParseDurationMs } from "../../lib/duration.ts";
+import { type Endpoint, hostAndPort } from "./addresses.ts";
+import { parseCheckHeaders } from "./check-headers.ts";
+import { isOff, type Metadata, metadataValue } from "./metadata.ts";
+
+interface CheckSubject {
+	readonly metadata: Metadata;
+	readonly endpoint: Endpoint;
+	/** The container's ID in Docker. */
+	readonly containerId: string;
+	readonly innerPort: number;
+}
+
+/** A check to register, and warnings about its settings. */
+interface CheckResult {
+	readonly check: AgentCheckRegistration | undefined;
+	readonly warnings: readonly string[];
+}
+
+/** One kind of check, which `SERVICE_CHECK_<key>` selects. The caller adds the interval and the other common settings. */
+interface CheckKind {
+	readonly key: string;
+	/** False for TTL checks: other programs report their result, so they have neither an interval nor a timeout. */
+	readonly probes: boolean;
+	/** Returns the settings of the check except for the common ones. For `compat` see `checkOfService`. */
+	readonly define: (value: string, subject: CheckSubject, compat: boolean) => AgentCheckRegistration;
+	/** Whether the original registrator supports `SERVICE_CHECK_TIMEOUT` for this kind. */
+	readonly timeout: boolean;
+}
+
+/** The kinds in the original registrator's order of precedence: a service gets only one check, from the first key that is set. */
+const kinds: readonly CheckKind[] = [
+	{ key: "check_http", probes: true, timeout: true, define: webCheck("http") },
+	{ key: "check_https", probes: true, timeout: true, define: webCheck("https") },
+	{
+		key: "check_cmd",
+		probes: true,
+		timeout: false,
+		define: (command, { containerId, innerPort }) => ({
+			ScriptArgs: ["check-cmd", containerId.slice(0, 12), String(innerPort), command],
+		}),
+	},
+	{ key: "check_script", probes: true, timeout: false, define: scriptCheck },
+	{ key: "check_ttl", probes: false, timeout: false, define: (ttl) => ({ TTL: ttl }) },
+	{ key: "check_tcp", probes: true, timeout: true, define: (_, { endpoint }) => ({ TCP: hostAndPort(endpoint) }) },
+	{ key: "check_grpc", probes: true, timeout: true, define: grpcCheck },
+];
+
+export const checkKinds = kinds.map(({ key }) => key);
+const probeKinds = kinds.filter(({ probes }) => probes).map(({ key }) => key);
+
+/** The keys that adjust a check, each with the kinds that use it. */
+export const checkOptions: ReadonlyMap<string, readonly string[]> = new Map([
+	["check_interval", probeKinds],
+	["check_timeout", probeKinds],
+	["check_address", probeKinds],
+	["check_initial_status", checkKinds],
+	["check_deregister_after", checkKinds],
+	["check_header", ["check_http", "check_https"]],
+	["check_http_method", ["check_http"]],
+	["check_https_method", ["check_https"]],
+	["check_grpc_use_tls", ["check_grpc"]],
+	["check_tls_skip_verify", ["check_https", "check_grpc"]],
+]);
+
+const intervalDefault = "10s";
+
+/**
+ * Returns the check that `SERVICE_[port_]CHECK_*` defines, if any.
+ *
+ * With `compat` every value is passed on unchanged, and one invalid value makes the registry refuse the whole service. By default
+ * an invalid setting is left out with a warning, and the service is registered. By default `SERVICE_CHECK_ADDRESS` also replaces
+ * the service's address in the check.
+ */
+export function checkOfService(service: CheckSubject, compat: boolean): CheckResult {
+	const address = compat ? undefined : metadataValue(service.metadata, "check_address");
+	const subject = address === undefined ? service : { ...service, endpoint: { ...service.endpoint, address } };
+	const [kind, ...surplus] = kinds.filter(({ key }) => isSet(subject.metadata, key, compat));
+	if (kind === undefined) return { check: undefined, warnings: [] };
+	const warnings = (compat ? [] : surplus).map(
+		({ key }) =>
+			`SERVICE_${key.toUpperCase()} is ignored, because a service gets one check, and has ${kind.key.toUpperCase()}`,
+	);
+	const duration = (key: string): string | undefined => {
+		const value = metadataValue(subject.metadata, key);
+		if (value === undefined || compat || (tryParseDurationMs(value) ?? 0) > 0) return value;
+		warnings.push(`SERVICE_${key.toUpperCase()}: "${value}" is not a duration such as 10s; ignored`);
+		return undefined;
+	};
+	const value = metadataValue(subject.metadata, kind.key) ?? "";
+	if (!kind.probes && duration(kind.key) === undefined) return { check: undefined, warnings };
+	const timeout = kind.timeout || (kind.probes && !compat) ? duration("check_timeout") : undefined;
+	const status = initialStatus(subject.metadata, compat, warnings);
+	const deregisterAfter = duration("check_deregister_after");
+	const check: AgentCheckRegistration = {
+		...kind.define(value, subject, compat),
+		...(kind.probes ? { Interval: duration("check_interval") ?? intervalDefault } : {}),
+		...(timeout === undefined ? {} : { Timeout: timeout }),
+		...(status === undefined ? {} : { Status: status }),
+		...(deregisterAfter === undefined ? {} : { DeregisterCriticalServiceAfter: deregisterAfter }),
+	};
+	if (compat || check.HTTP === undefined) return { check, warnings };
+
+	if (/^https?:\/\//i.test(value))
+		warnings.push(
+			`SERVICE_${kind.key.toUpperCase()} is a URL, but is used as a path; write only the path, such as /health`,
+		);
+	return { check: { ...check, ...requestHeaders(subject.metadata, warnings) }, warnings };
+}
+
+function requestHeaders(metadata: Metadata, warnings: string[]): Pick<AgentCheckRegistration, "Header"> {
+	const text = metadataValue(metadata, "check_header");
+	if (text === undefined) return {};
+
+	const Header = parseCheckHeaders(text);
+	if (Header !== undefined) return { Header };
+	// The value is not shown, because it often has credentials.
+	warnings.push('SERVICE_CHECK_HEADER is neither "Name: value" nor JSON such as {"Name": ["value"]}; ignored');
+	return {};
+}
+
+/** Runs a command line with the shell. The original registrator passes the whole line as the name of a program. */
+function scriptCheck(script: string, { endpoint }: CheckSubject, compat: boolean): AgentCheckRegistration {
+	const unbraced = compat ? script : script.replaceAll(/\$\{(SERVICE_(?:IP|PORT))\}/g, "$$$1");
+	const line = unbraced
+		.replaceAll("$SERVICE_IP", () => endpoint.address)
+		.replaceAll("$SERVICE_PORT", () => String(endpoint.port));
+
+	return { ScriptArgs: compat || !/[\s"'|;&<>]/.test(line) ? [line] : ["/bin/sh", "-c", line] };
+}
+
+/**
+ * Returns whether a key has a value that does not mean "no". In the original registrator every value turns the check on, even
+ * `false`.
+ */
+function isSet(metadata: Metadata, key: string, compat: boolean): boolean {
+	const value = metadataValue(metadata, key);
+	return value !== undefined && (compat || !isOff(value));
+}
+
+function webCheck(scheme: "http" | "https"): CheckKind["define"] {
+	return (path, { metadata, endpoint }, compat) => {
+		const method = metadataValue(metadata, `check_${scheme}_method`);
+		const skipVerify = !compat && scheme === "https" && isSet(metadata, "check_tls_skip_verify", compat);
+		const slash = compat || path.startsWith("/") ? "" : "/";
+		return {
+			HTTP: `${scheme}://${hostAndPort(endpoint)}${slash}${path}`,
+			...(method === undefined ? {} : { Method: method }),
+			...(skipVerify ? { TLSSkipVerify: true } : {}),
+		};
+	};
+}
+
+function grpcCheck(_value: string, { metadata, endpoint }: CheckSubject, compat: boolean): AgentCheckRegistration {
+	const tls = isSet(metadata, "check_grpc_use_tls", compat);
+	const skipVerify = tls && isSet(metadata, "check_tls_skip_verify", compat);
+	return {
+		GRPC: hostAndPort(endpoint),
+		...(tls ? { GRPCUseTLS: true } : {}),
+		...(skipVerify ? { TLSSkipVerify: true } : {}),
+	};
+}
+
+function initialStatus(metadata: Metadata, compat: boolean, warnings: string[]): CheckStatus | undefined {
+	const status = metadataValue(metadata, "check_initial_status");
+	if (status === undefined) return undefined;
+	if (compat || status === "passing" || status === "warning" || status === "critical") return status as CheckStatus;
+	warnings.push(`SERVICE_CHECK_INITIAL_STATUS: "${status}" is not passing, warning or critical; ignored`);
+	return undefined;
+}

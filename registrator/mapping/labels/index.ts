@@ -1,0 +1,41 @@
+/** Translates the labels of other load balancers into the Meta of routes. */
+import { DiscoError } from "../../../lib/errors.ts";
+import type { Container } from "../../docker/container.ts";
+import { nginxProxyRoutes } from "./nginx-proxy.ts";
+import { traefikRoutes } from "./traefik.ts";
+import type { Translation, TranslationContext } from "./translation.ts";
+
+export { type NearLabel, nearLabels, withNearLabels } from "./near-labels.ts";
+export { Neighbourhood } from "./neighbours.ts";
+export { traefikSettings, withLoginNames } from "./traefik-settings.ts";
+export { metaByPort, type Neighbours, type TraefikSettings, type TranslatedCheck } from "./translation.ts";
+
+const translators = { "nginx-proxy": nginxProxyRoutes, traefik: traefikRoutes } as const;
+
+export type LabelDialect = keyof typeof translators;
+
+/** Reads the value of `-labels`. Error: `OPTION_INVALID`. */
+export function parseDialects(text: string): readonly LabelDialect[] {
+	const names = text.toLowerCase().split(/[\s,]+/);
+	return [...new Set(names)].flatMap((name) => {
+		if (name === "") return [];
+		if (Object.hasOwn(translators, name)) return [name as LabelDialect];
+		throw new DiscoError("OPTION_INVALID", `-labels: "${name}" is neither nginx-proxy nor traefik`);
+	});
+}
+
+/** Returns the routes of the dialect that the container uses. Addresses in two dialects are refused, because one could open what the other protects. */
+export function translateLabels(
+	container: Container,
+	dialects: readonly LabelDialect[],
+	context: TranslationContext,
+): Translation {
+	const translations = dialects.map((dialect) => translators[dialect](container, context));
+	const all = translations.filter(({ routes }) => routes.length > 0);
+	const addressed = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
+	const chosen = addressed[0] ?? all[0] ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
+	const problem = "it has labels of both nginx-proxy and Traefik; remove one kind, or set SERVICE_ROUTE";
+	if (addressed.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
+	const others = all.flatMap((each) => (each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? [])));
+	return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, warnings: [...route.warnings, ...others] })) };
+}

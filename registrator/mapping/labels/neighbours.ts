@@ -1,0 +1,108 @@
+import { type Container, networkAliases } from "../../docker/container.ts";
+import { offeredMiddlewares, settingsText } from "./traefik-labels.ts";
+import type { Neighbours, Settings } from "./translation.ts";
+
+type Services = readonly { readonly name: string; readonly innerPort: number }[];
+
+/** Returns the host names under which Traefik reached a container, in lower case. */
+export function dockerNames(container: Container): readonly string[] {
+	const aliases = Object.keys(container.addresses).flatMap((network) => [
+		container.hostName,
+		...networkAliases(container, network),
+	]);
+	const names = [container.name, container.labels["com.docker.compose.service"] ?? [], aliases].flat();
+	return names.map((name) => name.toLowerCase());
+}
+
+/** The values that containers offer under names. */
+class Offers<Value> {
+	readonly #byName = new Map<string, Map<string, Value>>();
+	readonly #names = new Map<string, readonly string[]>();
+
+	set(id: string, offers: readonly (readonly [name: string, value: Value])[]): void {
+		for (const name of this.#names.get(id) ?? []) {
+			const values = this.#byName.get(name);
+			if (values?.delete(id) && values.size === 0) this.#byName.delete(name);
+		}
+		for (const [name, value] of offers) this.#byName.set(name, (this.#byName.get(name) ?? new Map()).set(id, value));
+		const names = offers.map(([name]) => name);
+		if (names.length === 0) this.#names.delete(id);
+		else this.#names.set(id, names);
+	}
+
+	get(name: string): readonly Value[] {
+		return [...(this.#byName.get(name)?.values() ?? [])];
+	}
+}
+
+/** Knows the middlewares and names of the containers of one Docker, and which translations have used them. */
+export class Neighbourhood implements Neighbours {
+	readonly #middlewares = new Offers<Settings>();
+	readonly #hosts = new Offers<{ readonly services: Services; readonly networks: readonly string[] }>();
+	readonly #services = new Offers<true>();
+	/** For each container, functions that return whether an answer that it got has changed. */
+	readonly #answers = new Map<string, (() => boolean)[]>();
+
+	/** Calls `translate`, and records what the container offers and what it has asked for. */
+	visit<Result extends { readonly services: Services }>(
+		container: Container,
+		translate: (neighbours: Neighbours) => Result,
+	): Result {
+		const networks = Object.keys(container.addresses);
+		const answers: (() => boolean)[] = [];
+		const recorded = <Answer>(ask: () => Answer, textOf: (answer: Answer) => string | undefined) => {
+			const answer = ask();
+			answers.push(() => textOf(ask()) !== textOf(answer));
+			return answer;
+		};
+		const result = translate({
+			middleware: (name) =>
+				recorded(
+					() => this.middleware(name),
+					(found) => found && settingsText(found),
+				),
+			serviceAt: (host, port) => recorded(() => this.serviceAt(host, port, networks), String),
+		});
+		const { id } = container;
+		const middlewares = [...offeredMiddlewares(container)].map(([name, each]) => [name.toLowerCase(), each] as const);
+		const hosts = dockerNames(container).map((name) => [name, { services: result.services, networks }] as const);
+		const services = result.services.map(({ name }) => [name, true] as const);
+		this.#answers.set(id, answers);
+		this.#middlewares.set(id, middlewares);
+		this.#hosts.set(id, hosts);
+		this.#services.set(id, services);
+		return result;
+	}
+
+	ids(): Iterable<string> {
+		return this.#answers.keys();
+	}
+
+	forget(ids: Iterable<string>): void {
+		for (const id of ids) {
+			this.#answers.delete(id);
+			for (const offers of [this.#middlewares, this.#hosts, this.#services]) offers.set(id, []);
+		}
+	}
+
+	/** Returns the containers that must be translated again. */
+	outdated(): readonly string[] {
+		return [...this.#answers].flatMap(([id, answers]) => (answers.some((hasChanged) => hasChanged()) ? id : []));
+	}
+
+	middleware(name: string): Settings | undefined {
+		const all = this.#middlewares.get(name);
+		return new Set(all.map(settingsText)).size === 1 ? all[0] : undefined;
+	}
+
+	/** With `networks`, only containers in one of them count. */
+	serviceAt(host: string, port: number, networks?: readonly string[]): string | undefined {
+		if (this.#services.get(host).length > 0) return host;
+		const names = this.#hosts
+			.get(host.toLowerCase())
+			.filter((each) => networks?.some((name) => each.networks.includes(name)) ?? true)
+			.map((each) => each.services.find(({ innerPort }) => innerPort === port)?.name);
+		// Another application that is treated as the login service could admit every client.
+		return new Set(names).size === 1 ? names[0] : undefined;
+	}
+}

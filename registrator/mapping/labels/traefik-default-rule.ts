@@ -1,0 +1,54 @@
+import {
+	anyType,
+	goFunc,
+	goMap,
+	goStruct,
+	parse,
+	stringType,
+	structType,
+	TemplateError,
+} from "../../../template/gotmpl/index.ts";
+import type { Container } from "../../docker/container.ts";
+import type { DefaultRule } from "./translation.ts";
+
+const normalized = (text: string) => text.match(/[\p{L}\p{N}]+/gu)?.join("-") ?? "";
+const ofTwo = (call: (first: string, text: string) => string) => goFunc("func(string, string) string", call);
+
+/** Traefik's own function, and those of sprig that such rules use. */
+export const ruleFunctions = {
+	normalize: goFunc("func(string) string", normalized),
+	lower: goFunc("func(string) string", (text: string) => text.toLowerCase()),
+	default: ofTwo((otherwise, text) => text || otherwise),
+	trimPrefix: ofTwo((start, text) => (text.startsWith(start) ? text.slice(start.length) : text)),
+	trimSuffix: ofTwo((end, text) => (text.endsWith(end) ? text.slice(0, text.length - end.length) : text)),
+};
+
+const dataType = structType("container", { Name: stringType, ContainerName: stringType, Labels: anyType });
+
+/** Returns Traefik's name for the router and the service of a container that names none. */
+export function defaultName({ name, labels }: Container): string {
+	const [service, project] = [labels["com.docker.compose.service"], labels["com.docker.compose.project"]];
+	return normalized(service && project ? `${service}_${project}` : name);
+}
+
+/** Reads a value of `providers.docker.defaultRule`; undefined if it is empty. Error: `TEMPLATE_PARSE`. */
+export function parseDefaultRule(text: string): DefaultRule | undefined {
+	if (text.trim() === "") return undefined;
+	const functions = new Map(Object.entries(ruleFunctions));
+	const template = parse({ name: "DISCO_TRAEFIK_DEFAULT_RULE", text, functions });
+	return (container) => {
+		const { name, labels } = container;
+		const Name = defaultName(container);
+		const data = goStruct(dataType, {
+			Name,
+			ContainerName: name,
+			Labels: goMap(stringType, stringType, new Map(Object.entries(labels))),
+		});
+		try {
+			return { router: Name.toLowerCase(), rule: template.execute({ data, functions }) };
+		} catch (error) {
+			if (!(error instanceof TemplateError)) throw error;
+			return { problem: error.message };
+		}
+	};
+}

@@ -1,0 +1,173 @@
+import { orderMarks } from "../../../lib/routes/translated-routers.ts";
+import { findingsOf, type MiddlewareLabel, rowOf, shownName } from "./rows.ts";
+import { table } from "./table.ts";
+import { davTarget, isDavDiscovery } from "./traefik-redirects.ts";
+import { listOf, type Options, type Settings } from "./translation.ts";
+
+export interface Middlewares {
+	readonly options: Options;
+	readonly redirectsToHttps: boolean;
+	readonly problem: string | undefined;
+	readonly warnings: readonly string[];
+}
+
+/** Limits how many middlewares a router can use, because chains can contain themselves. */
+const middlewaresMax = 100;
+
+/** Consul's limit for a value of Meta. */
+const valueBytesMax = 512;
+const publicRequestHeader =
+	/^request_header_(?:host|x_(?:forwarded_(?:proto|scheme|ssl|host|port|prefix)|script_name|scheme))$/;
+
+type Context = Omit<MiddlewareLabel, "key" | "value">;
+type Outcome = { readonly options: Options; readonly warnings: readonly string[] } | { readonly problem: string };
+
+/** Returns the name of the set for a middleware such as `lan@file`. The set `default` would apply to all routes. */
+export function setNameOf(reference: string): string {
+	return reference.replace(/@.*/s, "").replace(/^default$/, "traefik-default");
+}
+
+/** Returns the name of the set for TLS options such as `modern@file`. */
+export function tlsSetNameOf(reference: string): string {
+	return `tls-${shownName(reference.replace(/@.*/s, ""))}`;
+}
+
+/** Translates the middlewares of a router. Each one that cannot become Meta is named in `use`, which needs a set or a partial. */
+export function translateMiddlewares(
+	names: readonly string[],
+	defined: ReadonlyMap<string, Settings>,
+	router: Omit<Context, "middleware" | "settings">,
+): Middlewares {
+	let options: Options = {};
+	let redirectsToHttps = false;
+	const use = new Set<string>();
+	const order = new Set<string>();
+	const warnings: string[] = [];
+	/** The middleware that has changed the path so far. */
+	let pathChange: Settings | undefined;
+	const members = withoutChains(names, (key) => defined.get(key) ?? borrowed(router.neighbours?.middleware(key)));
+	for (const { name, settings } of members ?? []) {
+		if (!/^\w[\w.-]*$/.test(name)) {
+			const problem = "the name of a middleware is not valid; separate names by commas, without quotes";
+			return { options: {}, redirectsToHttps, problem, warnings: [] };
+		}
+		const own = settings && forMeta(translateMiddleware({ ...router, middleware: name, settings }), options);
+		if (own === undefined || "problem" in own) {
+			use.add(setNameOf(name));
+			order.add(setNameOf(name));
+			if (own)
+				warnings.push(`middleware ${name}: ${own.problem}; the set or partial ${setNameOf(name)} must replace it`);
+			continue;
+		}
+		const { https_only: redirects, ...rest } = own.options;
+		redirectsToHttps ||= redirects !== undefined;
+		options = { ...options, ...rest };
+		if ("forward_auth" in rest) order.add(orderMarks.login);
+		if (changesPath(rest)) {
+			order.add(orderMarks.path);
+			pathChange = settings;
+		}
+		if (pathChange !== undefined && "forward_auth" in rest) {
+			// The rules of the login service were written for the changed path.
+			const prefixes = listOf(pathChange.get("stripprefix.prefixes")).flatMap((each) => each.replace(/\/$/, "") || []);
+			if (pathChange.has("addprefix.prefix")) {
+				const problem = `the login ${name} must see the path after addPrefix; put the login first, and adapt its rules`;
+				return { options, redirectsToHttps, problem, warnings };
+			}
+			if (prefixes.length > 0) options = { ...options, forward_auth: `${rest["forward_auth"]} without ${prefixes}` };
+		}
+		warnings.push(...own.warnings.map((text) => `middleware ${name}: ${text}`));
+	}
+	const orderText = [...order].join();
+	if (use.size > 0 && order.size > use.size && orderText.length <= valueBytesMax)
+		options = { ...options, order: orderText };
+	return {
+		options: use.size === 0 ? options : { ...options, use: [...use].join(",") },
+		redirectsToHttps,
+		problem:
+			members === undefined ? `it has more than ${middlewaresMax} middlewares, or a chain contains itself` : undefined,
+		warnings,
+	};
+}
+
+/** The users of another container need the import, which also writes their set. */
+function borrowed(settings: Settings | undefined): Settings | undefined {
+	return [...(settings?.keys() ?? [])].some((key) => key.startsWith("basicauth")) ? undefined : settings;
+}
+
+/** Replaces chains by their members. `settings` is undefined for a middleware that is defined elsewhere. */
+function withoutChains(names: readonly string[], find: (key: string) => Settings | undefined) {
+	const members = new Map<string, { readonly name: string; readonly settings: Settings | undefined }>();
+	let waiting = names;
+	for (let count = 0; waiting.length > 0; count++) {
+		if (count + waiting.length > middlewaresMax) return undefined;
+		const [given = "", ...rest] = waiting;
+		const key = given.toLowerCase().replace(/@docker$/, "");
+		const settings = find(key);
+		const chain = settings?.size === 1 ? settings.get("chain.middlewares") : undefined;
+		waiting = [...listOf(chain), ...rest];
+		if (chain === undefined) members.set(key, { name: given.replace(/@.*/, ""), settings });
+	}
+	return [...members.values()];
+}
+
+/** Translates one middleware of a label or a file. */
+export function translateMiddleware(context: Context): Outcome {
+	const { settings } = context;
+	const kinds = new Set([...settings.keys()].map((key) => key.replace(/\..*/s, "")));
+	const [kind] = kinds;
+	if (kind === undefined) return { problem: "it is empty" };
+	if (kinds.size === 1 && isDavDiscovery(settings, kind)) {
+		const isWholeHost = context.isSecure && context.paths?.every((path) => path === "");
+		const target = isWholeHost ? davTarget(settings) : undefined;
+		if (target !== undefined) return { options: { dav_target: target }, warnings: [] };
+		return {
+			options: {},
+			warnings: [`${kind} is not translated: the container itself serves /.well-known/caldav and carddav`],
+		};
+	}
+	const { problems, warnings } = findingsOf(table.middleware, settings);
+	if (problems[0] !== undefined) return { problem: problems[0] };
+	if (kinds.size > 1) return { problem: `it is of several kinds (${[...kinds].join(", ")})` };
+	if (kind === "chain")
+		return { options: { use: listOf(settings.get("chain.middlewares")).map(setNameOf).join(",") }, warnings };
+	const options: Record<string, string> = {};
+	for (const [key, value] of settings) {
+		const translate = rowOf(table.middleware, key)?.options ?? (() => ({}));
+		const own = translate({ ...context, key, value });
+		if (own === undefined) return { problem: `${shownName(key)} is not translated with this value` };
+		Object.assign(options, own);
+	}
+	if (Object.keys(options).length === 0 && /auth$|list$|scheme$/.test(kind))
+		return { problem: `its ${kind} is incomplete` };
+	if (Number(settings.get("ratelimit.average")) > 1 && !settings.has("ratelimit.burst"))
+		return {
+			options,
+			warnings: [...warnings, "the burst is the average, while Traefik's default is 1; set ratelimit.burst"],
+		};
+	return { options, warnings };
+}
+
+/** Returns a problem if the options cannot be added to `former`, which has those of the middlewares before. */
+function forMeta(outcome: Outcome, former: Options): Outcome {
+	if ("problem" in outcome) return outcome;
+	const { options } = outcome;
+	if (changesPath(options) && changesPath(former)) return { problem: "an earlier middleware changes the path, too" };
+	for (const [key, value] of Object.entries(options)) {
+		const label = `ROUTE_${key.toUpperCase()}`;
+		// Two limits add up, even if they are equal.
+		if (key in former && (former[key] !== value || key === "limit"))
+			return { problem: `an earlier middleware sets ${label}, too` };
+		const mayBeSecret = key.startsWith("request_header_") && value !== "" && !publicRequestHeader.test(key);
+		if (mayBeSecret || Buffer.byteLength(value) > valueBytesMax) {
+			return {
+				problem: `${label} ${mayBeSecret ? "may be a secret" : "is too long for Meta"}, so it needs "disco routes import traefik"`,
+			};
+		}
+	}
+	return outcome;
+}
+
+function changesPath(options: Options): boolean {
+	return "rewrite" in options || "strip" in options;
+}

@@ -1,0 +1,158 @@
+import { hash } from "node:crypto";
+import { DiscoError } from "../../../lib/errors.ts";
+import { parseRouteAddress, parseRouteHost } from "../../../lib/routes/index.ts";
+import { routePath } from "../../../lib/routes/router-comparison.ts";
+import { type Router, type RouterMatch, redirectedHttpWarning } from "../../../lib/routes/translated-routers.ts";
+import { findingsOf } from "./rows.ts";
+import { table } from "./table.ts";
+import { tlsSetNameOf, translateMiddlewares } from "./traefik-middlewares.ts";
+import { parseRule, type RuleMatch } from "./traefik-rule.ts";
+import type { Service } from "./traefik-service.ts";
+import { isFalse, listOf, type Neighbours, type Options, type Settings, type TranslatedCheck } from "./translation.ts";
+
+/** The usual names of the entry points for ports 80 and 443. Others may be reachable only from a private network. */
+export const plainEntryPoint = /^(web|http)$/;
+export const secureEntryPoint = /^(web-?secured?|https)$/;
+const protectingOptions = ["allow", "auth", "forward_auth", "redirect"];
+
+export interface TranslatedRouter extends Router {
+	readonly port: number;
+	readonly options: Options;
+	readonly check: TranslatedCheck | undefined;
+	readonly problem: string | undefined;
+	readonly warnings: readonly string[];
+	/** Whether its rule is missing or wrong, so that it concerns no other container. */
+	readonly isLocal: boolean;
+	/** Whether it has neither TLS nor entry points, so that only Traefik's own configuration decided its scheme. */
+	readonly isSchemeUnknown: boolean;
+	readonly redirectsToHttps: boolean;
+}
+
+export interface RouterLabels {
+	readonly name: string;
+	readonly settings: Settings;
+	/** Traefik's default priority is the length of the rule as it was written. */
+	readonly ruleBytes: number;
+	/** A problem with a label outside of the router that was probably meant for it. */
+	readonly stray: string | undefined;
+}
+
+interface Surroundings {
+	readonly neighbours?: Neighbours | undefined;
+	/** The usual names for entry points that have other ones. */
+	readonly roles: ReadonlyMap<string, string | undefined> | undefined;
+	/** Whether Traefik read rules in the syntax of version 3, unless a router named another one. */
+	readonly isV3: boolean;
+}
+
+/** Translates one router, without regard to the others. */
+export function translateRouter(
+	{ name, settings, ruleBytes, stray }: RouterLabels,
+	service: Service,
+	defined: ReadonlyMap<string, Settings>,
+	{ neighbours, roles, isV3 }: Surroundings,
+): TranslatedRouter {
+	const rule = parseRule(settings.get("rule") ?? "", isV3 && settings.get("rulesyntax") !== "v2");
+	const entryPoints = listOf(settings.get("entrypoints")?.toLowerCase()).map((each) => roles?.get(each) ?? each);
+	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
+	const isSecure = hasTls || entryPoints.some((each) => secureEntryPoint.test(each));
+	const isOnPlain = entryPoints.some((each) => plainEntryPoint.test(each));
+	const otherEntryPoint = entryPoints.find((each) => !plainEntryPoint.test(each) && !secureEntryPoint.test(each));
+	const tlsSets = listOf(settings.get("tls.options")).map((each) => `${tlsSetNameOf(each)}@file`);
+	const names = [...tlsSets, ...listOf(settings.get("middlewares")), ...service.middlewares];
+	const [hosts, paths] = [rule.matches.map(({ host }) => host), rule.matches.map(({ path }) => path)];
+	const middlewares = translateMiddlewares(names, defined, { hosts, paths, isSecure, neighbours });
+	const findings = findingsOf(table.router, settings);
+	const priority = settings.get("priority") ?? "0";
+	const isNumber = /^[+-]?\d{1,19}$/.test(priority);
+	const matches = withoutSharedAddresses(rule.matches.map(checkedMatch));
+	const lost = matches.flatMap(({ reason }) => reason ?? []);
+	/** These may hide a protection. */
+	const doubt = findings.problems[0] ?? stray ?? middlewares.problem ?? service.problem;
+	const reason = [
+		!settings.get("rule") && "it has no rule, and Traefik's default rule is not known",
+		rule.problem && `its rule cannot be translated: ${rule.problem}`,
+		lost.length === matches.length && lost[0],
+		doubt,
+		otherEntryPoint && `the entry point ${otherEntryPoint.slice(0, 40)} may be private; use web or websecure`,
+		hasTls &&
+			isOnPlain &&
+			entryPoints.every((each) => plainEntryPoint.test(each)) &&
+			"it has TLS, but only the entry point of plain HTTP; use websecure",
+		!isNumber && "its priority is not a number; write only its digits",
+	].find((text) => typeof text === "string");
+	const options = { ...service.options, ...middlewares.options };
+	const named = (text: string) => `Traefik router ${name}: ${text}`;
+	const warnings = [...lost, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(named);
+	if (!hasTls && isSecure && isOnPlain && !middlewares.redirectsToHttps) warnings.unshift(redirectedHttpWarning(name));
+
+	return {
+		name,
+		priority: isNumber ? Number(priority) || ruleBytes : Number.MAX_SAFE_INTEGER,
+		scheme: isSecure ? "https" : "http",
+		isOnBoth: !hasTls && (entryPoints.length === 0 || otherEntryPoint !== undefined || (isSecure && isOnPlain)),
+		isExact: reason === undefined && lost.length === 0 && !rule.matches.some(({ isWhole }) => isWhole),
+		protections: protectionsOf(options, doubt && named(doubt)),
+		matches: matches.flatMap(({ match }) => match ?? []),
+		port: service.port,
+		options,
+		check: service.check,
+		problem: reason && named(reason),
+		warnings,
+		isLocal: rule.isBroken,
+		isSchemeUnknown: !hasTls && entryPoints.length === 0,
+		redirectsToHttps: middlewares.redirectsToHttps,
+	};
+}
+
+function protectionsOf(options: Options, doubt: string | undefined): readonly string[] {
+	const itemsOf = (key: string) => listOf(options[key]?.replace(/ without .*/, "")).toSorted();
+	return [
+		...protectingOptions.flatMap((key) => (key in options ? `${key} ${itemsOf(key).join()}` : [])),
+		...listOf(options["use"]).map((name) => `use ${name}`),
+		...(doubt === undefined ? [] : [doubt]),
+	].map((text) => hash("sha256", text, "hex").slice(0, 10));
+}
+
+interface CheckedMatch {
+	readonly match?: RouterMatch;
+	/** Why no route can have its address. */
+	readonly reason?: string;
+}
+
+/** An address has one route, so a `Path` gives way to a `PathPrefix` or an earlier `Path` with the same address. */
+function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedMatch[] {
+	return all.map((own, at) => {
+		const { match } = own;
+		if (!match?.isWhole || !match.isClaimed) return own;
+		const isRival = ({ match: other }: CheckedMatch, place: number) =>
+			other?.isClaimed &&
+			other.host === match.host &&
+			routePath(other) === routePath(match) &&
+			(!other.isWhole || place < at);
+		if (!all.some(isRival)) return own;
+		const reason = `Path ${match.path || "/"} is left out, because another part of its rule has the same address`;
+		return { match: { ...match, isClaimed: false }, reason };
+	});
+}
+
+/** Returns the match in the form that balancers read. */
+function checkedMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMatch {
+	const start = path.replace(/[^\w.~@:+=/-].*|(?<=\/)\.{0,2}\/.*/s, "").replace(/^\/$/, "");
+	if (host.startsWith("~"))
+		return {
+			match: { host, ...pattern, path: start, isClaimed: false },
+			...(!("regexp" in pattern) && { reason: "the part of its rule that has no Host is not served" }),
+		};
+	let match: RouterMatch | undefined;
+	try {
+		match = { host: parseRouteHost(host), path: start, isClaimed: false };
+		parseRouteAddress(host + path);
+		return start === path
+			? { match: { ...match, isClaimed: true, ...(isWhole && { isWhole }) } }
+			: { match, reason: "a path has an empty segment" };
+	} catch (error) {
+		if (!(error instanceof DiscoError)) throw error;
+		return { ...(match && { match }), reason: error.message };
+	}
+}

@@ -1,0 +1,159 @@
+import type { RouterMatch } from "../../../lib/routes/translated-routers.ts";
+
+/** Its host is `anyHost` if the rule names none. */
+export type RuleMatch = Omit<RouterMatch, "isClaimed">;
+
+export const anyHost = "~";
+
+export interface Rule {
+	/** If the rule has a problem, these include all requests that it may match. */
+	readonly matches: readonly RuleMatch[];
+	readonly problem: string | undefined;
+	/** Whether Traefik cannot read it either, so that it concerns no other container. */
+	readonly isBroken: boolean;
+}
+
+/** Limits the length of a rule, and the combinations of its hosts and paths. */
+const tokensMax = 1_000;
+const matchesMax = 100;
+/** A longer pattern of hosts counts as matching all of them. */
+const patternLengthMax = 300;
+
+const everything = [{ host: anyHost, path: "" }];
+const otherMatchers = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
+
+/** Traefik 2 writes {name:expression} into plain text. */
+const formerPattern = /(?<!\\[px])\{[a-z_]/i;
+const formerSyntax = "it has the syntax of Traefik 2, so Traefik 3 did not serve it";
+
+/**
+ * Reads a rule. It has a problem unless it consists of `Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses. Without `isV3`, the syntaxes
+ * of Traefik 2 and 3 both count.
+ */
+export function parseRule(text: string, isV3 = false): Rule {
+	const tokens: readonly string[] = text.match(/`[^`]*`|"[^"]*"|&&|\|\||\w+|\S/g) ?? [];
+	if (tokens.length > tokensMax) return { matches: everything, problem: "it is too long", isBroken: true };
+	let at = 0;
+	let problem: string | undefined;
+	let isBroken = false;
+	let isDropped = false;
+	const refuse = (reason: string): readonly RuleMatch[] => {
+		problem ??= reason;
+		return everything;
+	};
+	const broken = (reason: string) => {
+		isBroken = true;
+		return refuse(reason);
+	};
+	const takes = (token: string) => tokens[at] === token && ++at > 0;
+
+	const either = (): readonly RuleMatch[] => {
+		const matches = [...both()];
+		while (takes("||")) matches.push(...both());
+		return matches;
+	};
+	const both = (): readonly RuleMatch[] => {
+		let matches = single();
+		while (takes("&&")) {
+			const others = single();
+			if (matches.length * others.length > matchesMax) refuse(`it has more than ${matchesMax} addresses`);
+			else matches = matches.flatMap((a) => others.map((b) => combined(a, b)));
+		}
+		return matches;
+	};
+	const combined = (a: RuleMatch, b: RuleMatch): RuleMatch => {
+		if ((a.host !== anyHost && b.host !== anyHost) || ((a.path || a.isWhole) && (b.path || b.isWhole))) {
+			refuse("it joins two hosts or two paths with &&");
+		}
+		const namesHost = b.host !== anyHost || b.regexp !== undefined;
+		const whole = (a.isWhole ?? b.isWhole) && { isWhole: true as const };
+		return { ...(a.host.startsWith("~") && namesHost ? b : a), path: a.path || b.path, ...whole };
+	};
+	const single = (): readonly RuleMatch[] => {
+		if (takes("!")) {
+			single();
+			return refuse("! is not supported");
+		}
+		if (!takes("(")) return matcher();
+		const matches = either();
+		if (!takes(")")) broken("a parenthesis is not closed");
+		return matches;
+	};
+	const matcher = (): readonly RuleMatch[] => {
+		const name = tokens[at++] ?? "";
+		const values: string[] = [];
+		if (!takes("(")) return broken(/^["']/.test(name) ? "it is in quotes" : "its syntax is wrong");
+		do {
+			if (/^[`"]./s.test(tokens[at] ?? "")) values.push(tokens[at++]?.slice(1, -1) ?? "");
+		} while (takes(","));
+		if (!takes(")") || values.length === 0) return broken("its syntax is wrong; put each value in backticks");
+		const kind = name.toLowerCase();
+		// Traefik 3 drops a router whose matcher has several hosts or paths, and reads the braces of a pattern as text.
+		isDropped ||= isV3 && values.length > 1 && /^(?:host|path)/.test(kind);
+		if (isV3 && kind === "hostregexp" && values.some((value) => formerPattern.test(value))) return [];
+		if (kind === "host" || kind === "hostheader") {
+			if (values.some((value) => !/^[^\s,/{~]+$/.test(value))) return broken(`a value of ${name} is not a host name`);
+			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
+		}
+		// An exact host beats a wildcard with any path, so a wildcard with a path would not get Traefik's requests.
+		if (kind === "hostregexp" && !tokens.includes("&&")) {
+			const wildcards = values.flatMap((value) => wildcardFor(value) ?? []);
+			if (wildcards.length === values.length) return wildcards.map((host) => ({ host, path: "" }));
+		}
+		if (kind !== "pathprefix" && kind !== "path") refuse(`${name.slice(0, 40)} is not supported`);
+		if (kind === "hostregexp") return values.map(patternMatch);
+		if (kind === "pathregexp") return values.map((value) => pathMatch(fixedStart(value)));
+		if (kind !== "pathprefix" && kind !== "path") return otherMatchers.test(kind) ? everything : broken("");
+		if (values.some((value) => !value.startsWith("/"))) return broken(`a value of ${name} does not begin with /`);
+		if (values.some((value) => value.includes("{"))) refuse(`a value of ${name} is not a plain path`);
+		const whole = kind === "path" && { isWhole: true as const };
+		return values.map((value) => ({ ...pathMatch(value.replace(/\{.*/s, "")), ...whole }));
+	};
+
+	const matches = either();
+	if (at < tokens.length) broken("its syntax is wrong");
+	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: formerSyntax, isBroken: true };
+	if (matches.every(({ host }) => host === anyHost)) refuse("it has no Host");
+	// In a rule that is not understood, a path may be only the beginning of what matches.
+	return {
+		matches: problem === undefined ? matches : matches.map(({ isWhole: _, ...prefix }) => prefix),
+		problem,
+		isBroken,
+	};
+}
+
+function pathMatch(path: string): RuleMatch {
+	return { host: anyHost, path: path === "/" ? "" : path };
+}
+
+/** Returns the wildcard for a pattern that matches any one label before a domain. */
+function wildcardFor(pattern: string): string | undefined {
+	const [, label = "[^.]+", domain] =
+		/^\{\w+(?::([^{}]+))?\}((?:\.[\w-]+)+)$/.exec(pattern) ??
+		/^\^(\[[^\]]+\]\+)((?:\\\.[\w-]+)+)\$$/.exec(pattern) ??
+		[];
+	const isAnyLabel = /^\[(?:\^\.|\\w-|(?:a-z|a-zA-Z|A-Za-z)0-9_?-)\]\+$/.test(label);
+	return domain !== undefined && isAnyLabel ? `*${domain.replaceAll("\\", "").toLowerCase()}` : undefined;
+}
+
+function patternMatch(pattern: string): RuleMatch {
+	if (pattern.length > patternLengthMax) return { host: anyHost, path: "" };
+	const regexp = formerPattern.test(pattern)
+		? `^${pattern.replaceAll(/\{[a-z_]\w*(?::((?:[^{}]|\{[\d,]*\})*))?\}/gi, (_, inner = "[^.]+") => `(?:${inner})`)}$`
+		: pattern;
+	return { host: `~${fixedEnd(pattern)}`, regexp: `(?i)${regexp}`, path: "" };
+}
+
+/** Returns text that each host contains which matches a regular expression, or a pattern of Traefik 2. */
+function fixedEnd(pattern: string): string {
+	const outside = pattern.replaceAll(/\([^()[\]\\]*\)|\{[^{}]*\}/g, "()");
+	if (outside.includes("|")) return "";
+	const plain = outside.replace(/\$$/, "").replaceAll(/\\([.-])/g, "$1");
+	// A backslash changes the meaning of the text after it, so that only the part from the next dot is certain.
+	return (/[a-z0-9.-]*$/i.exec(plain.replaceAll(/\\\w+/g, "()"))?.[0] ?? "").toLowerCase();
+}
+
+/** Returns text with which each path begins that matches a regular expression. */
+function fixedStart(pattern: string): string {
+	return pattern.includes("|") ? "" : (/^\^(\/[\w/-]*)(?![?*{])/.exec(pattern)?.[1] ?? "");
+}

@@ -1,0 +1,138 @@
+import { orderMeta, type Router, routersMeta } from "../../../lib/routes/translated-routers.ts";
+import type { Container } from "../../docker/container.ts";
+import { problemOption, problemText, type RouteMeta } from "../route-keys.ts";
+
+/** Options of a route, by their key without the prefix: `allow`, `header_x_frame_options`. */
+export type Options = Readonly<Record<string, string>>;
+
+/** The labels of one router, service or middleware, by the rest of their names in lower case. */
+export type Settings = ReadonlyMap<string, string>;
+
+/** The other containers of the same Docker. Both functions return undefined if these disagree. */
+export interface Neighbours {
+	/** Returns a middleware by its name in lower case. */
+	middleware(name: string): Settings | undefined;
+	/** Returns the name of the service that Traefik reached at a container's name and port. */
+	serviceAt(host: string, port: number): string | undefined;
+}
+
+/** Returns the rule for a container's routers that have none, and the name for a router if it has none at all. */
+export type DefaultRule = (
+	container: Container,
+) => { readonly router: string; readonly rule: string } | { readonly problem: string };
+
+/** The parts of Traefik's own configuration that the registrator needs. */
+export interface TraefikSettings {
+	readonly defaultRule: DefaultRule | undefined;
+	/** `web` or `websecure` by the names of entry points, in lower case. */
+	readonly entryPoints: ReadonlyMap<string, string>;
+	readonly logins: readonly Readonly<Record<"service" | "container" | "port", string>>[];
+	/** Whether Traefik read rules only in the syntax of version 3. */
+	readonly isV3: boolean;
+	/** The routers of Traefik's files that lead to a container, by its name. They have the form of labels without `traefik.`. */
+	readonly routers: ReadonlyMap<string, Settings>;
+}
+
+export interface TranslatedRoute {
+	readonly port: number;
+	/** Addresses as in `ROUTE`. Only a route with a problem may have none. */
+	readonly addresses: readonly string[];
+	readonly options: Options;
+	/** Why the route must not be served. */
+	readonly problem?: string | undefined;
+	/** The differences from the other balancer that do not close the route. */
+	readonly warnings: readonly string[];
+}
+
+/** A health check of another balancer. */
+export interface TranslatedCheck {
+	/** Values of `SERVICE_CHECK_*`, by their keys in lower case. */
+	readonly settings: Options;
+	readonly port: number | undefined;
+	readonly hostHeader: string | undefined;
+}
+
+/** The routes that a container's labels for another load balancer describe. */
+export interface Translation {
+	readonly routes: readonly TranslatedRoute[];
+	/** Name of the service, if the dialect has its own. */
+	readonly name?: string;
+	/** The network that the labels prefer. */
+	readonly network?: string | undefined;
+	/** By port. */
+	readonly checks?: ReadonlyMap<number, TranslatedCheck>;
+	/** The routers that balancers compare with those of other containers. */
+	readonly routers?: readonly (Router & { readonly port: number })[];
+	/** Further Meta for each routed port. */
+	readonly meta?: Options;
+	/** Warnings for the log only, because no change of a label ends them. */
+	readonly notes?: readonly string[];
+}
+
+/** The settings of the registrator that translators need. */
+export interface TranslationContext {
+	/** Whether containers are reached at their own addresses. */
+	readonly internal: boolean;
+	/** Returns whether the container's own metadata defines a check for a port. */
+	readonly hasCheck: (port: number) => boolean;
+	readonly neighbours?: Neighbours | undefined;
+	readonly traefik?: TraefikSettings | undefined;
+}
+
+export interface TranslatedPort {
+	/** The keys that balancers need to serve the routes safely. */
+	readonly meta: RouteMeta;
+	/** The keys that may be left out if Meta is full: warnings such as `warning_route_2`, and the order of middlewares. */
+	readonly warnings: RouteMeta;
+}
+
+/** Numbers the routes of each port: `route`, `route_2` and so on. */
+export function metaByPort({
+	routes,
+	routers = [],
+	meta: more = {},
+}: Translation): ReadonlyMap<number, TranslatedPort> {
+	return new Map(
+		[...new Set(routes.map(({ port }) => port))].map((port) => {
+			const own = routes.filter((route) => route.port === port);
+			const meta = new Map<string, string>();
+			const warnings = new Map<string, string>();
+			for (const [at, { addresses, options, problem, warnings: texts }] of own.entries()) {
+				const prefix = at === 0 ? "route" : `route_${at + 1}`;
+				if (addresses.length > 0) meta.set(prefix, [...new Set(addresses)].join(","));
+				if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
+				const { order, ...rest } = options;
+				for (const [name, value] of Object.entries(rest)) meta.set(`${prefix}_${name}`, value);
+				// It is not an option, because a balancer closes a route with an option that it does not know.
+				if (order !== undefined) warnings.set(orderMeta(prefix), order);
+				if (texts.length > 0) warnings.set(`warning_${prefix}`, warningText(texts));
+			}
+			const described = routersMeta(routers.filter((router) => router.port === port));
+			return [port, { meta: new Map([...meta, ...described, ...Object.entries(more)]), warnings }];
+		}),
+	);
+}
+
+function warningText(texts: readonly string[]): string {
+	const all = [...new Set(texts)].join("; ");
+	const text = problemText(all);
+	return text.length < all.length ? `${text}... (the registrator's log has the rest)` : text;
+}
+
+/** Splits a list at its commas. */
+export function listOf(text: string | undefined): readonly string[] {
+	return (text ?? "").split(",").flatMap((item) => item.trim() || []);
+}
+
+export function portOf(text: string): number | undefined {
+	return /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535 ? Number(text) : undefined;
+}
+
+/** Reads a boolean as Traefik does. */
+export function isTrue(text: string | undefined): boolean {
+	return /^(?:true|t|1)$/i.test(text ?? "");
+}
+
+export function isFalse(text: string | undefined): boolean {
+	return /^(?:false|f|0)$/i.test(text ?? "");
+}

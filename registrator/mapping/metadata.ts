@@ -1,0 +1,250 @@
+import { tryParseDurationMs } from "../../lib/duration.ts";
+import { DiscoError } from "../../lib/errors.ts";
+import type { Container } from "../docker/container.ts";
+
+/** Keys that control the registration instead of describing the service; those of checks are recognized by their prefix. */
+const settings = new Set(["drain", "enable_tag_override", "id", "ignore", "name", "network", "register", "tags"]);
+
+/** Returns whether a key controls the registration. All other keys become Meta. */
+export function isSetting(key: string): boolean {
+	return settings.has(key) || key.startsWith("check_");
+}
+
+/** The values of `SERVICE_*` for one port of a container. The keys are in lower case, without the prefix and the port. */
+export interface Metadata {
+	readonly values: ReadonlyMap<string, string>;
+	/** Keys that were set for specific ports (`SERVICE_80_NAME`), which some rules treat differently. */
+	readonly ofPort: ReadonlySet<string>;
+	/** Keys whose values come from labels, which the application cannot read. */
+	readonly ofLabels: ReadonlySet<string>;
+}
+
+/** How metadata is written in variables and labels. */
+export interface MetadataSpelling {
+	/** Prefix of variables and labels, including the underscore: `SERVICE_`. */
+	readonly prefix: string;
+	/** Prefix of labels in reverse-DNS notation, including the dot: `disco.service.`; if empty, they are not supported. */
+	readonly labelPrefix: string;
+	/**
+	 * Whether lists and ranges of ports (`SERVICE_80,9300-9400_NAME`) and ports with a protocol (`SERVICE_53_UDP_NAME`) are
+	 * supported.
+	 */
+	readonly portSets: boolean;
+}
+
+/**
+ * Returns the default notation, changed by `-prefix`: `ACME` replaces `SERVICE`, and `com.acme.service` replaces `disco.service`.
+ * With `compat`, as in the original registrator, only `SERVICE_` and single ports are supported unless `-prefix` is given. Error:
+ * `OPTION_INVALID`.
+ */
+export function metadataSpelling(prefixes: readonly string[], compat: boolean): MetadataSpelling {
+	let prefix = "SERVICE_";
+	let labelPrefix = compat ? "" : "disco.service.";
+	for (const given of prefixes) {
+		if (/^[A-Za-z][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+$/.test(given)) labelPrefix = `${given}.`;
+		else if (/^[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)*_?$/.test(given)) prefix = given.endsWith("_") ? given : `${given}_`;
+		else {
+			throw new DiscoError(
+				"OPTION_INVALID",
+				`-prefix: "${given}" is not a prefix; write ACME (for ACME_NAME) or com.acme.service (for com.acme.service.name)`,
+			);
+		}
+	}
+	return { prefix, labelPrefix, portSets: !compat };
+}
+
+/** How specifically a key refers to a port. More specific keys override others; of two equally specific keys the later one is used. */
+type Closeness = 0 | 1 | 2 | 3 | 4;
+
+/** A port to which metadata can refer. */
+interface NamedPort {
+	readonly innerPort: number;
+	/** `tcp`, `udp` or `sctp`. */
+	readonly protocol: string;
+}
+
+/** A variable or label that has the prefix. */
+export interface WrittenSetting {
+	/** Its name as a variable, for messages: `SERVICE_80_NAME`. */
+	readonly variable: string;
+	/** Its name in lower case, without the prefix: `80_name`. */
+	readonly fullKey: string;
+	/** Its key in `Metadata`: `name`. */
+	readonly key: string;
+	/** The ports as they are written; undefined if it applies to all. */
+	readonly ports: string | undefined;
+	readonly protocol: string | undefined;
+	readonly value: string;
+	readonly isLabel: boolean;
+}
+
+/** The variables and labels of one container that have the prefix. The constructor is their only reader. */
+export class ContainerMetadata {
+	readonly spelling: MetadataSpelling;
+	/** In the order in which later ones override earlier ones. */
+	readonly written: readonly WrittenSetting[];
+	/**
+	 * The text after the prefix of each variable without `=`. Docker keeps these if the shell did not have the variable,
+	 * or if a Compose list had `NAME:value`.
+	 */
+	readonly withoutValue: readonly string[];
+	/** The keys that name no port. */
+	readonly generalKeys: ReadonlySet<string>;
+	readonly #byPort = new Map<string, Metadata>();
+
+	constructor(container: Container, spelling: MetadataSpelling) {
+		const { prefix } = spelling;
+		const variables = container.environment.flatMap((each) =>
+			each.startsWith(prefix) ? each.slice(prefix.length) : [],
+		);
+
+		this.spelling = spelling;
+		this.written = [...readVariables(variables, spelling), ...readLabels(container.labels, spelling)];
+		this.withoutValue = variables.filter((each) => !each.includes("="));
+		this.generalKeys = new Set(this.written.flatMap(({ key, ports }) => (ports === undefined ? key : [])));
+	}
+
+	/**
+	 * Returns the metadata of a port. A key for the port with its protocol overrides one for the port, which overrides
+	 * one for several ports, which overrides the general one. Among equal ones a label overrides a variable, even if the
+	 * label comes from the image.
+	 */
+	forPort(innerPort: number, protocol = "tcp"): Metadata {
+		const name = `${innerPort}/${protocol}`;
+		const metadata = this.#byPort.get(name) ?? this.#merge({ innerPort, protocol });
+		this.#byPort.set(name, metadata);
+		return metadata;
+	}
+
+	appliesTo({ fullKey }: WrittenSetting, port: NamedPort): boolean {
+		return keyForPort(fullKey, port, this.spelling).name !== undefined;
+	}
+
+	/** Returns the TCP ports that the wanted keys name one by one, because most ports of a range do not exist. */
+	namedPorts(isWanted: (key: string) => boolean): number[] {
+		return this.written.flatMap(({ key, ports = "", protocol = "tcp" }) => {
+			if (protocol !== "tcp" || !isWanted(key)) return [];
+			return ports.split(",").flatMap((port) => (/^0*[1-9]\d*$/.test(port) ? [Number(port)] : []));
+		});
+	}
+
+	#merge(port: NamedPort): Metadata {
+		const winners = new Map<string, { readonly setting: WrittenSetting; readonly closeness: Closeness }>();
+		for (const setting of this.written) {
+			const { name, closeness } = keyForPort(setting.fullKey, port, this.spelling);
+			if (name !== undefined && closeness >= (winners.get(name)?.closeness ?? 0))
+				winners.set(name, { setting, closeness });
+		}
+
+		const metadata = { values: new Map<string, string>(), ofPort: new Set<string>(), ofLabels: new Set<string>() };
+		for (const [name, { setting, closeness }] of winners) {
+			metadata.values.set(name, this.spelling.portSets ? intended(name, setting.value) : setting.value);
+			if (closeness > 0) metadata.ofPort.add(name);
+			if (setting.isLabel) metadata.ofLabels.add(name);
+		}
+		return metadata;
+	}
+}
+
+/** `variables` are the texts after the prefix. */
+function* readVariables(variables: readonly string[], { prefix }: MetadataSpelling): Iterable<WrittenSetting> {
+	for (const variable of variables) {
+		const equals = variable.indexOf("=");
+		if (equals >= 0)
+			yield { ...parseName(variable.slice(0, equals), prefix), value: variable.slice(equals + 1), isLabel: false };
+	}
+}
+
+function* readLabels(labels: Container["labels"], { prefix, labelPrefix }: MetadataSpelling): Iterable<WrittenSetting> {
+	const entries = Object.entries(labels);
+	for (const [label, value] of entries) {
+		if (label.startsWith(prefix)) yield { ...parseName(label.slice(prefix.length), prefix), value, isLabel: true };
+	}
+
+	// `disco.service.5000.check.http` means `SERVICE_5000_CHECK_HTTP`.
+	for (const [label, value] of labelPrefix === "" ? [] : entries) {
+		if (!label.startsWith(labelPrefix)) continue;
+		const name = label.slice(labelPrefix.length).replaceAll(".", "_");
+		yield { ...parseName(name, prefix), value, isLabel: true };
+	}
+}
+
+function parseName(name: string, prefix: string): Omit<WrittenSetting, "value" | "isLabel"> {
+	const fullKey = name.toLowerCase();
+	const [, ports, protocol, key = fullKey] = portsKey.exec(fullKey) ?? [];
+	return { variable: prefix + fullKey.toUpperCase(), fullKey, key, ports, protocol };
+}
+
+/**
+ * Returns a value without characters that were added by accident. `docker run --env-file` keeps quotes, and the carriage returns
+ * of files from Windows; lists in Compose files also keep quotes (`- SERVICE_NAME="web"`). Values for Meta keep their text, and
+ * commands keep their quotes.
+ */
+function intended(key: string, value: string): string {
+	const text = value.replace(/\r$/, "");
+	if (!isSetting(key)) return text;
+	const trimmed = text.trim();
+	return key === "check_cmd" || key === "check_script"
+		? trimmed
+		: trimmed.replace(/^"([^"]*)"$|^'([^']*)'$/, "$1$2").trim();
+}
+
+/**
+ * Returns the value of a key; undefined if it is missing or empty, because both mean the same for all keys that control the
+ * registration.
+ */
+export function metadataValue(metadata: Metadata, key: string): string | undefined {
+	return metadata.values.get(key) || undefined;
+}
+
+function keyForPort(
+	key: string,
+	{ innerPort, protocol }: NamedPort,
+	{ portSets }: MetadataSpelling,
+): { readonly name: string | undefined; readonly closeness: Closeness } {
+	if (!portSets) {
+		const match = referenceKey.exec(key);
+		if (match === null) return { name: key, closeness: 0 };
+		return { name: match[1] === String(innerPort) ? match[2] : undefined, closeness: 3 };
+	}
+	const match = portsKey.exec(key);
+	if (match?.[1] === undefined) return { name: key, closeness: 0 };
+	const [, ports, ofProtocol, name] = match;
+	const holds = holdsPort(ports, innerPort) && (ofProtocol === undefined || ofProtocol === protocol);
+	const several = /\D/.test(ports);
+	const closeness = ofProtocol === undefined ? (several ? 1 : 3) : several ? 2 : 4;
+	return { name: holds ? name : undefined, closeness };
+}
+
+/** As in the original registrator, everything that Go's Atoi accepts as a number is a port, including a sign. */
+const referenceKey = /^([+-]?\d{1,18})_(.*)$/s;
+/** Groups: ports, protocol, key. */
+const portsKey = /^(\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*)_(?:(tcp|udp|sctp)_)?(.*)$/s;
+
+function holdsPort(set: string, port: number): boolean {
+	return set.split(",").some((part) => {
+		const [first, last = first] = part.split("-").map(Number);
+		return first !== undefined && last !== undefined && first <= port && port <= last;
+	});
+}
+
+/** Returns whether a value of `SERVICE_*` means "no": `false`, `no`, `off` or `0`, in upper or lower case. */
+export function isOff(value: string | undefined): boolean {
+	return value !== undefined && /^(false|no|off|0)$/i.test(value.trim());
+}
+
+interface DrainResult {
+	/** How long the service drains after its container received the stop signal; 0: it does not drain. */
+	readonly drainMs: number;
+	readonly warnings: readonly string[];
+}
+
+/** Returns the value of `SERVICE_DRAIN` (a duration, or `off`), or else of `-drain`. */
+export function serviceDrain(metadata: Metadata, drainMs: number): DrainResult {
+	const value = metadataValue(metadata, "drain");
+	if (value === undefined) return { drainMs, warnings: [] };
+	if (isOff(value)) return { drainMs: 0, warnings: [] };
+	const own = tryParseDurationMs(value);
+	if (own !== undefined && own >= 0) return { drainMs: own, warnings: [] };
+	return { drainMs, warnings: [`SERVICE_DRAIN: "${value}" is neither a duration such as 10s nor off; ignored`] };
+}

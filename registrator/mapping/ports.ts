@@ -1,0 +1,56 @@
+import type { Container, PortBinding } from "../docker/container.ts";
+
+/** A port of a container that can become a service. */
+export interface ServicePort {
+	readonly innerPort: number;
+	/** `tcp`, `udp` or `sctp`. */
+	readonly protocol: string;
+	/** The host's address and port that lead to it, if there are any. */
+	readonly binding: PortBinding | undefined;
+}
+
+/**
+ * Returns all exposed and published ports, sorted by number and protocol.
+ *
+ * In the host's network, an exposed port is a port of the host. Without a network, or in another container's network, ports
+ * cannot be published, so an exposed port is also used as it is. With `compat` the first binding in Docker's order is used, as in
+ * the original registrator. Otherwise the choice is always the same: IPv4 before IPv6, then the lowest port.
+ */
+export function servicePorts(container: Container, compat: boolean): ServicePort[] {
+	const names = new Set([...container.exposedPorts, ...Object.keys(container.bindings)]);
+	return [...names].flatMap((name) => parsePort(name, container, compat)).sort(byNumberAndProtocol);
+}
+
+/** Returns the numbers of the exposed and published TCP ports, sorted. */
+export function tcpPorts(container: Container): number[] {
+	return servicePorts(container, false).flatMap(({ innerPort, protocol }) => (protocol === "tcp" ? [innerPort] : []));
+}
+
+/** Returns whether ports cannot be published in this network mode: `host`, `none` or `container:X`. */
+function isUnpublishable(networkMode: string): boolean {
+	return networkMode === "host" || networkMode === "none" || networkMode.startsWith("container:");
+}
+
+function parsePort(name: string, container: Container, compat: boolean): ServicePort[] {
+	const match = /^(\d+)(?:\/(\w+))?$/.exec(name);
+	if (match === null) return [];
+	const innerPort = Number(match[1]);
+	const bindings = container.bindings[name] ?? [];
+	// The original registrator treats every port that is not in Docker's list of bindings as a port of the host, whether it is
+	// published or not.
+	const ofHost = compat ? container.bindings[name] === undefined : isUnpublishable(container.networkMode);
+	const binding = ofHost
+		? { hostAddress: "0.0.0.0", hostPort: innerPort }
+		: compat
+			? bindings[0]
+			: [...bindings].sort(byFamilyAndPort)[0];
+	return [{ innerPort, protocol: match[2] ?? "tcp", binding }];
+}
+
+function byNumberAndProtocol(a: ServicePort, b: ServicePort): number {
+	return a.innerPort - b.innerPort || (a.protocol < b.protocol ? -1 : 1);
+}
+
+function byFamilyAndPort(a: PortBinding, b: PortBinding): number {
+	return Number(a.hostAddress.includes(":")) - Number(b.hostAddress.includes(":")) || a.hostPort - b.hostPort;
+}

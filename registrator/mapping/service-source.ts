@@ -1,0 +1,58 @@
+import { BoundedMap } from "../../lib/bounded-map.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Container } from "../docker/container.ts";
+import { type Balancer, withUnconnected } from "./balancers.ts";
+import type { Neighbourhood, Neighbours } from "./labels/index.ts";
+import { isSelected } from "./selection.ts";
+import { type MappingOptions, type MappingResult, servicesFromContainer } from "./services-from-container.ts";
+
+/** Returns the services of a container; `peer` is the container whose network it uses, and `balancers` must be able to reach it. */
+export type ServiceSource = (
+	container: Container,
+	peer: Container | undefined,
+	balancers?: readonly Balancer[],
+	neighbourhood?: Neighbourhood,
+) => Promise<MappingResult>;
+
+/** Renders the value of `-tags` for one container. */
+export interface ForcedTags {
+	render(inspect: unknown): Promise<string>;
+}
+
+/** Maximum number of containers whose last tags are kept. */
+const containersMax = 10_000;
+
+/**
+ * Returns the function that maps containers to services, with the tags of `-tags`. If their template fails for a container, the
+ * original registrator ends (`TAGS_FAILED`, with `compat`). By default the container keeps the last tags that were rendered for
+ * it, or is registered without them, with a warning. If a document of the template could not be fetched, the result is
+ * `incomplete`.
+ */
+export function serviceSource(tags: ForcedTags, options: MappingOptions): ServiceSource {
+	const rendered = new BoundedMap<string, string>({ entriesMax: containersMax });
+	return async (container, peer, balancers = [], neighbourhood = undefined) => {
+		const warnings: string[] = [];
+		let incomplete = false;
+		try {
+			const text = await tags.render(container.inspect);
+			rendered.set(container.id, text);
+		} catch (error) {
+			const message = `container ${container.name}: -tags: ${errorMessage(error)}`;
+			if (options.compat) throw new DiscoError("TAGS_FAILED", message, { cause: error });
+			warnings.push(`${message}; registered ${rendered.has(container.id) ? "with its last" : "without these"} tags`);
+			incomplete = isDocumentFailure(error);
+		}
+		const map = (neighbours?: Neighbours) =>
+			servicesFromContainer(container, peer, rendered.get(container.id) ?? "", { ...options, neighbours });
+		const isNeighbour = options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
+		const found = isNeighbour && neighbourhood !== undefined ? neighbourhood.visit(container, map) : map();
+		const mapped = options.compat ? found : withUnconnected(found, peer ?? container, balancers);
+		return { ...mapped, warnings: [...warnings, ...mapped.warnings], ...(incomplete ? { incomplete } : {}) };
+	};
+}
+
+/** Returns whether a document could not be fetched or was not JSON, so that another attempt can succeed. */
+function isDocumentFailure(error: unknown): boolean {
+	const codes = [errorCode(error), errorCode((error as { readonly cause?: unknown }).cause)];
+	return codes.includes("TAGS_DOCUMENT_FAILED");
+}

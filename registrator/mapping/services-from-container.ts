@@ -1,0 +1,61 @@
+import type { Container } from "../docker/container.ts";
+import { buildService } from "./build-service.ts";
+import { diagnose, explainAbsence } from "./diagnose.ts";
+import { nameServices } from "./name-services.ts";
+import { type MappingOptions, optionsForContainer } from "./options.ts";
+import type { WantedService } from "./registration.ts";
+import { resolveAddresses } from "./resolve-addresses.ts";
+import { selectPorts } from "./select-ports.ts";
+import { isSelected } from "./selection.ts";
+import { parseSettings } from "./settings.ts";
+
+export type { MappingOptions };
+
+export interface MappingResult {
+	readonly services: readonly WantedService[];
+	/** Warnings about settings that were left out or look wrong, with the container's name. */
+	readonly warnings: readonly string[];
+	/** Why the container has no services, with its name; undefined if it has some. */
+	readonly skipped?: string;
+	/** Set if `-only` or `-exclude` leaves the container to another registrator. */
+	readonly isExcluded?: true;
+	/** Set if some information is temporarily missing, so that another attempt is useful. */
+	readonly incomplete?: true;
+}
+
+/**
+ * Returns the services of a container: one for each port that can be reached.
+ *
+ * `peer` is the container whose network it uses, if there is one. `forcedTags` is the text of `-tags`, already rendered
+ * for this container. The behaviour is described in `test/conformance/registrator/README.md`.
+ */
+export function servicesFromContainer(
+	container: Container,
+	peer: Container | undefined,
+	forcedTags: string,
+	given: MappingOptions,
+): MappingResult {
+	const options = optionsForContainer(container, given);
+	if (!isSelected(container, options.only, options.exclude))
+		return { ...skip(container, "-only or -exclude does not select it"), isExcluded: true };
+	if (isOneOffTask(container) && !options.compat) return skip(container, "it is a task of docker compose run");
+
+	const settings = parseSettings(container, options);
+	const ports = selectPorts(container, settings, options);
+	const { resolved, refusals } = resolveAddresses(ports.usable, container, peer, options);
+	const named = nameServices(resolved, container, options);
+	const built = named.map((each) => buildService(each, container, forcedTags, options));
+
+	const warnings = diagnose(settings, ports, built, options).map((text) => `container ${container.name}: ${text}`);
+	if (built.length === 0) return { ...skip(container, explainAbsence(ports, refusals)), warnings };
+	return { services: built.map(({ service }) => service), warnings };
+}
+
+/** `docker compose run` gives a task the variables, labels and health check of a service that it does not provide. */
+function isOneOffTask({ labels }: Container): boolean {
+	return labels["com.docker.compose.oneoff"] === "True";
+}
+
+function skip({ name }: Container, reason: string): MappingResult {
+	return { services: [], warnings: [], skipped: `container ${name} is skipped: ${reason}` };
+}

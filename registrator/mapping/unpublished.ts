@@ -1,0 +1,33 @@
+import { portZeroAdvice } from "../../lib/port-zero.ts";
+import { hasAddress } from "./route-keys.ts";
+import type { ServiceSource } from "./service-source.ts";
+
+/**
+ * Registers the services that only this machine reaches with its address and the port 0. On another machine, the container's own address would
+ * lead to a stranger. Balancers reach them across the link.
+ */
+export function withHiddenAddresses(
+	servicesOf: ServiceSource,
+	ip: string,
+	isBridged: (address: string) => boolean,
+): ServiceSource {
+	return async (container, peer, ...others) => {
+		const mapped = await servicesOf(container, peer, ...others);
+		const { addresses, addresses6 } = peer ?? container;
+		const services = mapped.services.map((service) => {
+			const { address, port, ipv6: _, ...rest } = service;
+			const isOwn = Object.values(addresses).includes(address)
+				? isBridged(address)
+				: Object.values(addresses6).includes(address);
+			return isOwn && port !== 0 ? { ...rest, address: ip, port: 0, local: { address, port } } : service;
+		});
+
+		const unrouted = services.filter(
+			({ local, meta }) => local !== undefined && !hasAddress(new Map(Object.entries(meta))),
+		);
+		const warnings = unrouted.map(
+			({ name, innerPort }) => `container ${container.name}: ${portZeroAdvice(name, ip, String(innerPort))}`,
+		);
+		return { ...mapped, services, warnings: [...mapped.warnings, ...warnings] };
+	};
+}

@@ -1,0 +1,69 @@
+import type { AnnouncedTool, ToolProblem } from "../../client/index.ts";
+import type { Overview } from "../reconcile/types.ts";
+import type { SyncStatus } from "./status.ts";
+
+/** A source of containers. It has no overview until its comparison with the registry has begun. */
+export interface AnnouncedSource {
+	readonly status: SyncStatus;
+	readonly overview: () => Overview | undefined;
+}
+
+/** Returns the state that the agent shows. */
+export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<AnnouncedTool["state"]> {
+	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
+	const containers = overviews.flatMap((overview) => overview.containers);
+	const services = overviews.flatMap((overview) => overview.services);
+	const missing = services.filter(({ state }) => state !== "registered");
+	// A refused service is pending again during each further attempt.
+	const refusals = missing.flatMap(({ id }) => {
+		const reason = sources.map(({ status }) => status.refusals.get(id)).find((found) => found !== undefined);
+		return reason === undefined ? [] : [`the registry refuses the service ${id}: ${reason}`];
+	});
+	const pending = missing.length - refusals.length;
+	const parts = [
+		counted(containers.length, "container"),
+		counted(services.length, "service"),
+		...(pending === 0 ? [] : [`${pending} not registered yet`]),
+		...(refusals.length === 0 ? [] : [`${refusals.length} refused by the registry`]),
+	];
+	const Problems = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
+	const isListed = sources.some(({ status }) => status.dockerListed);
+	return {
+		Ready: isListed && pending === 0 && Problems.length === 0,
+		Summary: parts.join(", "),
+		Files: [],
+		Problems: [...Problems, ...sources.flatMap(({ status }) => containerProblems(status))],
+	};
+}
+
+/** Returns one problem for each crashed container, although a loop that has used up its restarts is found twice. */
+function containerProblems({ crashLoops, crashes }: SyncStatus): readonly ToolProblem[] {
+	const down = crashes?.problems() ?? [];
+	const loops = crashLoops?.problems() ?? [];
+	return [...loops.filter((loop) => !down.some(({ Container }) => Container === loop.Container)), ...down];
+}
+
+function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly ToolProblem[] {
+	if (dockerProblem === undefined) return [];
+	const effect = dockerListed
+		? "Its services stay while their containers run, but changes are missed"
+		: "Its services cannot be registered or confirmed";
+	const sentence = /[.?]$/.test(dockerProblem) ? dockerProblem : `${dockerProblem}.`;
+	return [{ Code: "docker-unreachable", Text: `${sentence} ${effect}` }];
+}
+
+/** Returns one problem for all refusals, because a missing permission concerns every service. */
+function refusalProblems([first, ...others]: readonly string[]): readonly ToolProblem[] {
+	if (first === undefined) return [];
+	return [
+		{
+			Code: "registration-refused",
+			Text: others.length === 0 ? first : `${first} (and ${others.length} more)`,
+			Advice: "Correct the container's SERVICE_* variables, or the permissions of the registrator's token",
+		},
+	];
+}
+
+function counted(count: number, noun: string): string {
+	return `${count} ${noun}${count === 1 ? "" : "s"}`;
+}

@@ -1,0 +1,112 @@
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import type { MetricFamily } from "../../lib/metrics/index.ts";
+import { type Page, plainPage, type StatusServer, serveStatus } from "../../lib/status-server.ts";
+import { parseStatusAddress } from "../options.ts";
+import type { Overview } from "../reconcile/types.ts";
+import { registratorFamilies } from "./metrics.ts";
+import { type CountName, countNames, type SyncStatus } from "./status.ts";
+
+/** The information in `/state` in addition to containers and services. */
+export interface StatusSubject {
+	readonly logger: Logger;
+	readonly version: string;
+	/** Address of the registry, without secrets. */
+	readonly registry: string;
+	readonly sources: readonly StatusSource[];
+}
+
+/** A source of containers. */
+export interface StatusSource {
+	readonly owner: string;
+	/** Address of the source, without secrets. */
+	readonly address: string;
+	readonly status: SyncStatus;
+	/** Returns whether the source currently answers; called for `/ready`. */
+	readonly answers: () => Promise<boolean>;
+	/** Returns the state of the reconciler; undefined until Docker and the registry were reached. */
+	readonly overview: () => Overview | undefined;
+}
+
+/**
+ * Starts the status server: `/health` (the process runs), `/ready` (Docker was listed, its events arrive, the registry answers),
+ * `/metrics` (Prometheus) and `/state` (containers and services as JSON). It is read-only and returns no secrets. Error:
+ * `HTTP_LISTEN`.
+ */
+export async function startStatusServer(address: string, subject: StatusSubject): Promise<StatusServer> {
+	const { host, port } = parseStatusAddress(address);
+	return serveStatus({
+		host,
+		port,
+		logger: subject.logger,
+		page: (path) => pageOf(path, subject),
+		metrics: () => familiesOfSources(subject.sources),
+		listenError: (error) =>
+			new DiscoError("HTTP_LISTEN", `-http: cannot listen on ${host}:${port}: ${errorMessage(error)}`),
+	});
+}
+
+async function pageOf(path: string, subject: StatusSubject): Promise<Page> {
+	switch (path) {
+		case "/health":
+			return plainPage(200, "ok\n");
+		case "/ready": {
+			const missing = [...new Set((await Promise.all(subject.sources.map(notReady))).flat())];
+			return missing.length === 0 ? plainPage(200, "ready\n") : plainPage(503, `${missing.join("\n")}\n`);
+		}
+		case "/state":
+			return { status: 200, type: "application/json", body: `${JSON.stringify(state(subject), undefined, 2)}\n` };
+		default:
+			return plainPage(404, "not found; use /health, /ready, /metrics or /state\n");
+	}
+}
+
+async function notReady({ status, answers, address }: StatusSource): Promise<string[]> {
+	const { dockerConnected, dockerListed, registryReachable } = status;
+	return [
+		...(dockerConnected ? [] : [`not connected to ${address}`]),
+		...(!dockerConnected || (await answers()) ? [] : [`${address} does not answer`]),
+		...(dockerListed ? [] : ["the containers have not been listed yet"]),
+		...(registryReachable ? [] : ["the registry cannot be reached"]),
+	];
+}
+
+function state({ version, registry, sources }: StatusSubject) {
+	return {
+		version,
+		sources: sources.map(({ owner, address, status }) => ({
+			owner,
+			address,
+			connected: status.dockerConnected,
+			listed: status.dockerListed,
+		})),
+		registry: { address: registry, reachable: sources.every(({ status }) => status.registryReachable) },
+		...pictureOf(sources),
+		counts: countsOf(sources),
+	};
+}
+
+function pictureOf(sources: StatusSubject["sources"]): Overview {
+	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
+	return {
+		containers: overviews.flatMap(({ containers }) => containers),
+		services: overviews.flatMap(({ services }) => services),
+	};
+}
+
+function countsOf(sources: StatusSubject["sources"]): Record<CountName, number> {
+	const sum = (name: CountName) => sources.reduce((total, { status }) => total + status.counts[name], 0);
+	return Object.fromEntries(Object.keys(countNames).map((name) => [name, sum(name as CountName)])) as Record<
+		CountName,
+		number
+	>;
+}
+
+/** Returns the current metrics of all sources. */
+export function familiesOfSources(sources: StatusSubject["sources"]): readonly MetricFamily[] {
+	return registratorFamilies(
+		sources.map(({ status }) => status),
+		pictureOf(sources),
+		countsOf(sources),
+	);
+}

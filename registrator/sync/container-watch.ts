@@ -1,0 +1,255 @@
+import { Backoff } from "../../lib/backoff.ts";
+import type { Activity, Clock } from "../../lib/env/index.ts";
+import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { CrashLoops } from "../docker/crash-loops.ts";
+import { Crashes } from "../docker/crashes.ts";
+import type { Docker, DockerEvent, DockerListing } from "../docker/docker.ts";
+import { SharedNetworks } from "../docker/shared-networks.ts";
+import { type Balancer, balancersOf } from "../mapping/balancers.ts";
+import { Neighbourhood } from "../mapping/labels/index.ts";
+import type { ServiceSource } from "../mapping/service-source.ts";
+import type { ListedContainer, Reconciler } from "../reconcile/types.ts";
+import type { ContainerTimes } from "../report/container-times.ts";
+import { createNewsLog } from "../report/deduplicated-log.ts";
+import type { SyncStatus } from "../report/status.ts";
+import { type DeregistrationPolicy, keepsServices } from "./deregistration.ts";
+import { guarded } from "./guarded.ts";
+import { createInspections } from "./inspections.ts";
+
+/** Delay between an event and the next listing, which finds lost events. Engine 20.10 loses some when many containers end together. */
+const settleMs = 1_000;
+const pauseMsFirst = 250;
+/** This is short, because containers may have exchanged their addresses when Docker returns. */
+const pauseMsMax = 1_000;
+
+interface ContainerWatchOptions {
+	readonly docker: Docker;
+	readonly reconciler: Reconciler;
+	readonly servicesOf: ServiceSource;
+	readonly deregistration: DeregistrationPolicy;
+	readonly clock: Clock;
+	readonly logger: Logger;
+	readonly status: SyncStatus;
+	/** Measures how long changes take; absent if nobody reads it. */
+	readonly times?: ContainerTimes;
+	readonly activity?: Activity;
+	/** Whether to follow the health of containers. */
+	readonly conditions: boolean;
+	/** Whether to open the stream again when it ends. */
+	readonly repair: boolean;
+	/** Called when the reconciler has new information. */
+	readonly onNews: () => void;
+	/** Called when a listing after (re)connecting and its inspections are complete. */
+	readonly onListed: () => void;
+	/** Called after each listing with the names of all containers, also of stopped ones. */
+	readonly onExisting?: ((names: readonly string[]) => void) | undefined;
+	/** Called with an error after which the program cannot continue. */
+	readonly onFatal: (error: unknown) => void;
+}
+
+/** Passes information from Docker to the reconciler. */
+interface ContainerWatch {
+	/**
+	 * Follows Docker until `signal` is aborted. With `repair` it always reconnects. Otherwise it fails with
+	 * `DOCKER_EVENTS_ENDED`, or with the error that broke the stream.
+	 */
+	run(signal: AbortSignal): Promise<void>;
+	/** Updates the reconciler with a listing; resolves when the necessary inspections are also complete. */
+	list(options: { readonly missedEvents: boolean }): Promise<void>;
+}
+
+export function createContainerWatch(options: ContainerWatchOptions): ContainerWatch {
+	const { docker, reconciler, clock, logger, repair, conditions, status } = options;
+	/** Messages by container; those about the event stream have the subject `stream`. */
+	const news = createNewsLog(logger);
+	/** Ends the current event stream. */
+	let endStream: ((reason: unknown) => void) | undefined;
+
+	let balancers: readonly Balancer[] = [];
+	const neighbourhood = new Neighbourhood();
+	const sharedNetworks = new SharedNetworks();
+	if (repair) status.crashLoops = new CrashLoops(clock);
+	// Without an activity, the registrator announces nothing, as with -once.
+	if (repair && options.activity !== undefined) status.crashes = new Crashes();
+	const inspections = createInspections({
+		...options,
+		news,
+		neighbourhood,
+		sharedNetworks,
+		crashLoops: status.crashLoops,
+		crashes: status.crashes,
+		balancers: () => balancers,
+	});
+
+	const inspectAgain = (containerIds: readonly string[]) => {
+		if (!repair) return;
+		for (const inspection of containerIds.flatMap((id) => reconciler.changed(id) ?? []))
+			void inspections.add(inspection);
+	};
+
+	/** Remembers the load balancers. If they or their networks have changed, returns the containers to inspect again. */
+	const takeBalancers = (listing: readonly DockerListing[]): readonly string[] => {
+		const before = balancers;
+		balancers = repair ? balancersOf(listing) : [];
+		return JSON.stringify(before) === JSON.stringify(balancers) ? [] : listing.map(({ id }) => id);
+	};
+
+	let settling = false;
+	const listSoon = () => {
+		if (settling) return;
+		settling = true;
+		clock.after(settleMs, () => {
+			settling = false;
+			if (status.dockerConnected) list({ missedEvents: false }).catch((error) => logger.debug(errorMessage(error)));
+		});
+	};
+
+	const onEvent = (event: DockerEvent) =>
+		guarded(logger, `event ${event.kind} of container ${event.containerName}`, () => takeEvent(event));
+
+	const takeEvent = (event: DockerEvent) => {
+		if (event.kind === "update") return;
+		options.activity?.notify();
+		if (repair) listSoon();
+		const { kind, containerId, timeMs } = event;
+		if (kind === "network") {
+			// This event also precedes `die`, whose exit code must decide whether the services of a failed container stay.
+			if (options.deregistration === "always") inspectAgain([containerId]);
+			inspectAgain(sharedNetworks.dependents(containerId));
+			return;
+		}
+
+		status.counts.dockerEvents++;
+		options.times?.event(containerId);
+		logger.debug("docker event", { kind, container: event.containerName });
+		switch (kind) {
+			case "start":
+				status.crashes?.started(containerId);
+				void inspections.add(reconciler.started(containerId, event.containerName, timeMs));
+				return;
+			case "die":
+				status.crashLoops?.died(containerId, event.exitCode ?? 0, timeMs);
+				reconciler.died(containerId, timeMs, keepsServices(options.deregistration, event.exitCode));
+				inspectAgain(sharedNetworks.dependents(containerId));
+				break;
+			case "kill":
+				status.crashes?.signalled(containerId, event.signal, timeMs);
+				if (event.signal !== undefined) reconciler.signalled(containerId, event.signal, timeMs);
+				break;
+			case "replace":
+				reconciler.replacing(containerId, timeMs);
+				break;
+			case "health": {
+				const inspection = conditions ? reconciler.changed(containerId) : undefined;
+				if (inspection !== undefined) void inspections.add(inspection);
+				return;
+			}
+			case "destroy":
+				// The original registrator ignores this event, so the services of a failed container remain forever.
+				if (repair) reconciler.destroyed(containerId);
+				sharedNetworks.forget(containerId);
+				status.crashLoops?.forget(containerId);
+				status.crashes?.forget(containerId);
+				news.say(containerId, []);
+				break;
+		}
+		options.onNews();
+	};
+
+	const listDocker = async () => {
+		try {
+			const keepsFailed = repair && options.deregistration === "on-success";
+			const needsEnded = keepsFailed || options.onExisting !== undefined || status.crashes !== undefined;
+			const all = await docker.list({ ended: needsEnded });
+			options.onExisting?.(all.map(({ name }) => name).sort());
+
+			const failed = status.crashes?.listed(all) ?? [];
+			if (failed.length > 0)
+				guarded(logger, "looking for crashes", () =>
+					inspections.addEnded(failed).then(() => options.activity?.notify()),
+				);
+			return all.filter(({ running }) => running || keepsFailed);
+		} catch (error) {
+			status.dockerProblem = errorMessage(error);
+			// An engine that does not answer probably sends no events either, even if its stream is still open.
+			if (errorCode(error) === "DOCKER_UNREACHABLE") endStream?.(error);
+			throw error;
+		}
+	};
+
+	const list = async ({ missedEvents }: { readonly missedEvents: boolean }) => {
+		const generation = reconciler.listingBegins();
+		const ended = new Set(neighbourhood.ids());
+		const listing = await listDocker();
+		for (const { id, running } of listing) if (running) ended.delete(id);
+		neighbourhood.forget(ended);
+		const listed = listing.flatMap((container) => listedContainer(container, options.deregistration));
+		const necessary = reconciler.dockerListed(generation, listed, { missedEvents });
+		status.counts.dockerListings++;
+		if (status.dockerConnected) status.dockerProblem = undefined;
+		options.onNews();
+		const sharing = repair ? sharedNetworks.outdated(listing) : [];
+		const again = [...inspections.takeUnfinished(), ...sharing, ...takeBalancers(listing)].flatMap(
+			(id) => reconciler.changed(id) ?? [],
+		);
+		await Promise.all([...necessary, ...again].map(inspections.add));
+		const outdated = neighbourhood.outdated().flatMap((id) => reconciler.changed(id) ?? []);
+		if (outdated.length > 0) await Promise.all(outdated.map(inspections.add));
+		status.dockerListed = true;
+	};
+
+	const follow = async (signal: AbortSignal, onOpen: () => void) => {
+		// If a listing fails, the stream is ended too, so that both are tried again together.
+		const both = new AbortController();
+		let failure: unknown;
+		const onFailed = (error: unknown) => {
+			failure ??= error;
+			both.abort();
+		};
+		endStream = repair ? onFailed : undefined;
+		await docker.follow({
+			signal: AbortSignal.any([signal, both.signal]),
+			onOpen: () => {
+				status.dockerConnected = true;
+				status.counts.dockerConnections++;
+				status.crashes?.streamOpened();
+				onOpen();
+				const listed = list({ missedEvents: true });
+				guarded(logger, "comparing with the registry", () => listed.then(options.onListed, onFailed));
+			},
+			onEvent,
+		});
+		if (failure !== undefined) throw failure;
+	};
+
+	return {
+		list,
+		async run(signal) {
+			const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
+			while (!signal.aborted) {
+				const ended = new DiscoError("DOCKER_EVENTS_ENDED", `Docker at ${docker.address} ended its event stream`);
+				const problem = await follow(signal, () => {
+					backoff.reset();
+					news.say("stream", []);
+				}).then(
+					() => ended,
+					(error: unknown) => error,
+				);
+				status.dockerConnected = false;
+				endStream = undefined;
+				if (signal.aborted) return;
+				if (!repair) throw problem;
+				status.dockerProblem = errorMessage(problem);
+				news.say("stream", [{ level: "warn", text: `${errorMessage(problem)}; reconnecting` }]);
+				await backoff.wait(clock, signal);
+			}
+		},
+	};
+}
+
+function listedContainer(listing: DockerListing, policy: DeregistrationPolicy): ListedContainer[] {
+	const { id, name, running, exitCode, digest } = listing;
+	if (running) return [{ id, name, digest, state: "running" }];
+	return exitCode !== undefined && keepsServices(policy, exitCode) ? [{ id, name, digest, state: "kept" }] : [];
+}

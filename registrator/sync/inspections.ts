@@ -1,0 +1,194 @@
+import { errorCode, errorMessage } from "../../lib/errors.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { type Container, parseContainer, restartState, signalNumber, withPlaceholders } from "../docker/container.ts";
+import type { CrashLoops } from "../docker/crash-loops.ts";
+import type { Crashes } from "../docker/crashes.ts";
+import type { Docker } from "../docker/docker.ts";
+import type { SharedNetworks } from "../docker/shared-networks.ts";
+import type { Balancer } from "../mapping/balancers.ts";
+import type { Neighbourhood } from "../mapping/labels/index.ts";
+import type { ServiceSource } from "../mapping/service-source.ts";
+import type { MappingResult } from "../mapping/services-from-container.ts";
+import type { Inspection, Reconciler } from "../reconcile/types.ts";
+import type { ContainerTimes } from "../report/container-times.ts";
+import type { NewsLog } from "../report/deduplicated-log.ts";
+import { guarded } from "./guarded.ts";
+
+/** Maximum number of inspections in progress. Further ones wait, at most one for each container. */
+const inspectionsMax = 8;
+
+/** Reads containers from Docker, and passes their services to the reconciler. */
+export interface Inspections {
+	/** Inspects a container when it is its turn. Resolves when this inspection, or a newer one that replaced it, is complete. */
+	add(inspection: Inspection): Promise<void>;
+	/** Finds out how these containers have ended, one after the other. */
+	addEnded(containerIds: readonly string[]): Promise<void>;
+	/** Returns the containers whose tags are incomplete, so that they are inspected again. Forgets them. */
+	takeUnfinished(): readonly string[];
+}
+
+export function createInspections(options: {
+	readonly docker: Docker;
+	readonly reconciler: Reconciler;
+	readonly servicesOf: ServiceSource;
+	/** Returns the load balancers of the last listing. */
+	readonly balancers: () => readonly Balancer[];
+	readonly neighbourhood: Neighbourhood;
+	readonly sharedNetworks: SharedNetworks;
+	readonly crashLoops: CrashLoops | undefined;
+	readonly crashes: Crashes | undefined;
+	/** Receives messages with the container as their subject. */
+	readonly news: NewsLog;
+	/** Measures how long changes take; absent if nobody reads it. */
+	readonly times?: ContainerTimes;
+	readonly logger: Logger;
+	/** Called when the reconciler has new information. */
+	readonly onNews: () => void;
+	/** Called with an error after which the program cannot continue. */
+	readonly onFatal: (error: unknown) => void;
+}): Inspections {
+	const { docker, reconciler, news, logger } = options;
+	const unfinished = new Set<string>();
+
+	const countRestarts = (container: Container, mapped: MappingResult) => {
+		if (!mapped.isExcluded) options.crashLoops?.inspected(container, listInstances(mapped));
+	};
+
+	/** The ended containers that wait for their inspection, or are being inspected. */
+	const ended = new Set<string>();
+	const inspectEnded = async (containerId: string) => {
+		try {
+			const container = await existing(docker, containerId);
+			if (container === undefined || container.running) return;
+
+			const presumed = await options.servicesOf(withPlaceholders(container), undefined);
+			options.crashes?.ended(container, listInstances(presumed));
+		} catch (error) {
+			const text = `${problemOf(containerId, error)}; whether it has crashed is unknown until the next listing`;
+			news.say(containerId, [{ level: "warn", text }]);
+		} finally {
+			ended.delete(containerId);
+		}
+	};
+
+	const inspect = async (inspection: Inspection) => {
+		const { containerId } = inspection;
+		try {
+			const container = await existing(docker, containerId);
+			if (!container?.running) {
+				reconciler.inspected(inspection, undefined);
+				// A container that crashes at its start is never seen running.
+				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
+					countRestarts(container, await options.servicesOf(withPlaceholders(container), undefined));
+				return;
+			}
+			const peer = await options.sharedNetworks.findOwner(container, (id) => running(docker, id));
+			const mapped = await options.servicesOf(container, peer, options.balancers(), options.neighbourhood);
+			const { services, warnings, skipped, incomplete } = mapped;
+			countRestarts(container, mapped);
+			options.crashes?.running(containerId, listInstances(mapped));
+			if (incomplete === true) unfinished.add(containerId);
+			news.say(containerId, [
+				...warnings.map((text) => ({ level: "warn", text }) as const),
+				...(skipped === undefined ? [] : [{ level: "info", text: skipped } as const]),
+			]);
+			const { name, startedAtMs, stopSignal } = container;
+			options.times?.inspected(
+				containerId,
+				services.map(({ id }) => id),
+			);
+			reconciler.inspected(inspection, { name, startedAtMs, stopSignal: signalNumber(stopSignal), services });
+		} catch (error) {
+			if (errorCode(error) === "TAGS_FAILED") {
+				options.onFatal(error);
+				return;
+			}
+			// The reconciler keeps the container's services unchanged, and the next listing requests another inspection.
+			const text = `${problemOf(containerId, error)}; its registration does not change`;
+			news.say(containerId, [{ level: "warn", text }]);
+		}
+	};
+
+	const problemOf = (containerId: string, error: unknown): string => {
+		// These messages already contain the file and the service.
+		if (errorCode(error)?.startsWith("SOURCE_") === true) return errorMessage(error);
+		const known = reconciler.overview().containers.find(({ id }) => id === containerId);
+		return `container ${known?.name || containerId.slice(0, 12)}: ${errorMessage(error)}`;
+	};
+
+	return {
+		add: createInspectionQueue({ inspect, onDone: options.onNews, logger }).add,
+		async addEnded(containerIds) {
+			const added = containerIds.filter((id) => !ended.has(id));
+			for (const id of added) ended.add(id);
+			for (const id of added) await inspectEnded(id);
+		},
+		takeUnfinished() {
+			const ids = [...unfinished];
+			unfinished.clear();
+			return ids;
+		},
+	};
+}
+
+function listInstances({ services }: MappingResult) {
+	return services.map(({ id, name }) => ({ Service: name, ID: id }));
+}
+
+async function existing(docker: Docker, containerId: string): Promise<Container | undefined> {
+	const answer = await docker.inspect(containerId);
+	return answer === undefined ? undefined : parseContainer(answer);
+}
+
+/** Returns the container if it is running. */
+async function running(docker: Docker, containerId: string): Promise<Container | undefined> {
+	const container = await existing(docker, containerId);
+	return container?.running === true ? container : undefined;
+}
+
+/** Limits how many containers are inspected at the same time. */
+interface InspectionQueue {
+	/** Inspects a container when it is its turn. Resolves when this inspection, or a newer one that replaced it, is complete. */
+	add(inspection: Inspection): Promise<void>;
+}
+
+/** Creates the queue. `inspect` handles its errors itself; `onDone` is called after each inspection. */
+function createInspectionQueue(options: {
+	readonly inspect: (inspection: Inspection) => Promise<void>;
+	readonly onDone: () => void;
+	readonly logger: Logger;
+}): InspectionQueue {
+	/** The newest inspection that is waiting for each container, and the callers that wait for its result. */
+	const queue = new Map<string, { inspection: Inspection; done: (() => void)[] }>();
+	/**
+	 * Containers that are being inspected. Each container is inspected only once at a time, so that an older answer cannot arrive
+	 * after a newer one.
+	 */
+	const underWay = new Set<string>();
+
+	const start = () => {
+		for (const [containerId, { inspection, done }] of queue) {
+			if (underWay.size >= inspectionsMax) return;
+			if (underWay.has(containerId)) continue;
+			queue.delete(containerId);
+			underWay.add(containerId);
+			guarded(options.logger, `following container ${containerId}`, () =>
+				options.inspect(inspection).finally(() => {
+					underWay.delete(containerId);
+					for (const resolve of done) resolve();
+					start();
+					options.onDone();
+				}),
+			);
+		}
+	};
+
+	return {
+		add: (inspection) =>
+			new Promise((resolve) => {
+				const done = queue.get(inspection.containerId)?.done ?? [];
+				queue.set(inspection.containerId, { inspection, done: [...done, resolve] });
+				start();
+			}),
+	};
+}

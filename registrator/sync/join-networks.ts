@@ -1,0 +1,131 @@
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import { InOrder } from "../../lib/in-order.ts";
+import type { Logger } from "../../lib/log/index.ts";
+import { type Container, networkAliases, parseContainer } from "../docker/container.ts";
+import type { Docker } from "../docker/docker.ts";
+import { isAddressKey } from "../mapping/route-keys.ts";
+import type { ServiceSource } from "../mapping/service-source.ts";
+
+/** Docker takes the default route from the network whose name sorts first, and moving the route resets open connections. */
+const homeNetwork = "0-disco";
+/** Marks our connections, so that a later run leaves them, but none that the user has made. */
+const joinedAlias = "disco-joined";
+
+/** Implements `-join-networks`: keeps the load balancer in which the registrator runs in the networks of routed containers. */
+export class JoinedNetworks {
+	readonly #docker: Docker;
+	readonly #logger: Logger;
+	readonly #balancerId: string;
+	readonly #changes = new InOrder();
+	/** The networks that each routed container needs. */
+	readonly #wanted = new Map<string, readonly string[]>();
+	#isClosed = false;
+
+	private constructor(docker: Docker, logger: Logger, balancerId: string) {
+		this.#docker = docker;
+		this.#logger = logger;
+		this.#balancerId = balancerId;
+	}
+
+	/** Finds the load balancer that has one of `ownAddresses`. Errors: `OPTION_INVALID`, and those of Docker. */
+	static async open(docker: Docker, ownAddresses: readonly string[], logger: Logger): Promise<JoinedNetworks> {
+		for (const { id, balancerNetworks } of await docker.list({ ended: false })) {
+			if (balancerNetworks?.includes(homeNetwork) !== true) continue;
+			const { addresses } = parseContainer(await docker.inspect(id));
+			if (!ownAddresses.includes(addresses[homeNetwork] ?? "")) continue;
+			const networks = new JoinedNetworks(docker, logger, id);
+			// A run that was killed has left its connections behind.
+			await networks.#update();
+			return networks;
+		}
+		throw new DiscoError(
+			"OPTION_INVALID",
+			`-join-networks: the registrator must run in a container with the label disco.balancer=true in the network ${homeNetwork}; run "docker network create ${homeNetwork}", and start the container with --network ${homeNetwork}`,
+		);
+	}
+
+	/** Returns the same Docker, but leaves a network when its last routed container has ended. */
+	get docker(): Docker {
+		const docker = this.#docker;
+		const forget = (ids: readonly string[]) => {
+			if (ids.filter((id) => this.#wanted.delete(id)).length > 0) void this.#update();
+		};
+		return {
+			...docker,
+			list: async (options) => {
+				const before = [...this.#wanted.keys()];
+				const listing = await docker.list(options);
+				forget(before.filter((id) => !listing.some((each) => each.id === id && each.running)));
+				return listing;
+			},
+			follow: (options) =>
+				docker.follow({
+					...options,
+					onEvent: (event) => {
+						if (event.kind === "die") forget([event.containerId]);
+						options.onEvent(event);
+					},
+				}),
+		};
+	}
+
+	/** Returns the same source, but joins a container's network before its routes are registered. */
+	joining(servicesOf: ServiceSource): ServiceSource {
+		return async (container, peer, balancers, neighbourhood) => {
+			const mapped = await servicesOf(container, peer, [], neighbourhood);
+			const routed = mapped.services.filter(({ meta }) => Object.keys(meta).some(isAddressKey));
+			if (routed.length === 0 || !container.running) return servicesOf(container, peer, balancers, neighbourhood);
+			const networks = Object.entries((peer ?? container).addresses).flatMap(([network, address]) =>
+				routed.some((service) => service.address === address) ? [network] : [],
+			);
+			this.#wanted.set(container.id, networks);
+			const failures = await this.#update();
+			const warnings = networks.flatMap((network) => failures.get(network) ?? []);
+			return warnings.length === 0
+				? mapped
+				: { ...mapped, warnings: [...mapped.warnings, ...warnings], incomplete: true };
+		};
+	}
+
+	/** Leaves all networks, because the balancer would not start again after one of them was removed. */
+	async close(): Promise<void> {
+		this.#isClosed = true;
+		await this.#update();
+	}
+
+	/** Returns why networks could not be joined, by their name. */
+	#update(): Promise<ReadonlyMap<string, string>> {
+		return this.#changes.run(async () => {
+			const wanted = new Set(this.#isClosed ? [] : [...this.#wanted.values()].flat());
+			const failures = new Map<string, string>();
+			const failed = (network: string, error: unknown) =>
+				failures.set(network, `failed to join the network ${network}: ${errorMessage(error)}`);
+			try {
+				const balancer = parseContainer(await this.#docker.inspect(this.#balancerId));
+				for (const network of wanted) {
+					if (!(network in balancer.addresses)) await this.#join(network).catch((error) => failed(network, error));
+				}
+				await this.#leaveOthers(balancer, wanted);
+			} catch (error) {
+				this.#logger.warn(`failed to update the networks of the load balancer: ${errorMessage(error)}`);
+				for (const network of wanted) failed(network, error);
+			}
+			return failures;
+		});
+	}
+
+	async #join(network: string): Promise<void> {
+		if (network < homeNetwork) throw new Error(`it would take the default route from ${homeNetwork}; rename it`);
+		// The default bridge has no aliases. It is never removed, so the balancer can stay in it.
+		await this.#docker.connect?.(network, this.#balancerId, network === "bridge" ? [] : [joinedAlias]);
+		this.#logger.info("joined a network", { network });
+	}
+
+	async #leaveOthers(balancer: Container, wanted: ReadonlySet<string>): Promise<void> {
+		for (const network of Object.keys(balancer.addresses)) {
+			if (wanted.has(network) || !networkAliases(balancer, network).includes(joinedAlias)) continue;
+			await this.#docker.disconnect?.(network, this.#balancerId);
+			this.#logger.info("left a network", { network });
+		}
+	}
+}

@@ -1,0 +1,90 @@
+import { errorMessage } from "../../lib/errors.ts";
+import { createReconciler } from "../reconcile/reconciler.ts";
+import type { Operation, Reconciler } from "../reconcile/types.ts";
+import { containerOfOwn } from "./container-mark.ts";
+import { createContainerWatch } from "./container-watch.ts";
+import { createRegistryWriter } from "./registry-writer.ts";
+import { reachRegistry, type SyncOptions } from "./sync.ts";
+
+/**
+ * Compares Docker with the registry once and corrects the differences (`-once`). Resolves with the number of services and
+ * containers for which this was not possible. Errors: see `runSync`.
+ */
+export async function runOnce(options: SyncOptions, signal: AbortSignal): Promise<number> {
+	await reachRegistry(options, signal);
+	const reconciler = await pictureOfDocker(options);
+	const writer = createRegistryWriter({ ...options, reconciler, repair: true });
+	try {
+		await writer.compare();
+		await Promise.race([writer.idle(), aborted(signal)]);
+	} finally {
+		writer.close();
+	}
+	return options.status.counts.writeFailures + undecided(reconciler);
+}
+
+/** The changes that `-once` would make. */
+export interface Difference {
+	/** The changes, sorted by id. */
+	readonly lines: readonly string[];
+	/** Number of containers about which Docker did not return enough information. */
+	readonly undecided: number;
+}
+
+/** Returns the changes that would make the registry equal to Docker (`disco-registrator diff`). */
+export async function difference(options: SyncOptions, signal: AbortSignal): Promise<Difference> {
+	await reachRegistry(options, signal);
+	const reconciler = await pictureOfDocker(options);
+	const generation = reconciler.listingBegins();
+	const entries = await options.backend.list();
+	reconciler.registryListed(generation, entries);
+	const present = new Set(entries.map(({ key }) => key));
+	const changes = reconciler
+		.plan(Number.POSITIVE_INFINITY)
+		.filter((change) => change.kind === "deregister" || (change.kind === "register" && !change.again));
+	const lines = changes
+		.sort((a, b) => (a.entry.id < b.entry.id ? -1 : 1))
+		.map((change) => lineOf(change, present.has(change.entry.key)));
+	return { lines, undecided: undecided(reconciler) };
+}
+
+function lineOf(change: Operation, present: boolean): string {
+	const { id, name } = change.entry;
+	if (change.kind !== "register") return `- ${id} ${name}`;
+	const { address, port, tags } = change.service;
+	return `${present ? "~" : "+"} ${id} ${name} ${address}:${port}${tags.length === 0 ? "" : ` [${tags.join(", ")}]`}`;
+}
+
+/** Returns a reconciler that has Docker's listing and the results of all inspections. */
+async function pictureOfDocker(options: SyncOptions): Promise<Reconciler> {
+	const { backend, owner, docker, logger } = options;
+	await docker.ping();
+	const reconciler = createReconciler({
+		entryOf: backend.entryOf,
+		containerOfOwn: (entry) => containerOfOwn(owner, entry, false),
+		repair: true,
+		conditions: backend.conditions !== undefined,
+	});
+	const watch = createContainerWatch({
+		...options,
+		reconciler,
+		repair: true,
+		conditions: false,
+		onNews: () => {},
+		onListed: () => {},
+		onFatal: (error) => logger.error(errorMessage(error)),
+	});
+	await watch.list({ missedEvents: false });
+	return reconciler;
+}
+
+function undecided(reconciler: Reconciler): number {
+	return reconciler.overview().containers.filter(({ phase }) => phase === "inspecting").length;
+}
+
+function aborted(signal: AbortSignal): Promise<void> {
+	return new Promise((resolve) => {
+		if (signal.aborted) resolve();
+		signal.addEventListener("abort", () => resolve(), { once: true });
+	});
+}

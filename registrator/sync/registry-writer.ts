@@ -1,0 +1,209 @@
+import { Backoff } from "../../lib/backoff.ts";
+import type { Clock, Timer } from "../../lib/env/index.ts";
+import { DiscoError, errorMessage } from "../../lib/errors.ts";
+import type { Fields, Logger } from "../../lib/log/index.ts";
+import type { Backend } from "../backends/backend.ts";
+import type { Operation, Outcome, Reconciler } from "../reconcile/types.ts";
+import type { ContainerTimes } from "../report/container-times.ts";
+import { createNewsLog } from "../report/deduplicated-log.ts";
+import type { SyncStatus } from "../report/status.ts";
+import { guarded } from "./guarded.ts";
+
+/** Maximum number of writes in progress; the next one starts when another ends. */
+const operationsMax = 16;
+const pauseMsFirst = 250;
+/** This is short, because a restarted agent does not use its containers until they are registered again. */
+const pauseMsMax = 1_000;
+
+/** Words for the log, and names of the counters. */
+const done = { register: "registered", condition: "health updated", deregister: "deregistered" } as const;
+const verbs = { register: "register", condition: "update health", deregister: "deregister" } as const;
+const counts = { register: "registrations", condition: "conditions", deregister: "deregistrations" } as const;
+
+interface RegistryWriterOptions {
+	readonly backend: Backend;
+	readonly reconciler: Reconciler;
+	readonly clock: Clock;
+	readonly logger: Logger;
+	readonly status: SyncStatus;
+	/** Measures how long changes take; absent if nobody reads it. */
+	readonly times?: ContainerTimes;
+	/** Log lines say "would be" (`-dry`), because the backend does not write. */
+	readonly dry: boolean;
+	/** Whether to retry until an unreachable registry answers. */
+	readonly repair: boolean;
+}
+
+/** Carries out the operations that the reconciler plans. */
+export interface RegistryWriter {
+	/** Starts the planned operations without waiting for them. Call it after any change. */
+	wake(): void;
+	/** Compares the state with the registry and corrects the differences. Failures are logged, and the next call tries again. */
+	reconcile(): Promise<void>;
+	/** Only compares; `wake` then corrects the differences. Fails with the errors of the backend. */
+	compare(): Promise<void>;
+	/** Resolves when no operation is planned or in progress, or when the registry is unreachable. */
+	idle(): Promise<void>;
+	/** Starts no further operations. Can be called several times. */
+	close(): void;
+}
+
+export function createRegistryWriter(options: RegistryWriterOptions): RegistryWriter {
+	const { backend, reconciler, clock, logger, repair, status, dry } = options;
+	const news = createNewsLog(logger);
+	let underWay = 0;
+	let closed = false;
+	/** Set while the registry is unreachable. Nothing is written until a probe succeeds. */
+	let probe: Timer | undefined;
+	let waiting: (() => void)[] = [];
+
+	const wake = () => {
+		if (!closed && probe === undefined && underWay < operationsMax) {
+			for (const operation of reconciler.plan(operationsMax - underWay)) {
+				underWay++;
+				guarded(logger, `writing ${operation.entry.id}`, () => perform(operation));
+			}
+		}
+		if (underWay > 0) return;
+		for (const resolve of waiting) resolve();
+		waiting = [];
+	};
+
+	const perform = async (operation: Operation) => {
+		const outcome = await attempt(operation);
+		underWay--;
+		reconciler.finished(operation, outcome);
+		if (outcome === "unreachable" && repair) goAway();
+		wake();
+	};
+
+	const attempt = async (operation: Operation): Promise<Outcome> => {
+		const { id, name } = operation.entry;
+		const what = `${dry ? "would be " : ""}${done[operation.kind]}`;
+		const isRepeated = operation.kind !== "deregister" && operation.again;
+		const written = isRepeated ? undefined : options.times?.writing(operation.entry, operation.kind === "deregister");
+		try {
+			if (operation.kind === "register") await backend.register(operation.service);
+			else if (operation.kind === "condition") await backend.conditions?.write(operation.entry, operation.change);
+			else await backend.deregister(operation.entry);
+			written?.();
+			status.counts[counts[operation.kind]]++;
+			const level = isRepeated ? "debug" : "info";
+			logger[level](what, { id, service: name, ...fieldsOf(operation) });
+			news.say(id, []);
+			if (operation.kind !== "condition") status.refusals.delete(id);
+			return "done";
+		} catch (error) {
+			status.counts.writeFailures++;
+			// Refused writes are repeated after each comparison, so log them only once.
+			news.say(id, [
+				{
+					level: "error",
+					text: `failed to ${verbs[operation.kind]}: ${errorMessage(error)}`,
+					fields: { id, service: name },
+				},
+			]);
+			if (isUnreachable(error)) return "unreachable";
+			if (operation.kind === "register") status.refusals.set(id, errorMessage(error));
+			return "refused";
+		}
+	};
+
+	const goAway = () => {
+		if (probe !== undefined || closed) return;
+		status.registryReachable = false;
+		logger.warn(`cannot reach ${backend.name}; retrying`);
+		const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
+		const schedule = () => {
+			probe = clock.after(backoff.nextMs(), () => {
+				guarded(logger, "reaching the registry again", async () => {
+					const back = await comeBack();
+					if (closed) return;
+					if (back) {
+						probe = undefined;
+						status.registryReachable = true;
+						logger.info(`reached ${backend.name} again`);
+						wake();
+					} else {
+						schedule();
+					}
+				});
+			});
+		};
+		schedule();
+	};
+
+	/** The registry may have lost its data (for example an agent in development mode), so list it before anything is written. */
+	const comeBack = async (): Promise<boolean> => {
+		try {
+			await backend.ping();
+			await listRegistry();
+			return true;
+		} catch (error) {
+			logger.debug(errorMessage(error));
+			return false;
+		}
+	};
+
+	const listRegistry = async () => {
+		const generation = reconciler.listingBegins();
+		const [entries, draining] = await Promise.all([backend.list(), backend.conditions?.draining()]);
+		status.counts.registryListings++;
+		for (const { id, name } of reconciler.registryListed(generation, entries, draining)) {
+			logger.warn(
+				"another registrator has the same owner name and registers this service again; give each its own name with -owner",
+				{
+					id,
+					service: name,
+				},
+			);
+		}
+		reconciler.forgetRefusals();
+	};
+
+	return {
+		wake,
+		compare: listRegistry,
+		async reconcile() {
+			if (closed || probe !== undefined) return;
+			try {
+				await listRegistry();
+				news.say("", []);
+			} catch (error) {
+				news.say("", [{ level: "error", text: errorMessage(error) }]);
+				if (isUnreachable(error)) goAway();
+			}
+			wake();
+		},
+		idle: () =>
+			new Promise((resolve) => {
+				waiting.push(resolve);
+				wake();
+			}),
+		close() {
+			closed = true;
+			probe?.cancel();
+		},
+	};
+}
+
+/** Returns whether the registry did not answer, as opposed to refusing the request. */
+function isUnreachable(error: unknown): boolean {
+	return error instanceof DiscoError && error.retryable && error.code !== "HTTP_STATUS";
+}
+
+function fieldsOf(operation: Operation): Fields {
+	switch (operation.kind) {
+		case "register":
+			return { address: operation.service.address, port: operation.service.port };
+		case "condition": {
+			const { drain, health } = operation.change;
+			return {
+				...(drain === undefined ? {} : { draining: drain !== "ended" }),
+				...(health === undefined ? {} : { health: health.status }),
+			};
+		}
+		case "deregister":
+			return {};
+	}
+}
