@@ -6,7 +6,7 @@
  */
 
 import { type CheckContent, StateStore } from "../agent/state/index.ts";
-import { withoutPause } from "../lib/steps.ts";
+import { withoutPause } from "../lib/async/steps.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 9);

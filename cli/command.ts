@@ -1,6 +1,6 @@
 import { hidePasswords } from "../lib/api/verdict/hide-secrets.ts";
 import { DiscoError } from "../lib/errors.ts";
-import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/flags.ts";
+import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
 import { clientFlags } from "./input/connection-flags.ts";
 import { type LiteralArguments, parseCommandLine } from "./input/late-options.ts";
 import { adviceFor } from "./output/error-advice.ts";

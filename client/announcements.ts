@@ -1,7 +1,7 @@
 import { hostname } from "node:os";
 import { isDeepStrictEqual } from "node:util";
 import type { Announcement } from "../lib/api/index.ts";
-import { Backoff } from "../lib/backoff.ts";
+import { Backoff } from "../lib/async/backoff.ts";
 import { untilBeatMs } from "../lib/env/beat.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { HttpStatusError, isHttpStatus } from "./errors.ts";

@@ -1,5 +1,5 @@
 import { DiscoError } from "../lib/errors.ts";
-import { parseBool } from "../lib/flags.ts";
+import { parseBool } from "../lib/options/flags.ts";
 import type { ClientOptions, ClientTls } from "./options.ts";
 import { trustProfile } from "./profile.ts";
 import { checkedToken, readTokenFile } from "./token.ts";

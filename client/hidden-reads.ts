@@ -1,5 +1,5 @@
 import type { AclAuthorizationRequest } from "../lib/api/index.ts";
-import { BoundedMap } from "../lib/bounded-map.ts";
+import { BoundedMap } from "../lib/collections/bounded-map.ts";
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Client } from "./client.ts";

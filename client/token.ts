@@ -1,7 +1,7 @@
 import { statSync } from "node:fs";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
-import { printedSecret } from "../lib/printed-secret.ts";
+import { printedSecret } from "../lib/options/printed-secret.ts";
 
 /** Maximum size of a token file; a larger file is certainly another one. */
 const fileBytesMax = 64 * 1024;

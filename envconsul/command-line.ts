@@ -1,9 +1,9 @@
 import { parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
-import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/flags.ts";
-import { ignoredOptions } from "../lib/ignored-options.ts";
+import { type FlagSpecs, flagsHelp, type ParsedFlags, parseFlags } from "../lib/options/flags.ts";
+import { ignoredOptions } from "../lib/options/ignored-options.ts";
+import { withQuotingAdvice } from "../lib/options/quoting-advice.ts";
 import { isNoSignal } from "../lib/process/signal-name.ts";
-import { withQuotingAdvice } from "../lib/quoting-advice.ts";
 import { vaultFlags, vaultLayerOf } from "../lib/secrets/flags.ts";
 import { type Layer, parseWait } from "./config-schema.ts";
 import { parseSignal } from "./signal-name.ts";

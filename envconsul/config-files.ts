@@ -1,5 +1,6 @@
 import { statSync } from "node:fs";
 import { join } from "node:path";
+import { withoutPause } from "../lib/async/steps.ts";
 import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import {
 	decodeObject,
@@ -10,7 +11,6 @@ import {
 } from "../lib/hcl/index.ts";
 import { configNames } from "../lib/node/config-directory.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
-import { withoutPause } from "../lib/steps.ts";
 import { configSchema, type Layer } from "./config-schema.ts";
 
 /** Maximum size of a configuration file; a larger file was probably named by mistake. */

@@ -1,8 +1,8 @@
 import { parseBasicAuth } from "../client/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { type Decoded, field, invalidValue } from "../lib/hcl/index.ts";
+import { tryParseWait } from "../lib/options/wait.ts";
 import { autoAuthBlock, retryBlock, sslBlock, transportBlock, vaultBlock } from "../lib/secrets/blocks.ts";
-import { tryParseWait } from "../lib/wait.ts";
 
 /** A command as a list of words. A single word that contains spaces is a command line for the shell. */
 const command = field.custom<readonly string[]>((node, path) => {

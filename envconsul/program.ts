@@ -1,10 +1,10 @@
 import { rmSync, writeFileSync, writeSync } from "node:fs";
 import { clientOptionsFromEnvironment, withToolAccess } from "../client/index.ts";
 import { DiscoError, errorMessage } from "../lib/errors.ts";
-import { parseBool } from "../lib/flags.ts";
 import { createLogger, type Logger } from "../lib/log/index.ts";
 import { openSyslog } from "../lib/log/syslog.ts";
 import { nodeClock } from "../lib/node/clock.ts";
+import { parseBool } from "../lib/options/flags.ts";
 import { zombieWarning } from "../lib/process/process-one.ts";
 import { onSignal } from "../lib/process/terminal-signals.ts";
 import { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
@@ -98,7 +98,7 @@ async function startReports(config: Config, runner: Runner, logger: Logger): Pro
 	const [{ startStatusServer }, { envFamilies }, { startTelemetry }] = await Promise.all([
 		import("./status-server.ts"),
 		import("./metrics.ts"),
-		import("../lib/start-telemetry.ts"),
+		import("../lib/telemetry/start.ts"),
 	]);
 	const closeServer =
 		config.http === undefined ? () => {} : await startStatusServer(config.http, () => runner.status(), logger);

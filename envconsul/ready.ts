@@ -1,6 +1,6 @@
 import { get } from "node:http";
 import { connect } from "node:net";
-import { Backoff } from "../lib/backoff.ts";
+import { Backoff } from "../lib/async/backoff.ts";
 import type { Clock } from "../lib/env/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 

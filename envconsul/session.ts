@@ -1,8 +1,8 @@
 import { type Client, createClient, refuseHiddenReads } from "../client/index.ts";
 import { type Clock, createQuiescence, type Random } from "../lib/env/index.ts";
-import { hiddenEntriesLog } from "../lib/hidden-entries.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
+import { hiddenEntriesLog } from "../lib/tools/hidden-entries.ts";
 import { announcedState, nameOf } from "./announcement.ts";
 import type { Config } from "./config.ts";
 import { answeredSources, type SourceAnswer } from "./environment.ts";

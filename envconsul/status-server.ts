@@ -1,7 +1,7 @@
 import { DiscoError, errorMessage } from "../lib/errors.ts";
-import { tryParseListenAddress } from "../lib/listen-address.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { type Page, plainPage, serveStatus } from "../lib/status-server.ts";
+import { tryParseListenAddress } from "../lib/net/listen-address.ts";
+import { type Page, plainPage, serveStatus } from "../lib/tools/status-server.ts";
 import { type EnvStatus, envFamilies } from "./metrics.ts";
 
 /**

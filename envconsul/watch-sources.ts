@@ -3,7 +3,7 @@ import type { KvPair, ServiceEntry } from "../lib/api/index.ts";
 import type { Clock, Random } from "../lib/env/index.ts";
 import type { DiscoError } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
-import { createRefusals } from "../lib/refusals.ts";
+import { createRefusals } from "../lib/tools/refusals.ts";
 import type { Config } from "./config.ts";
 import type { Pair, SourceAnswer } from "./environment.ts";
 import { chooseInstance, type Instance } from "./service-links.ts";

@@ -1,7 +1,7 @@
 import type { ChildProcess } from "node:child_process";
 import { EventEmitter } from "node:events";
 import { isDeepStrictEqual } from "node:util";
-import type { ContainerService, LocalContainers } from "../lib/container-instances.ts";
+import type { ContainerService, LocalContainers } from "../lib/catalog/container-instances.ts";
 import type { FromBalancer, ToBalancer } from "../lib/process/edge-start.ts";
 import type { WantedEntry } from "../registrator/reconcile/types.ts";
 

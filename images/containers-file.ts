@@ -1,5 +1,5 @@
 import { renameSync, writeFileSync } from "node:fs";
-import type { LocalContainers } from "../lib/container-instances.ts";
+import type { LocalContainers } from "../lib/catalog/container-instances.ts";
 import { errorMessage } from "../lib/errors.ts";
 
 /** Returns a function that saves the containers for `disco routes`. No route depends on this file, so it is not synced. */

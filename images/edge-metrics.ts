@@ -4,7 +4,7 @@ import { basename, dirname, join } from "node:path";
 import { errorMessage } from "../lib/errors.ts";
 import { familiesOf, type MetricFamily, type MetricTable, processMetrics } from "../lib/metrics/index.ts";
 import { metricsSocket, readMetrics } from "../lib/metrics/socket.ts";
-import { plainPage, serveStatus } from "../lib/status-server.ts";
+import { plainPage, serveStatus } from "../lib/tools/status-server.ts";
 
 export const edgeMetrics = {
 	disco_edge_program_up: { type: "gauge", help: "1 when the page has the metrics of this program." },

@@ -1,7 +1,7 @@
 import { chmodSync, chownSync, existsSync, mkdirSync } from "node:fs";
 import { isIP } from "node:net";
 import { DiscoError } from "../lib/errors.ts";
-import { tryParseListenAddress } from "../lib/listen-address.ts";
+import { tryParseListenAddress } from "../lib/net/listen-address.ts";
 import { parseReceivers } from "../lib/notify/receivers.ts";
 import { routeAddressText } from "../lib/routes/address.ts";
 import { namedNetworks, parseNetwork } from "../lib/routes/network.ts";

@@ -1,6 +1,6 @@
 import { isIPv4 } from "node:net";
 import { DiscoError } from "../lib/errors.ts";
-import { type Interfaces, isPublicAddress, machineAddresses, privateAddresses } from "../lib/machine-addresses.ts";
+import { type Interfaces, isPublicAddress, machineAddresses, privateAddresses } from "../lib/net/machine-addresses.ts";
 
 /** Whether disco-edge runs alone, has created a cluster, or has joined one. */
 export type EdgeMode = "single" | "init" | "join";

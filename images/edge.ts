@@ -1,5 +1,5 @@
 import { chownSync, existsSync, mkdirSync } from "node:fs";
-import { localContainersFile } from "../lib/container-instances.ts";
+import { localContainersFile } from "../lib/catalog/container-instances.ts";
 import { nodeClock } from "../lib/node/index.ts";
 import { type EdgeStart, edgeStartVariable } from "../lib/process/edge-start.ts";
 import type { SelfRestart } from "../registrator/outage/index.ts";

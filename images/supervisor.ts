@@ -1,7 +1,7 @@
-import { Backoff } from "../lib/backoff.ts";
+import { Backoff } from "../lib/async/backoff.ts";
+import { keepRunning } from "../lib/async/restart-loop.ts";
 import { type Clock, pause } from "../lib/env/index.ts";
 import { errorMessage } from "../lib/errors.ts";
-import { keepRunning } from "../lib/restart-loop.ts";
 
 /** A program of an image. */
 export interface Program {

@@ -1,7 +1,7 @@
 import { createReadStream, existsSync, readdirSync, statSync } from "node:fs";
 import { pipeline } from "node:stream/promises";
 import { DiscoError } from "../lib/errors.ts";
-import { encodeTar, tarFrame } from "../lib/tar.ts";
+import { encodeTar, tarFrame } from "../lib/formats/tar.ts";
 import { version } from "../lib/version.ts";
 
 const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];

@@ -1,5 +1,5 @@
 import type { Client } from "../client/index.ts";
-import { isContainerOf, unconfirmedCheck, unconfirmedPrefix } from "../lib/container-instances.ts";
+import { isContainerOf, unconfirmedCheck, unconfirmedPrefix } from "../lib/catalog/container-instances.ts";
 
 /**
  * Keeps other machines away from an owner's containers until they are registered again. disco-edge does this when it stops, because Docker may

@@ -1,7 +1,7 @@
 import { DiscoError } from "../lib/errors.ts";
-import { type FlagSpecs, flagsHelp, parseFlags } from "../lib/flags.ts";
-import { tryParseListenAddress } from "../lib/listen-address.ts";
 import { type LogFormat, type LogLevel, logLevels, parseLogFormat, parseLogLevel } from "../lib/log/index.ts";
+import { tryParseListenAddress } from "../lib/net/listen-address.ts";
+import { type FlagSpecs, flagsHelp, parseFlags } from "../lib/options/flags.ts";
 import { type LabelDialect, parseDialects, type TraefikSettings, traefikSettings } from "./mapping/labels/index.ts";
 import { type MetadataSpelling, metadataSpelling } from "./mapping/metadata.ts";
 import { type ContainerPattern, parsePattern } from "./mapping/selection.ts";

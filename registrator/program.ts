@@ -3,7 +3,7 @@ import { Activity } from "../lib/env/index.ts";
 import { errorCode, errorMessage } from "../lib/errors.ts";
 import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/index.ts";
-import { startTelemetry } from "../lib/start-telemetry.ts";
+import { startTelemetry } from "../lib/telemetry/start.ts";
 import { version } from "../lib/version.ts";
 import { dryBackend } from "./backends/dry.ts";
 import { openBackend } from "./backends/open.ts";

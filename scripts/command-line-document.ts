@@ -9,7 +9,7 @@ import { runCommandLine } from "../cli/command-line.ts";
 import { routes } from "../cli/commands/routes.ts";
 import { clientFlags } from "../cli/input/connection-flags.ts";
 import { usage as envHelp } from "../envconsul/command-line.ts";
-import { flagsHelp } from "../lib/flags.ts";
+import { flagsHelp } from "../lib/options/flags.ts";
 import { helpText as registratorHelp } from "../registrator/options.ts";
 import { balancerCommand } from "../template/balancer/command.ts";
 import { helpText as templateHelp } from "../template/config/flags.ts";

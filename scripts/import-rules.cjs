@@ -18,6 +18,7 @@ module.exports = {
 	"template/gotmpl": ["lib"],
 	envconsul: ["client", "template/gotmpl", "lib"],
 	images: ["registrator", "client", "lib"],
+	"agent/util": ["lib"],
 	"agent/state": ["lib"],
 	"agent/raft": ["lib"],
 	"agent/etcd": ["agent/raft", "lib"],

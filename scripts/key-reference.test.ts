@@ -9,8 +9,8 @@ import { parseCommandLine as parseEnvOptions } from "../envconsul/command-line.t
 import { configFrom, mergeLayers } from "../envconsul/config.ts";
 import { configSchema } from "../envconsul/config-schema.ts";
 import { errorCode, errorMessage } from "../lib/errors.ts";
-import { parseFlags } from "../lib/flags.ts";
 import { decodeObject, parseConfig } from "../lib/hcl/index.ts";
+import { parseFlags } from "../lib/options/flags.ts";
 import { parseConfigLayer } from "../template/config/file-schema.ts";
 import { optionSpecs } from "../template/config/flags.ts";
 import { loadConfigText } from "../template/config/index.ts";
@@ -160,7 +160,7 @@ it("the variables of disco-edge each have an entry, and there are no others", ()
 	const sources = readdirSync("images")
 		.filter((name) => /^edge.*(?<!\.test)\.ts$/.test(name))
 		.map((name) => `images/${name}`)
-		.concat("lib/telemetry-destinations.ts", "template/balancer/command.ts");
+		.concat("lib/telemetry/destinations.ts", "template/balancer/command.ts");
 	const variablesIn = (text: string) => text.match(/\bDISCO_\w*[A-Z\d]\b/g) ?? [];
 	/** The programs of the image set these for each other. */
 	const internal = ["DISCO_CONTAINER_OWNER", "DISCO_METRICS_SOCKETS", "DISCO_REGISTRATOR_WAIT_FOR_DOCKER"];

@@ -1,5 +1,5 @@
+import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
 import { withoutEnds } from "../../lib/text/index.ts";
-import { hideAddressSecrets } from "../../lib/url-secrets.ts";
 
 /** An error whose text is copied unchanged into the check's output. */
 export class CheckUrlError extends Error {}

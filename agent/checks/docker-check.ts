@@ -1,7 +1,7 @@
 import type Docker from "dockerode";
+import { createLimit } from "../../lib/async/timeout-signal.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { createLimit } from "../../lib/limit.ts";
 import { createExecOutput } from "./docker-output.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan, timeoutMsDefault } from "./plan.ts";
 import { capturedText, createTailBuffer } from "./tail-buffer.ts";

@@ -1,6 +1,6 @@
 import type { ServiceError } from "@grpc/grpc-js";
 import { errorMessage } from "../../lib/errors.ts";
-import { hostPort } from "../../lib/ip-address.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import { clientTls } from "../../lib/tls/index.ts";
 import { dialText } from "./go-errors.ts";
 import { type Outcome, type OwnTls, type ProbePlan, type TlsProbe, timeoutMsDefault } from "./plan.ts";

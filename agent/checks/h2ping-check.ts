@@ -1,8 +1,8 @@
 import type { ClientHttp2Session } from "node:http2";
 import type { Socket } from "node:net";
+import { createLimit } from "../../lib/async/timeout-signal.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { createLimit } from "../../lib/limit.ts";
-import { hideAddressSecrets } from "../../lib/url-secrets.ts";
+import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
 import { dial } from "./dial.ts";
 import { dialText } from "./go-errors.ts";
 import { type Outcome, type TlsProbe, timeoutMsDefault } from "./plan.ts";

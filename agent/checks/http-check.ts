@@ -1,10 +1,10 @@
 import { request as httpRequest, type IncomingMessage } from "node:http";
 import { request as httpsRequest } from "node:https";
 import type { Duplex } from "node:stream";
+import { createLimit } from "../../lib/async/timeout-signal.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { createLimit } from "../../lib/limit.ts";
+import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
 import { clientTls } from "../../lib/tls/index.ts";
-import { hideAddressSecrets } from "../../lib/url-secrets.ts";
 import { CheckUrlError, parseCheckUrl } from "./check-url.ts";
 import { dialText } from "./go-errors.ts";
 import {

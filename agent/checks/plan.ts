@@ -1,9 +1,9 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
-import type { ProbePlan } from "../../lib/probe-plan.ts";
 import { attemptMs } from "../../lib/start/connect-attempts.ts";
 import type { TlsFiles } from "../../lib/tls/index.ts";
+import type { ProbePlan } from "../util/probe-plan.ts";
 
-export { type DockerPlan, outputSizeBytesDefault, type ProbePlan, type TlsPlan } from "../../lib/probe-plan.ts";
+export { type DockerPlan, outputSizeBytesDefault, type ProbePlan, type TlsPlan } from "../util/probe-plan.ts";
 
 export interface Outcome {
 	readonly status: CheckStatus;

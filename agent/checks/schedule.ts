@@ -1,9 +1,9 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
-import { Backoff } from "../../lib/backoff.ts";
+import { Backoff } from "../../lib/async/backoff.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { hideUrlSecrets } from "../../lib/url-secrets.ts";
+import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
 import { createThreshold } from "./schedule-threshold.ts";
 

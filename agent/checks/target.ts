@@ -1,5 +1,5 @@
 import { isIPv6 } from "node:net";
-import { hideAddressSecrets } from "../../lib/url-secrets.ts";
+import { hideAddressSecrets } from "../../lib/net/url-secrets.ts";
 
 export interface Target {
 	readonly host: string;

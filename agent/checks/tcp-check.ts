@@ -1,4 +1,4 @@
-import { createLimit } from "../../lib/limit.ts";
+import { createLimit } from "../../lib/async/timeout-signal.ts";
 import { dial } from "./dial.ts";
 import { dialText } from "./go-errors.ts";
 import { type TlsProbe, timeoutMsDefault } from "./plan.ts";

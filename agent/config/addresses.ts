@@ -1,7 +1,7 @@
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
 import { DiscoError } from "../../lib/errors.ts";
-import { isPrivateIpv4, privateAddresses } from "../../lib/machine-addresses.ts";
+import { isPrivateIpv4, privateAddresses } from "../../lib/net/machine-addresses.ts";
 
 /** Returns whether an address is `0.0.0.0` or `::`, which mean all addresses of the machine. */
 export function isAnyAddress(address: string): boolean {

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { outputSizeBytesDefault } from "../../lib/probe-plan.ts";
+import { outputSizeBytesDefault } from "../util/probe-plan.ts";
 import type { Fragment } from "./keys.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 

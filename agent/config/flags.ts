@@ -1,4 +1,4 @@
-import type { FlagSpecs, parseFlags } from "../../lib/flags.ts";
+import type { FlagSpecs, parseFlags } from "../../lib/options/flags.ts";
 import type { Fragment } from "./keys.ts";
 
 /** The options of `disco agent`. `flagsFragment` converts those that have a configuration key. */

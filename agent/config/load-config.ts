@@ -1,8 +1,8 @@
 import { resolve } from "node:path";
 import type { InterfaceAddress } from "../../lib/address-templates/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { parseFlags } from "../../lib/flags.ts";
 import { parseReceivers } from "../../lib/notify/receivers.ts";
+import { parseFlags } from "../../lib/options/flags.ts";
 import type { Identity } from "../security/identity/index.ts";
 import { aclConfig } from "./acl.ts";
 import { hostAddresses, singleAddress } from "./addresses.ts";

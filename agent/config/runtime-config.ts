@@ -1,7 +1,7 @@
 import type { LogFormat, LogLevel, ModuleLevels } from "../../lib/log/index.ts";
 import type { SocketRights } from "../../lib/node/index.ts";
 import type { Receiver } from "../../lib/notify/receivers.ts";
-import type { Destination } from "../../lib/telemetry-destinations.ts";
+import type { Destination } from "../../lib/telemetry/destinations.ts";
 import type { Identity } from "../security/identity/index.ts";
 import type { AclConfig } from "./acl.ts";
 import type { BackupConfig } from "./backup.ts";

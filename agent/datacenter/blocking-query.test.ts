@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
+import { inSlices } from "../../lib/async/in-slices.ts";
 import { hurriedClock } from "../../lib/env/testing/hurried-clock.ts";
 import { FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
-import { inSlices } from "../../lib/in-slices.ts";
 import { StateStore } from "../state/index.ts";
 import { createBlockingQueries } from "./blocking-query.ts";
 

@@ -1,9 +1,9 @@
-import { createDeadlines, type Deadlines, type Waiting } from "../../lib/deadlines.ts";
+import type { MaybeLater } from "../../lib/async/in-slices.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import type { MaybeLater } from "../../lib/in-slices.ts";
 import type { EndSignal, ReadOptions } from "../endpoints/index.ts";
 import { type QueryResult, WatchSet } from "../state/index.ts";
+import { createDeadlines, type Deadlines, type Waiting } from "../util/deadlines.ts";
 
 /** Limits the blocking queries that wait at the same time; further ones are refused with `WAITERS_TOO_MANY`. */
 const waitersMaxDefault = 100_000;

@@ -1,5 +1,5 @@
+import { andThen, inSlices } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { andThen, inSlices } from "../../lib/in-slices.ts";
 import { type CatalogEndpoints, type Datacenters, originOf, type Server } from "../endpoints/index.ts";
 import { instanceSelector } from "./select.ts";
 

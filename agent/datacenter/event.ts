@@ -1,6 +1,6 @@
 import { type Clock, type Random, uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { compileRe2, groupsOfMatch } from "../../lib/re2.ts";
+import { compileRe2, groupsOfMatch } from "../../lib/text/re2.ts";
 import {
 	datacenterUnknown,
 	type EndSignal,

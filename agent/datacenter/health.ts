@@ -1,5 +1,5 @@
-import { andThen, inSlices, type MaybeLater } from "../../lib/in-slices.ts";
-import { withoutPause } from "../../lib/steps.ts";
+import { andThen, inSlices, type MaybeLater } from "../../lib/async/in-slices.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
 import type { HealthEndpoints, Server } from "../endpoints/index.ts";
 import type { InstanceRecord, QueryResult, WatchSet } from "../state/index.ts";
 import { instanceSelector } from "./select.ts";

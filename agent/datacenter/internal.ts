@@ -1,5 +1,5 @@
-import { inSlices, type MaybeLater } from "../../lib/in-slices.ts";
-import { withoutPause } from "../../lib/steps.ts";
+import { inSlices, type MaybeLater } from "../../lib/async/in-slices.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
 import {
 	createOverview,
 	type InternalEndpoints,

@@ -1,5 +1,5 @@
+import type { Steps } from "../../lib/async/steps.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
-import type { Steps } from "../../lib/steps.ts";
 import type { KvPage, KvPageEntry, KvPageQuestion } from "../endpoints/index.ts";
 import type { KvRecord } from "../state/index.ts";
 

@@ -1,9 +1,9 @@
+import { withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
-import { sameBytes } from "../../lib/same-bytes.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import type { KvChange, KvChanged, KvChangeRights, KvImported } from "../endpoints/index.ts";
 import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
+import { sameBytes } from "../util/same-bytes.ts";
 
 /**
  * Number of writes in one change. Applying one takes up to ten microseconds, during which the server does nothing else. Deleting a folder

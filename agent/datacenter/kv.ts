@@ -1,5 +1,5 @@
+import { inSlices } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { inSlices } from "../../lib/in-slices.ts";
 import { type KvEndpoints, type Leadership, originOf, requireLeads, type Server } from "../endpoints/index.ts";
 import type { KvHistoryRule } from "../state/index.ts";
 import { changeKeys } from "./kv-change.ts";

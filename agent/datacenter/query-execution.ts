@@ -1,5 +1,5 @@
+import { flatMapInSteps, type Steps } from "../../lib/async/steps.ts";
 import { type Random, shuffle } from "../../lib/env/index.ts";
-import { flatMapInSteps, type Steps } from "../../lib/steps.ts";
 import type { CoordinateRecord, InstanceRecord, QueryService, StringMap } from "../state/index.ts";
 import { sortNear } from "./near.ts";
 

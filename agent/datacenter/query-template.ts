@@ -2,7 +2,7 @@
 
 import type { RE2JS } from "re2js";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { compileRe2, groupsOfMatch, type Re2Budget } from "../../lib/re2.ts";
+import { compileRe2, groupsOfMatch, type Re2Budget } from "../../lib/text/re2.ts";
 import type { PreparedQueryContent, PreparedQueryRecord, QueryService, StringMap } from "../state/index.ts";
 
 /** The values that a template's `${...}` can refer to. */

@@ -1,7 +1,7 @@
+import { inSlices } from "../../lib/async/in-slices.ts";
 import { tryParseDurationMs } from "../../lib/duration.ts";
 import { type Random, shuffle, uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { inSlices } from "../../lib/in-slices.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type {
 	Datacenters,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { formatIpAddress } from "../../lib/ip-address.ts";
+import { formatIpAddress } from "../../lib/net/ip-address.ts";
 import type { InstanceRecord, ServiceAddress, StringMap } from "../endpoints/index.ts";
 import { type AnswerContext, namesToFollow, serviceAddressAnswers, serviceSrvAnswers } from "./answers.ts";
 import { type DnsRecord, recordType } from "./records.ts";

@@ -1,4 +1,4 @@
-import { formatIpAddress, type IpAddress, ipAddressHex, parseIpAddress } from "../../lib/ip-address.ts";
+import { formatIpAddress, type IpAddress, ipAddressHex, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { DnsConfig } from "../config/index.ts";
 import type { CheckRecord, InstanceRecord, NodeRecord, ServiceAddress, StringMap } from "../endpoints/index.ts";
 import type { ReportLeftOut } from "./left-out.ts";

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { DnsConfig } from "../config/index.ts";
 import type { ConsumerLog, LookupPeriod } from "../datacenter/index.ts";
 import type { InstanceRecord, ReadOptions } from "../endpoints/index.ts";

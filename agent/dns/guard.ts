@@ -1,7 +1,7 @@
-import { ClientRates } from "../../lib/client-rates.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DnsConfig } from "../config/index.ts";
+import { ClientRates } from "../util/client-rates.ts";
 import { decodeQuery, headerBytes } from "./message.ts";
 import { recordType, responseCode } from "./records.ts";
 import type { Transport } from "./recursor.ts";

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Logger } from "../../lib/log/index.ts";
 
 /** Called with each instance or node that an answer cannot contain, and the reason. */

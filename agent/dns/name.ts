@@ -1,4 +1,4 @@
-import type { IpAddress } from "../../lib/ip-address.ts";
+import type { IpAddress } from "../../lib/net/ip-address.ts";
 import { recordType } from "./records.ts";
 
 /** The meaning of a name inside the zone. Texts are in lower case. `datacenter` is empty for the agent's own. */

@@ -1,4 +1,4 @@
-import { type IpAddress, ipAddressHex } from "../../lib/ip-address.ts";
+import { type IpAddress, ipAddressHex } from "../../lib/net/ip-address.ts";
 import type { InstanceRecord, NodeRecord } from "../endpoints/index.ts";
 import {
 	type AnswerContext,

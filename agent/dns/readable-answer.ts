@@ -1,5 +1,5 @@
 import type { DnsAnswer, DnsAnswerRecord, DnsQuestionType } from "../../lib/api/index.ts";
-import { formatIpAddress } from "../../lib/ip-address.ts";
+import { formatIpAddress } from "../../lib/net/ip-address.ts";
 import { type LookupContext, lookUp } from "./lookup.ts";
 import { zoneNameOf } from "./name.ts";
 import { type DnsRecord, type RecordData, recordType } from "./records.ts";

@@ -1,4 +1,4 @@
-import { formatIpAddress, ipAddressOf } from "../../lib/ip-address.ts";
+import { formatIpAddress, ipAddressOf } from "../../lib/net/ip-address.ts";
 
 /** Returns whether the name belongs to reverse lookups: it is `arpa` or below it. */
 export function isReverseName(name: string): boolean {

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { errorCode } from "../../lib/errors.ts";
 import type { Answer, GuardedEndpoints, ReadOptions } from "../endpoints/index.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import { FairQueue, type QueuedRequest } from "../../lib/fair-queue/index.ts";
+import { FairQueue, type QueuedRequest } from "../util/fair-queue/index.ts";
 import { TcpTurns } from "./tcp-turns.ts";
 
 it("answers some questions in each turn, and tries again after the queue was full", () => {

@@ -1,5 +1,5 @@
 import type { Clock } from "../../lib/env/index.ts";
-import type { FairQueue, QueuedRequest } from "../../lib/fair-queue/index.ts";
+import type { FairQueue, QueuedRequest } from "../util/fair-queue/index.ts";
 
 /** Number of questions on a connection that are answered before other clients have their turn, while the agent is busy. */
 const questionsPerTurn = 8;

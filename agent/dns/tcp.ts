@@ -1,6 +1,6 @@
 import { createServer, type Server, type Socket } from "node:net";
 import type { Clock, Timer } from "../../lib/env/index.ts";
-import type { FairQueue } from "../../lib/fair-queue/index.ts";
+import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ClientResponder } from "./guard.ts";
 import { TcpTurns } from "./tcp-turns.ts";
 

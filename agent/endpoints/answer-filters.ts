@@ -1,6 +1,6 @@
-import { inSlices } from "../../lib/in-slices.ts";
+import { inSlices } from "../../lib/async/in-slices.ts";
+import { filterInSteps } from "../../lib/async/steps.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { filterInSteps } from "../../lib/steps.ts";
 import type { CheckRecord, InstanceRecord, NodeInfoRecord, NodeRecord, ServiceRecord } from "../state/index.ts";
 import type { Answer } from "./endpoints.ts";
 

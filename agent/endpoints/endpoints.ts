@@ -1,5 +1,5 @@
 import type { BriefNodeSummary, ServiceChanges } from "../../lib/api/index.ts";
-import type { MaybeLater } from "../../lib/in-slices.ts";
+import type { MaybeLater } from "../../lib/async/in-slices.ts";
 import type {
 	AutopilotContent,
 	AutopilotRecord,

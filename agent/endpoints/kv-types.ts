@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../lib/in-slices.ts";
+import type { MaybeLater } from "../../lib/async/in-slices.ts";
 import type { KvRecord } from "../state/index.ts";
 import type { ReadOptions, WriteOptions } from "./options.ts";
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import type { Steps } from "../../lib/async/steps.ts";
 import { FakeClock } from "../../lib/env/testing/index.ts";
-import type { Steps } from "../../lib/steps.ts";
 import type { InstanceRecord } from "../state/index.ts";
 import { createProtection, hasProtected, type ProtectedService } from "./protection.ts";
 

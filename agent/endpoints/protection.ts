@@ -1,8 +1,8 @@
 import { isMaintenanceCheck } from "../../lib/api/maintenance.ts";
-import { unconfirmedPrefix } from "../../lib/container-instances.ts";
+import { inSlices } from "../../lib/async/in-slices.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
+import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import { inSlices } from "../../lib/in-slices.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import { type CheckRecord, foldCase, type InstanceRecord, type StateStore } from "../state/index.ts";
 
 /** Instances that fail within this time count as one event. Checks often have an interval of 10 to 30 s. */

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 
 /** Limits the selections that are cached for one list. */
 const selectionsMax = 256;

@@ -1,5 +1,5 @@
+import type { MaybeLater } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
-import type { MaybeLater } from "../../lib/in-slices.ts";
 import type { Command, CommandResult } from "../fsm/index.ts";
 import type { QueryResult, StateStore, WatchSet } from "../state/index.ts";
 import type { Answer, ReadOptions, WriteOptions } from "./endpoints.ts";

@@ -1,4 +1,4 @@
-import { Backoff } from "../../lib/backoff.ts";
+import { Backoff } from "../../lib/async/backoff.ts";
 import { type Clock, pause, type Random, type Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";

@@ -1,6 +1,6 @@
+import { InOrder } from "../../lib/async/in-order.ts";
 import type { Clock, Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { noLeader } from "../raft/index.ts";
 import { decodeBatch } from "./batch.ts";

@@ -1,6 +1,6 @@
+import { InOrder } from "../../lib/async/in-order.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import type { Committed, StateMachine } from "../raft/index.ts";
 import { type Batch, decodeBatch } from "./batch.ts";
 import type { EtcdClient } from "./client/index.ts";

@@ -1,6 +1,6 @@
+import { InOrder } from "../../lib/async/in-order.ts";
 import { type Clock, pause, type Random } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type ForeignSnapshot, noLeader } from "../raft/index.ts";
 import type { Batch } from "./batch.ts";

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { withoutPause } from "../../lib/steps.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
 import {
 	type AclChange,
 	type AutopilotContent,

@@ -1,5 +1,5 @@
+import type { MaybeLater } from "../../lib/async/in-slices.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import type { MaybeLater } from "../../lib/in-slices.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 import { type CatalogSyncOptions, createCatalogSync } from "./catalog-sync.ts";
 import { type CheckHealthOptions, createCheckHealth } from "./check-health.ts";

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
+import { InOrder } from "../../lib/async/in-order.ts";
 import type { Disk } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 import { storedCheck, storedService, storedTtlState, type TtlState } from "./stored-records.ts";

@@ -1,4 +1,9 @@
-import { containerKey, isContainerOf, unconfirmedCheck, unconfirmedPrefix } from "../../lib/container-instances.ts";
+import {
+	containerKey,
+	isContainerOf,
+	unconfirmedCheck,
+	unconfirmedPrefix,
+} from "../../lib/catalog/container-instances.ts";
 import type { ServiceContent } from "../endpoints/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 import { maintenanceCheck } from "./maintenance.ts";

@@ -1,4 +1,4 @@
-import { backoffMs } from "../../lib/backoff.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";

@@ -1,6 +1,6 @@
+import { InOrder } from "../../lib/async/in-order.ts";
 import type { Disk, Random } from "../../lib/env/index.ts";
 import { assert, DiscoError, errorCode } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import type { Configuration, Entry, HardState, Restored, SnapshotMeta } from "./core/index.ts";
 import { hardStateWithoutFile, readHardState, type StoredHardState, writeHardState } from "./hard-state.ts";
 import {

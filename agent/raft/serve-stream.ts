@@ -1,7 +1,7 @@
+import { InOrder } from "../../lib/async/in-order.ts";
 import type { Connection } from "../../lib/env/index.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import { Reader } from "../../lib/msgpack/index.ts";
-import { Incoming } from "../../lib/stream/index.ts";
+import { Incoming } from "../util/stream/index.ts";
 import type { Peer, Request, Response } from "./core/index.ts";
 import { decodeRequest, encodeResponse, type ReceivedRequest } from "./wire/index.ts";
 

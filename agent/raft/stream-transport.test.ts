@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import type { Connection } from "../../lib/env/index.ts";
 import { FakeClock, FakeDisk, FakeNetwork, fakeRandom } from "../../lib/env/testing/index.ts";
-import { Incoming } from "../../lib/stream/index.ts";
+import { Incoming } from "../util/stream/index.ts";
 import { RaftLog, type StateMachine, StreamTransport, serveRaftStream } from "./index.ts";
 import { encodeRequest } from "./wire/index.ts";
 

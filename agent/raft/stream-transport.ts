@@ -1,8 +1,8 @@
+import { InOrder } from "../../lib/async/in-order.ts";
 import type { Address, Clock, Connection, Network } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import { Reader } from "../../lib/msgpack/index.ts";
-import { Incoming } from "../../lib/stream/index.ts";
+import { Incoming } from "../util/stream/index.ts";
 import type { Call, Peer, Response } from "./core/index.ts";
 import type { RaftTransport, StateStream } from "./raft-transport.ts";
 import { decodeResponse, encodeRequest } from "./wire/index.ts";

@@ -1,10 +1,10 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { outputSizeBytesDefault, type ProbePlan } from "../../lib/probe-plan.ts";
-import { hideUrlSecrets } from "../../lib/url-secrets.ts";
+import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
 import type { CheckContent, ServiceContent } from "../state/index.ts";
 import { emptyCheck } from "../structs/index.ts";
+import { outputSizeBytesDefault, type ProbePlan } from "../util/probe-plan.ts";
 import { type CheckFields, writtenCheck } from "./check-fields.ts";
 import { type CheckKind, type CheckKindName, checkKinds, kindsOf } from "./check-kinds.ts";
 

@@ -1,7 +1,7 @@
+import type { Steps } from "../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { JsonBody } from "../../lib/json/index.ts";
 import { bodyValue, type Decoder, foldedName, isObject, type Json, listOf } from "../../lib/json/index.ts";
-import type { Steps } from "../../lib/steps.ts";
 import { requireFewChecks } from "./checks-limit.ts";
 import type { RegistrationRules } from "./rules.ts";
 import { lenientServiceFields, serviceFields } from "./service-fields.ts";

@@ -1,6 +1,6 @@
+import { metaProblem } from "../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { parseIpAddress } from "../../lib/ip-address.ts";
-import { metaProblem } from "../../lib/service-meta.ts";
+import { parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceContent } from "../state/index.ts";
 import { type CheckFields, isNoCheck } from "./check-fields.ts";
 import { type CheckPlan, checkPlan } from "./check-plan.ts";

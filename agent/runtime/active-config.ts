@@ -1,8 +1,8 @@
-import { InOrder } from "../../lib/in-order.ts";
-import { inSlices } from "../../lib/in-slices.ts";
+import { InOrder } from "../../lib/async/in-order.ts";
+import { inSlices } from "../../lib/async/in-slices.ts";
+import { type Steps, withoutPause } from "../../lib/async/steps.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { openKeyWarnings } from "../../lib/tls/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { HttpTls } from "../http/index.ts";

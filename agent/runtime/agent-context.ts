@@ -1,10 +1,10 @@
 import type { Clock, Random } from "../../lib/env/index.ts";
-import type { FairQueue } from "../../lib/fair-queue/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { ConsumerLog } from "../datacenter/index.ts";
 import type { AgentTokens } from "../local/index.ts";
+import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
 import type { Closer } from "./closers.ts";
 import type { AgentMetricName } from "./metrics/index.ts";

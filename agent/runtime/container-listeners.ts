@@ -1,10 +1,10 @@
 /** Opens DNS and the HTTP API at Docker's gateway if DISCO_FOR_CONTAINERS asks for them. */
 import { getServers } from "node:dns";
+import { onceForEach } from "../../lib/collections/memoize.ts";
 import type { Address, Clock } from "../../lib/env/index.ts";
 import { errorCode } from "../../lib/errors.ts";
 import { readBridged } from "../../lib/node/bridges.ts";
 import { forContainersError, readForContainers } from "../../lib/node/for-containers.ts";
-import { onceForEach } from "../../lib/once-for-each.ts";
 import { type DnsConfig, parseRecursor } from "../config/index.ts";
 import { createDnsServer, type DnsServerParts } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";

@@ -1,6 +1,6 @@
 import type { Clock, Network, Random } from "../../lib/env/index.ts";
-import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { Coordinate } from "../endpoints/index.ts";
 import type { Coordinate as GossipCoordinate } from "../gossip/index.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import { loadAgentConfig } from "../config/index.ts";
 import type { RunningLocalAgent } from "../local/index.ts";
 import { parseServiceRegistration } from "../registration/index.ts";

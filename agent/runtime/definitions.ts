@@ -1,7 +1,7 @@
+import { slicePauses } from "../../lib/async/in-slices.ts";
+import { type Steps, withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { slicePauses } from "../../lib/in-slices.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { type Steps, withoutPause } from "../../lib/steps.ts";
 import { checkFieldsOf, type RuntimeConfig, serviceFieldsOf } from "../config/index.ts";
 import type { Batch, RunningLocalAgent } from "../local/index.ts";
 import {

@@ -1,8 +1,8 @@
 import { setMaxListeners } from "node:events";
 import { type Clock, pause, untilBeatMs } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import { externalNode } from "../../lib/routes/keys.ts";
 import { type ProbePlan, tcpCheck } from "../checks/index.ts";
 import type { Endpoints, ReadOptions, ServiceContent } from "../endpoints/index.ts";

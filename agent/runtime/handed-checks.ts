@@ -1,9 +1,9 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { unconfirmedPrefix } from "../../lib/container-instances.ts";
+import { InOrder } from "../../lib/async/in-order.ts";
+import { unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
 import { edgeStartOf, handedChecksFile as fileName } from "../../lib/process/edge-start.ts";
 import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";

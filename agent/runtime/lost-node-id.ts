@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
-import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { type Server, storedServers } from "../raft/index.ts";

@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
-import { hostPort } from "../../lib/ip-address.ts";
-import { objectOf, parseObject } from "../../lib/json-object.ts";
+import { objectOf, parseObject } from "../../lib/json/json-object.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";

@@ -6,7 +6,6 @@ import { join } from "node:path";
 import { connect as connectTls, createSecureContext } from "node:tls";
 import { afterAll, afterEach, describe, expect, it } from "vitest";
 import { servedCertificate } from "../../lib/api/verdict/machine/certificates.ts";
-import { createDeadlines } from "../../lib/deadlines.ts";
 import type { Connection } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
@@ -21,6 +20,7 @@ import { methods } from "../rpc/wire/methods.ts";
 import { served } from "../rpc/wire/rpc.ts";
 import { RpcClient } from "../rpc/wire/rpc-client.ts";
 import { RpcStream } from "../rpc/wire/rpc-stream.ts";
+import { createDeadlines } from "../util/deadlines.ts";
 import { createRpcTls, type RpcTls } from "./rpc-tls.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "disco-rpc-tls-"));

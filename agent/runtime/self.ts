@@ -1,6 +1,6 @@
 import { arch, cpus, platform } from "node:os";
 import { ownAddresses } from "../../lib/api/verdict/machine/addresses.ts";
-import { hostPort } from "../../lib/ip-address.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import { apiVersion, version } from "../../lib/version.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { EtcdFigures } from "../etcd/index.ts";

@@ -6,8 +6,8 @@ import {
 	processReadings,
 	unusedFamilies,
 } from "../../lib/metrics/index.ts";
-import { startTelemetry } from "../../lib/start-telemetry.ts";
-import { destinationsIn } from "../../lib/telemetry-destinations.ts";
+import { destinationsIn } from "../../lib/telemetry/destinations.ts";
+import { startTelemetry } from "../../lib/telemetry/start.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { metricFilter } from "./metrics/index.ts";
 

@@ -1,6 +1,5 @@
 import type { Trace } from "../../lib/api/index.ts";
 import type { Clock, Network, Random } from "../../lib/env/index.ts";
-import type { FairQueue } from "../../lib/fair-queue/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { Metrics } from "../../lib/metrics/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
@@ -9,6 +8,7 @@ import type { UserEvent } from "../endpoints/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import type { DatacenterEndpoints } from "../rpc/index.ts";
 import type { UseLog } from "../security/policy/index.ts";
+import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ActiveConfig } from "./active-config.ts";
 import type { Capacity } from "./capacity/index.ts";
 import type { Cluster } from "./cluster/index.ts";

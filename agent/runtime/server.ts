@@ -1,7 +1,7 @@
 import type { Clock } from "../../lib/env/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { hostPort } from "../../lib/ip-address.ts";
 import type { Logger } from "../../lib/log/index.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import { ownMemory } from "../../lib/start/heap.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endpoints/index.ts";

@@ -1,11 +1,11 @@
 import { createHash } from "node:crypto";
 import { Readable } from "node:stream";
 import { createGunzip, createGzip } from "node:zlib";
+import { inSlices } from "../../lib/async/in-slices.ts";
+import type { Steps } from "../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { inSlices } from "../../lib/in-slices.ts";
+import { decodeTar, encodeTar, tarFrame } from "../../lib/formats/tar.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import type { Steps } from "../../lib/steps.ts";
-import { decodeTar, encodeTar, tarFrame } from "../../lib/tar.ts";
 
 /** The content of an archive's `meta.json`, with Consul's names. */
 export interface SnapshotMeta {

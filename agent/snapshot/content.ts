@@ -1,4 +1,4 @@
-import { inSlices } from "../../lib/in-slices.ts";
+import { inSlices } from "../../lib/async/in-slices.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import { snapshotRecordsOf } from "../fsm/index.ts";
 import type { SnapshotRecord } from "../state/index.ts";

@@ -1,11 +1,11 @@
-import { consulRecordsOfServers } from "../../lib/consul-records.ts";
+import { InOrder } from "../../lib/async/in-order.ts";
+import { inSlices } from "../../lib/async/in-slices.ts";
+import { collectInSteps, pauseCounter, type Steps } from "../../lib/async/steps.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { pause } from "../../lib/env/index.ts";
-import { InOrder } from "../../lib/in-order.ts";
-import { inSlices } from "../../lib/in-slices.ts";
+import { consulRecordsOfServers } from "../../lib/formats/consul-records.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { collectInSteps, pauseCounter, type Steps } from "../../lib/steps.ts";
 import { requireDataFormat, type Server, type ServerPool, type SnapshotEndpoints } from "../endpoints/index.ts";
 import { type CommandResult, keepingEnrollment, snapshotRecordsOf, stateMachine } from "../fsm/index.ts";
 import type { ReplicatedLog } from "../raft/index.ts";

@@ -1,4 +1,4 @@
-import { hostPort } from "../../lib/ip-address.ts";
+import { hostPort } from "../../lib/net/ip-address.ts";
 import { sha256 } from "../../lib/node/index.ts";
 import { type SnapshotRecord, StateStore } from "../state/index.ts";
 import type { SnapshotContent } from "./content.ts";

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
+import { withoutPause } from "../../lib/async/steps.ts";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import { type KvWrite, StateStore, type TxnOperation } from "./index.ts";
 import { WatchSet } from "./watch-set.ts";
 

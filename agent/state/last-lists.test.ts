@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { inSlices } from "../../lib/async/in-slices.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
 import { hurriedClock } from "../../lib/env/testing/hurried-clock.ts";
-import { inSlices } from "../../lib/in-slices.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import { StateStore } from "./index.ts";
 import { checkContent, registration } from "./testing/records.ts";
 

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { patchedList } from "./patched-list.ts";
 import { RecentChanges } from "./recent-changes.ts";
 import type { QueryResult } from "./records.ts";

@@ -1,8 +1,8 @@
 import { isDeepStrictEqual } from "node:util";
 import { expect, it } from "vitest";
+import { inSlices } from "../../lib/async/in-slices.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
 import { hurriedClock } from "../../lib/env/testing/hurried-clock.ts";
-import { inSlices } from "../../lib/in-slices.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import { StateStore, WatchSet } from "./index.ts";
 import { checkContent, serviceContent } from "./testing/records.ts";
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import {
 	type CheckContent,
 	type KvWrite,

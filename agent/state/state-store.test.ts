@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { withoutPause } from "../../lib/steps.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
 import { type KvWrite, StateStore, WatchSet } from "./index.ts";
 import { checkContent as check, registration, serviceContent as service } from "./testing/records.ts";
 

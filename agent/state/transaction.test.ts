@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { withoutPause } from "../../lib/steps.ts";
+import { withoutPause } from "../../lib/async/steps.ts";
 import { StateStore, type TxnOperation, WatchSet } from "./index.ts";
 import { checkContent, registration, serviceContent } from "./testing/records.ts";
 

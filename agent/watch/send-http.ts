@@ -1,6 +1,6 @@
+import { createLimit } from "../../lib/async/timeout-signal.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { sendRequest } from "../../lib/fetch/send-request.ts";
-import { createLimit } from "../../lib/limit.ts";
 
 /** An HTTP endpoint that receives the results. */
 export interface HttpHandler {

@@ -1,8 +1,8 @@
 import { type Client, watch } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { hiddenEntriesLog } from "../../lib/hidden-entries.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { createRefusals } from "../../lib/refusals.ts";
+import { hiddenEntriesLog } from "../../lib/tools/hidden-entries.ts";
+import { createRefusals } from "../../lib/tools/refusals.ts";
 import { type CommandIo, simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { untilSignals } from "../signals.ts";

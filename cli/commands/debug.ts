@@ -5,7 +5,7 @@ import { gzip } from "node:zlib";
 import type { Client } from "../../client/index.ts";
 import { hideSecretFields, hideSecrets } from "../../lib/api/verdict/hide-secrets.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { encodeTar } from "../../lib/tar.ts";
+import { encodeTar } from "../../lib/formats/tar.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, withClient } from "../input/client-flags.ts";
 import { fileReason } from "../output/file-reason.ts";

@@ -1,8 +1,8 @@
 import { jobStop, runUntil, shellCommand } from "../../agent/watch/index.ts";
 import { acquireLock, type Client } from "../../client/index.ts";
+import { createLimit } from "../../lib/async/timeout-signal.ts";
 import { formatDuration } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { createLimit } from "../../lib/limit.ts";
 import { nodeClock } from "../../lib/node/clock.ts";
 import { invocationOf } from "../../lib/process/command.ts";
 import { SupervisedProgram } from "../../lib/process/supervisor.ts";

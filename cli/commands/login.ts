@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
-import type { FlagSpecs } from "../../lib/flags.ts";
 import { writeFileAtomic } from "../../lib/node/index.ts";
+import type { FlagSpecs } from "../../lib/options/flags.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { serverFlags, withClient } from "../input/client-flags.ts";
 import { secretArgument } from "../input/secret-argument.ts";

@@ -1,7 +1,7 @@
 import { followWatch, parseWatch, readWatched, runHandlerCommand } from "../../agent/watch/index.ts";
 import { type Encodable, encodeJson } from "../../lib/json/index.ts";
+import { hideUrlSecrets } from "../../lib/net/url-secrets.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
-import { hideUrlSecrets } from "../../lib/url-secrets.ts";
 import { simpleCommand } from "../command.ts";
 import { clientFlags, serverFlags, withClient } from "../input/client-flags.ts";
 import { untilFatalSignals } from "../signals.ts";

@@ -6,7 +6,7 @@ import {
 	readTokenFile,
 	withProfile,
 } from "../../client/index.ts";
-import type { FlagSpecs } from "../../lib/flags.ts";
+import type { FlagSpecs } from "../../lib/options/flags.ts";
 import type { CommandIo } from "../command.ts";
 import { clientFlags } from "./connection-flags.ts";
 

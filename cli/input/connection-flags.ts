@@ -1,4 +1,4 @@
-import type { FlagSpecs } from "../../lib/flags.ts";
+import type { FlagSpecs } from "../../lib/options/flags.ts";
 
 /** Options of every command that talks to an agent. The help lists them below the command's own options. */
 export const clientFlags = {

@@ -1,5 +1,5 @@
 import { existsSync } from "node:fs";
-import { type FlagSpecs, type ParsedFlags, parseFlags } from "../../lib/flags.ts";
+import { type FlagSpecs, type ParsedFlags, parseFlags } from "../../lib/options/flags.ts";
 
 /**
  * Describes the arguments of a command if they may begin with a dash. A function returns whether all words from the first argument on are

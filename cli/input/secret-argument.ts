@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { printedSecret } from "../../lib/printed-secret.ts";
+import { printedSecret } from "../../lib/options/printed-secret.ts";
 import type { CommandIo } from "../command.ts";
 import { dataArgument } from "./data-argument.ts";
 

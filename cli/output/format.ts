@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
-import type { FlagSpecs } from "../../lib/flags.ts";
 import { type Encodable, encodeJson } from "../../lib/json/index.ts";
+import type { FlagSpecs } from "../../lib/options/flags.ts";
 
 /** The option of all commands that print lists. */
 export const formatFlags = {

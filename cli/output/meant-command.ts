@@ -1,4 +1,4 @@
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 
 /** Maps commands that users guess, or know from other programs, to the right ones. */
 const synonyms: Readonly<Record<string, string>> = {

@@ -1,6 +1,6 @@
 import type { Client, ReadOptions } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { oneLine } from "./columns.ts";
 
 const idsMax = 5;

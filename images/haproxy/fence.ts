@@ -1,4 +1,4 @@
-import type { ContainerService } from "../../lib/container-instances.ts";
+import type { ContainerService } from "../../lib/catalog/container-instances.ts";
 import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { StaleServers, type StaleServersDependencies } from "./stale-servers.ts";

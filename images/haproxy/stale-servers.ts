@@ -1,4 +1,4 @@
-import { Backoff } from "../../lib/backoff.ts";
+import { Backoff } from "../../lib/async/backoff.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { isNotListening } from "../../lib/haproxy/index.ts";

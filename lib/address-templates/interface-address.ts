@@ -1,7 +1,7 @@
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
-import { formatIpAddress, parseIpAddress } from "../ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../net/ip-address.ts";
 
 /** One address of one interface of this machine. */
 export interface InterfaceAddress {

@@ -1,5 +1,5 @@
 import { blake2b } from "@noble/hashes/blake2.js";
-import type { Steps } from "../steps.ts";
+import type { Steps } from "../async/steps.ts";
 
 /** Number of bytes that are hashed between two pauses, which takes about a millisecond. */
 const stepBytes = 32 * 1024;

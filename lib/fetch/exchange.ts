@@ -1,5 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import { createLimit } from "../limit.ts";
+import { createLimit } from "../async/timeout-signal.ts";
 import { type SendOptions, sendRequest } from "./send-request.ts";
 
 export interface Reply {

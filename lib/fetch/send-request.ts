@@ -1,6 +1,6 @@
 import { type IncomingMessage, type OutgoingHttpHeaders, request as requestHttp } from "node:http";
 import { isIP } from "node:net";
-import { type ProxyTarget, proxyFor, tunnel } from "../http-proxy.ts";
+import { type ProxyTarget, proxyFor, tunnel } from "./http-proxy.ts";
 
 export interface SendOptions {
 	/** Default: `GET`. */

@@ -1,4 +1,4 @@
-import { Backoff } from "../backoff.ts";
+import { Backoff } from "../async/backoff.ts";
 import { pause } from "../env/index.ts";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { type HaproxyClient, isSilence } from "./client.ts";

@@ -1,4 +1,4 @@
-import { type Steps, withoutPause } from "../steps.ts";
+import { type Steps, withoutPause } from "../async/steps.ts";
 import { quoteShort } from "../text/index.ts";
 import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
 import { takeHeredoc } from "./heredoc.ts";

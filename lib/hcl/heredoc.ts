@@ -1,4 +1,4 @@
-import type { Steps } from "../steps.ts";
+import type { Steps } from "../async/steps.ts";
 import { withoutEnd } from "../text/index.ts";
 import type { Cursor } from "./cursor.ts";
 

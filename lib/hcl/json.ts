@@ -1,5 +1,5 @@
+import { type Steps, withoutPause } from "../async/steps.ts";
 import type { DiscoError } from "../errors.ts";
-import { type Steps, withoutPause } from "../steps.ts";
 import { quoteShort } from "../text/index.ts";
 import { blanks, type Cursor, createCursor, found } from "./cursor.ts";
 import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts";

@@ -1,4 +1,4 @@
-import { type Steps, withoutPause } from "../steps.ts";
+import { type Steps, withoutPause } from "../async/steps.ts";
 import { readHcl } from "./hcl.ts";
 import { readJsonConfig } from "./json.ts";
 import type { ConfigObject } from "./node.ts";

@@ -1,8 +1,8 @@
 import { tryParseDurationMs } from "../duration.ts";
 import { DiscoError } from "../errors.ts";
-import { parseBool } from "../flags.ts";
-import { nearest } from "../nearest.ts";
+import { parseBool } from "../options/flags.ts";
 import { quoteText } from "../text/index.ts";
+import { nearest } from "../text/nearest.ts";
 import { configError } from "./cursor.ts";
 import { type ConfigEntry, type ConfigNode, type ConfigObject, plainValue } from "./node.ts";
 

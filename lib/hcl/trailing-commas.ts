@@ -1,4 +1,4 @@
-import type { Steps } from "../steps.ts";
+import type { Steps } from "../async/steps.ts";
 
 const matchesPerStep = 512;
 

@@ -1,4 +1,4 @@
-import type { Steps } from "../steps.ts";
+import type { Steps } from "../async/steps.ts";
 import type { Decoder } from "./decode.ts";
 import { type Json, type JsonLimits, parseFirstJson, readJson } from "./parse.ts";
 

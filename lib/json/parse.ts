@@ -1,5 +1,5 @@
+import { type Steps, withoutPause } from "../async/steps.ts";
 import { DiscoError } from "../errors.ts";
-import { type Steps, withoutPause } from "../steps.ts";
 import { type Position, readNumber } from "./number.ts";
 import { skipSpace, stepLength, unexpected } from "./reader.ts";
 import { readLongString, readString } from "./string.ts";

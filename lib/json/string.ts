@@ -1,5 +1,5 @@
+import type { Steps } from "../async/steps.ts";
 import { DiscoError } from "../errors.ts";
-import type { Steps } from "../steps.ts";
 import type { Position } from "./number.ts";
 import { cutOff, stepLength, unexpected } from "./reader.ts";
 

@@ -1,5 +1,5 @@
+import type { Steps } from "../async/steps.ts";
 import { errorCode } from "../errors.ts";
-import type { Steps } from "../steps.ts";
 import type { Reader } from "./reader.ts";
 
 /** Number of bytes after which a list or map pauses. An element that is longer pauses too. */

@@ -1,5 +1,5 @@
+import type { Steps } from "../async/steps.ts";
 import { DiscoError } from "../errors.ts";
-import type { Steps } from "../steps.ts";
 
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 

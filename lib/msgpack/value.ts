@@ -1,4 +1,4 @@
-import type { Steps } from "../steps.ts";
+import type { Steps } from "../async/steps.ts";
 import { memberOf, type Readable, readElements, withSteps } from "./read-in-steps.ts";
 import { invalid, nestingMax, type Reader, startsArray, startsMap } from "./reader.ts";
 import { setMember } from "./set-member.ts";

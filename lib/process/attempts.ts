@@ -1,4 +1,4 @@
-import { Backoff } from "../backoff.ts";
+import { Backoff } from "../async/backoff.ts";
 import type { Clock } from "../env/index.ts";
 import { errorCode } from "../errors.ts";
 

@@ -1,6 +1,6 @@
 /** Process 1 of disco-edge and the programs that it starts share these names (docs/internals/handover.md). */
 
-import type { LocalContainers } from "../container-instances.ts";
+import type { LocalContainers } from "../catalog/container-instances.ts";
 
 export const edgeStartVariable = "DISCO_EDGE_START";
 

@@ -1,5 +1,5 @@
 import { expect, test } from "vitest";
-import type { GlobDialect } from "../glob.ts";
+import type { GlobDialect } from "../text/glob.ts";
 import { childEnvironment, type EnvironmentFilter, everyVariable } from "./environment.ts";
 
 const variables = Object.entries({ PATH: "/bin", HOME: "/h", k: "kv", SECRET_X: "s", "db/host": "h" });

@@ -1,4 +1,4 @@
-import { type GlobDialect, globExpression } from "../glob.ts";
+import { type GlobDialect, globExpression } from "../text/glob.ts";
 
 /** Which variables a child process gets. */
 export interface EnvironmentFilter {

@@ -1,5 +1,5 @@
 import { DiscoError } from "../errors.ts";
-import { formatIpAddress, type IpAddress, parseIpAddress } from "../ip-address.ts";
+import { formatIpAddress, type IpAddress, parseIpAddress } from "../net/ip-address.ts";
 import { quoteShort } from "../text/index.ts";
 
 /** The end of each network's ban, in milliseconds since the Unix epoch. It is infinite for a permanent ban. */

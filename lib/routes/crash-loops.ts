@@ -1,6 +1,6 @@
 import { isCrashCode } from "../api/consumers.ts";
 import type { MergedRoute, RouteInstanceReport, Tool } from "../api/index.ts";
-import { groupBy } from "../group-by.ts";
+import { groupBy } from "../collections/group-by.ts";
 import { compareRoutes } from "./merge.ts";
 
 const noTraffic = { Requests: 0, Errors: 0, RequestsPerSecond: 0, ErrorsPerSecond: 0 };

@@ -1,4 +1,4 @@
-import { listOf, parseObject, textOf } from "../json-object.ts";
+import { listOf, parseObject, textOf } from "../json/json-object.ts";
 import { routeKeys } from "./keys.ts";
 
 const prefix = `${routeKeys.state}records/`;

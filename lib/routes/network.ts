@@ -1,4 +1,4 @@
-import { formatIpAddress, parseIpAddress } from "../ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../net/ip-address.ts";
 
 /** Returns an IP address or a network such as `10.0.0.0/8` in the usual spelling; undefined if the text is neither. */
 export function parseNetwork(text: string): string | undefined {

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { DiscoError } from "../errors.ts";
-import { formatIpAddress, parseIpAddress } from "../ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../net/ip-address.ts";
 import { readTextFileSync } from "../node/read-text.ts";
 import type { Data } from "./api.ts";
 import type { SecretRequest } from "./request.ts";

@@ -1,4 +1,4 @@
-import type { FlagSpecs, ParsedFlags } from "../flags.ts";
+import type { FlagSpecs, ParsedFlags } from "../options/flags.ts";
 import type { VaultLayer } from "./blocks.ts";
 
 const bool = (usage: string) => ({ kind: "bool", usage }) as const;

@@ -1,4 +1,4 @@
-import { backoffMs, withJitter } from "../backoff.ts";
+import { backoffMs, withJitter } from "../async/backoff.ts";
 import type { Timer } from "../env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";

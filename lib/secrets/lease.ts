@@ -1,4 +1,4 @@
-import { backoffMs } from "../backoff.ts";
+import { backoffMs } from "../async/backoff.ts";
 import type { Clock, Timer } from "../env/index.ts";
 import { hasStatus, requestMsMax } from "./api.ts";
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { parseFlags } from "../flags.ts";
+import { withoutPause } from "../async/steps.ts";
 import { decodeObject, readConfig } from "../hcl/index.ts";
-import { withoutPause } from "../steps.ts";
+import { parseFlags } from "../options/flags.ts";
 import { autoAuthBlock } from "./blocks.ts";
 import { exactJson, parseExactJson } from "./exact-json.ts";
 import { vaultFlags, vaultLayerOf } from "./flags.ts";

@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import { parseBool } from "../flags.ts";
+import { parseBool } from "../options/flags.ts";
 import type { AuthMethod, AutoAuth, ServerLayer, VaultLayer } from "./blocks.ts";
 import type { ConnectionSettings, Variables } from "./connection.ts";
 import { readCredential } from "./login.ts";

@@ -1,4 +1,4 @@
-import { Backoff } from "../backoff.ts";
+import { Backoff } from "../async/backoff.ts";
 import { formatDuration } from "../duration.ts";
 import type { Clock, Timer } from "../env/index.ts";
 import { DiscoError, errorCode } from "../errors.ts";

@@ -3,7 +3,7 @@ import type { Trace, TraceStep } from "../api/index.ts";
 import { type Clock, pause } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
-import type { Destination, OtlpDestination } from "../telemetry-destinations.ts";
+import type { Destination, OtlpDestination } from "./destinations.ts";
 import { attributes, nanoseconds } from "./otlp-metrics.ts";
 import { reportingFailures } from "./report-failures.ts";
 import { createOtlpSender, type OtlpSender } from "./send-otlp.ts";

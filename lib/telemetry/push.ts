@@ -3,7 +3,7 @@ import { type Clock, pause } from "../env/index.ts";
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { MetricFamily } from "../metrics/index.ts";
-import type { Destination, StatsdDestination } from "../telemetry-destinations.ts";
+import type { Destination, StatsdDestination } from "./destinations.ts";
 import { otlpMetrics } from "./otlp-metrics.ts";
 import { reportingFailures } from "./report-failures.ts";
 import type { Resource } from "./resource.ts";

@@ -6,7 +6,7 @@ import { describe, expect, it, onTestFinished } from "vitest";
 import type { Trace } from "../api/index.ts";
 import { FakeClock } from "../env/testing/index.ts";
 import { createLogger } from "../log/index.ts";
-import { type OtlpDestination, parseDestinations } from "../telemetry-destinations.ts";
+import { type OtlpDestination, parseDestinations } from "./destinations.ts";
 import { createTraceSender, pushMetrics } from "./index.ts";
 import { retryAfterMs } from "./otlp-answer.ts";
 import { createOtlpSender } from "./send-otlp.ts";

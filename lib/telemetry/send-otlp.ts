@@ -2,7 +2,7 @@ import type { Clock } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
 import { exchange } from "../fetch/exchange.ts";
 import type { Logger } from "../log/index.ts";
-import type { OtlpDestination } from "../telemetry-destinations.ts";
+import type { OtlpDestination } from "./destinations.ts";
 import { explanationOf, partialSuccessOf, retryAfterMs } from "./otlp-answer.ts";
 import { metricsRequest, tracesRequest } from "./otlp-messages.ts";
 import { encodeMessage } from "./protobuf.ts";

@@ -1,5 +1,5 @@
 import type { Distribution, Labels, MetricFamily } from "../metrics/index.ts";
-import type { StatsdDestination } from "../telemetry-destinations.ts";
+import type { StatsdDestination } from "./destinations.ts";
 
 /** Packets of this size reach their destination in one piece in every usual network. */
 const packetBytesMax = 1_400;

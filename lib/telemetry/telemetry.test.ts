@@ -7,7 +7,7 @@ import { describe, expect, it } from "vitest";
 import { FakeClock } from "../env/testing/index.ts";
 import { createLogger, silentLogger } from "../log/index.ts";
 import { createMetrics, familiesOfReport, type MetricTable } from "../metrics/index.ts";
-import { destinationsIn, parseDestinations } from "../telemetry-destinations.ts";
+import { destinationsIn, parseDestinations } from "./destinations.ts";
 import { pushMetrics } from "./index.ts";
 import { metricsRequest } from "./otlp-messages.ts";
 import { encodeMessage } from "./protobuf.ts";

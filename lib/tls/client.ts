@@ -1,5 +1,5 @@
 import { createSecureContext, type SecureContext } from "node:tls";
-import { BoundedMap } from "../bounded-map.ts";
+import { BoundedMap } from "../collections/bounded-map.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 

@@ -1,6 +1,6 @@
 import { type Client, isHttpStatus } from "../../client/index.ts";
 import { type AgentService, serviceMaintenancePrefix } from "../../lib/api/index.ts";
-import { containerKey, healthCheckPrefix, unconfirmedPrefix } from "../../lib/container-instances.ts";
+import { containerKey, healthCheckPrefix, unconfirmedPrefix } from "../../lib/catalog/container-instances.ts";
 import type { WantedService } from "../mapping/registration.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";

@@ -6,7 +6,7 @@ import {
 	withToolAccess,
 } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import type { Backend } from "./backend.ts";
 import { createConsulBackend } from "./consul.ts";
 import { createConsulKvBackend } from "./consulkv.ts";

@@ -1,5 +1,5 @@
 import type { ToolProblem } from "../../client/index.ts";
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { type Container, restartState } from "./container.ts";
 

@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 import type { ToolProblem } from "../../client/index.ts";
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { type Container, ranOutOfMemory, restartState, restartsAfterFailure, signalNumber } from "./container.ts";
 import type { DockerListing } from "./docker.ts";
 

@@ -1,6 +1,6 @@
-import { unconnectedKeys } from "../../lib/unconnected-network.ts";
+import { unconnectedKeys } from "../../lib/catalog/unconnected-network.ts";
 import type { Container } from "../docker/container.ts";
-import { balancerLabel, type DockerListing } from "../docker/docker.ts";
+import type { DockerListing } from "../docker/docker.ts";
 import { pairsMax } from "./meta.ts";
 import type { MappingResult } from "./services-from-container.ts";
 

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { type Container, extraHosts, networkAliases } from "../docker/container.ts";
 import type { ServiceSource } from "./service-source.ts";
 

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { globExpression } from "../../lib/glob.ts";
+import { globExpression } from "../../lib/text/glob.ts";
 import type { Container } from "../docker/container.ts";
 
 /** One value of `-only` or `-exclude`. */

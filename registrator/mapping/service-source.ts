@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Container } from "../docker/container.ts";
 import { type Balancer, withUnconnected } from "./balancers.ts";

@@ -1,4 +1,4 @@
-import { portZeroAdvice } from "../../lib/port-zero.ts";
+import { portZeroAdvice } from "../../lib/net/port-zero.ts";
 import { hasAddress } from "./route-keys.ts";
 import type { ServiceSource } from "./service-source.ts";
 

@@ -1,4 +1,4 @@
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { checkKinds, checkOptions } from "./checks.ts";
 import type { ContainerMetadata, WrittenSetting } from "./metadata.ts";
 import { isRouteKey } from "./route-keys.ts";

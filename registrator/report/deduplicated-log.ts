@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Fields, Logger } from "../../lib/log/index.ts";
 
 /** Maximum number of subjects whose last lines are kept. If there are more, some lines are logged again. */

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { CrashLoops } from "../docker/crash-loops.ts";
 import type { Crashes } from "../docker/crashes.ts";
 

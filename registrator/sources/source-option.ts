@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 
 /** Where containers, or services that are treated like containers, come from (`-source`). */
 export type SourceOption =

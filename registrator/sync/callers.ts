@@ -1,4 +1,4 @@
-import { type Caller, projectKey } from "../../lib/container-instances.ts";
+import { type Caller, projectKey } from "../../lib/catalog/container-instances.ts";
 import type { Container } from "../docker/container.ts";
 import { pairsMax } from "../mapping/meta.ts";
 import type { WantedService } from "../mapping/registration.ts";

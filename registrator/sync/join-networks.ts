@@ -1,5 +1,5 @@
+import { InOrder } from "../../lib/async/in-order.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { InOrder } from "../../lib/in-order.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type Container, networkAliases, parseContainer } from "../docker/container.ts";
 import type { Docker } from "../docker/docker.ts";

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
-import { groupBy } from "../../lib/group-by.ts";
+import { groupBy } from "../../lib/collections/group-by.ts";
 import { withScope } from "./inside/claims.ts";
 import { forTemplate } from "./proxy/older-template.ts";
 import type { Claim } from "./routes/labels.ts";

@@ -1,4 +1,4 @@
-import { formatIpAddress, parseIpAddress } from "../../lib/ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import { type AcmeLayer, dnsProviderOf, domainOf, invalid, wildcardsOf } from "./acme.ts";
 
 const domainsMax = 100;

@@ -1,4 +1,4 @@
-import { parseBool } from "../../lib/flags.ts";
+import { parseBool } from "../../lib/options/flags.ts";
 import { parseAuth } from "./file-schema.ts";
 import type { ConfigLayer, ConsulLayer, SslLayer } from "./layer.ts";
 

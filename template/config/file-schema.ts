@@ -1,3 +1,4 @@
+import { withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import {
 	type ConfigObject,
@@ -12,7 +13,6 @@ import {
 } from "../../lib/hcl/index.ts";
 import type { Command } from "../../lib/process/command.ts";
 import { autoAuthBlock, nomadBlock, vaultBlock } from "../../lib/secrets/blocks.ts";
-import { withoutPause } from "../../lib/steps.ts";
 import { haproxyBlocks } from "./haproxy.ts";
 import type {
 	ConfigLayer,

@@ -1,9 +1,9 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/flags.ts";
-import { ignoredOptions, noEffect } from "../../lib/ignored-options.ts";
-import { nearest } from "../../lib/nearest.ts";
-import { withQuotingAdvice } from "../../lib/quoting-advice.ts";
+import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/options/flags.ts";
+import { ignoredOptions, noEffect } from "../../lib/options/ignored-options.ts";
+import { withQuotingAdvice } from "../../lib/options/quoting-advice.ts";
 import { vaultFlags, vaultLayerOf } from "../../lib/secrets/flags.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { parseAuth } from "./file-schema.ts";
 import type { ConfigLayer, ConsulLayer, EnvironmentLayer, ExecLayer, SslLayer, TemplateLayer } from "./layer.ts";
 import { parseTemplateFlag } from "./template-flag.ts";

@@ -1,8 +1,8 @@
 /** Finds settings that are valid by themselves, but damage a file or have no effect in their combination. */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
+import { groupBy } from "../../lib/collections/group-by.ts";
 import { DiscoError } from "../../lib/errors.ts";
-import { groupBy } from "../../lib/group-by.ts";
 import type { ConfigLayer, TemplateLayer } from "./layer.ts";
 import type { RuntimeConfig, TemplateConfig } from "./types.ts";
 

@@ -1,8 +1,8 @@
 import { join, resolve } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
-import { type FlagSpec, type ParsedFlags, parseBool } from "../../lib/flags.ts";
 import { field } from "../../lib/hcl/index.ts";
-import { parseIpAddress } from "../../lib/ip-address.ts";
+import { parseIpAddress } from "../../lib/net/ip-address.ts";
+import { type FlagSpec, type ParsedFlags, parseBool } from "../../lib/options/flags.ts";
 import { namedNetworks, parseNetwork } from "../../lib/routes/index.ts";
 import { allCiphers, ciphersNamed, knownCiphers } from "../../lib/tls/index.ts";
 import { acmeOf } from "./acme.ts";

@@ -1,7 +1,7 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { tryParseListenAddress } from "../../lib/listen-address.ts";
+import { tryParseListenAddress } from "../../lib/net/listen-address.ts";
+import { tryParseWait } from "../../lib/options/wait.ts";
 import { isNoSignal, tryParseSignal } from "../../lib/process/signal-name.ts";
-import { tryParseWait } from "../../lib/wait.ts";
 import type { WaitLayer } from "./layer.ts";
 import type { WaitConfig } from "./types.ts";
 

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { quoteText, withoutMark } from "../../lib/text/index.ts";
 import {
 	connectDependency,

@@ -1,4 +1,4 @@
-import { parseBool } from "../../lib/flags.ts";
+import { parseBool } from "../../lib/options/flags.ts";
 import { goFunc } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 

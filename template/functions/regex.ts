@@ -1,5 +1,5 @@
 import type { RE2JS } from "re2js";
-import { BoundedMap } from "../../lib/bounded-map.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import { goFunc, wellFormed } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 

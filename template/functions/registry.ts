@@ -1,4 +1,4 @@
-import { globExpression } from "../../lib/glob.ts";
+import { globExpression } from "../../lib/text/glob.ts";
 import { type GoFunction, goFunc } from "../gotmpl/index.ts";
 import { apiFunctions } from "./api.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { formatIpAddress, parseIpAddress } from "../../lib/ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { AdminState, CheckState, RunningServer } from "./server.ts";
 
 /** Information from `show info` about the process behind a socket. */

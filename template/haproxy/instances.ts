@@ -1,5 +1,5 @@
 import { crc32 } from "../../lib/checksum/index.ts";
-import { formatIpAddress, parseIpAddress } from "../../lib/ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../../lib/net/ip-address.ts";
 import type { ServiceInstanceRecord } from "../dependencies/index.ts";
 
 /** An instance of a service, as a backend needs it. */

@@ -1,4 +1,4 @@
-import { backoffMs } from "../../lib/backoff.ts";
+import { backoffMs } from "../../lib/async/backoff.ts";
 import type { Clock } from "../../lib/env/index.ts";
 
 /**

@@ -9,7 +9,7 @@ import { isMainProcess, zombieWarning } from "../../lib/process/process-one.ts";
 import { commandObstacle } from "../../lib/process/start-failure.ts";
 import type { ProcessSecrets } from "../../lib/secrets/process-secrets.ts";
 import { safeExitFlags } from "../../lib/start/exit-flags.ts";
-import { startTelemetry } from "../../lib/start-telemetry.ts";
+import { startTelemetry } from "../../lib/telemetry/start.ts";
 import {
 	type CommandLine,
 	type commandNames,

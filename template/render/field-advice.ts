@@ -1,4 +1,4 @@
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { UnknownField } from "../gotmpl/index.ts";
 
 /** Returns the remedy for a field that a record does not have. */

@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { globExpression } from "../../lib/glob.ts";
+import { globExpression } from "../../lib/text/glob.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { readSourceText } from "./source-text.ts";
 

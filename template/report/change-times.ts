@@ -1,6 +1,6 @@
-import { BoundedMap } from "../../lib/bounded-map.ts";
-import { ChangeLog } from "../../lib/change-log.ts";
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
+import { ChangeLog } from "../../lib/tools/change-log.ts";
 import type { Rendering, RunnerTemplate } from "../runner/index.ts";
 import { useOf } from "./announcement.ts";
 

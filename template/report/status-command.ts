@@ -1,4 +1,4 @@
-import { flagsHelp, parseFlags } from "../../lib/flags.ts";
+import { flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { parseListenAddress } from "../config/index.ts";
 import { type Status, statusText } from "./status.ts";
 

@@ -1,7 +1,7 @@
 import type { Client } from "../../client/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import type { Dependency, Fetched, FetchOptions } from "../dependencies/dependency.ts";
 
 /** Limits the services that are looked up, so that a template with thousands of empty ones neither floods the log nor starts slowly. */

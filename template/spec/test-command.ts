@@ -1,6 +1,6 @@
 import { writeFileSync } from "node:fs";
 import { DiscoError } from "../../lib/errors.ts";
-import { flagsHelp, parseFlags } from "../../lib/flags.ts";
+import { flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { showInvisible } from "../../lib/text/index.ts";
 import { bytesOfText } from "../gotmpl/index.ts";
 import { junitReport, type Outcome } from "./junit.ts";

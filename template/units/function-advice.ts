@@ -1,4 +1,4 @@
-import { nearest } from "../../lib/nearest.ts";
+import { nearest } from "../../lib/text/nearest.ts";
 import { functionNames } from "../functions/index.ts";
 
 const notSupported: Readonly<Record<string, string>> = {

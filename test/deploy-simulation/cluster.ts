@@ -1,8 +1,8 @@
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../lib/api/index.ts";
-import { GateIndex, standsByAmong } from "../../lib/deployment-gates.ts";
-import type { DeploymentProgress } from "../../lib/deployments.ts";
+import type { DeploymentProgress } from "../../lib/catalog/deployments.ts";
 import { type Clock, pause } from "../../lib/env/index.ts";
 import { addCounts, noCounts } from "../../lib/traffic/index.ts";
+import { GateIndex, standsByAmong } from "../../template/balancer/routes/deployment-gates.ts";
 import { type ContainerModel, type DockerModel, serviceOf } from "./docker.ts";
 
 export const route = "http://shop.test";

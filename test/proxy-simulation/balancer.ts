@@ -1,4 +1,4 @@
-import type { ContainerService } from "../../lib/container-instances.ts";
+import type { ContainerService } from "../../lib/catalog/container-instances.ts";
 import { Activity, type Clock, pause } from "../../lib/env/index.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
 import { edgeBalancerFolder } from "../../lib/routes/local-routes.ts";

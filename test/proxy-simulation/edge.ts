@@ -1,6 +1,6 @@
 import { Fence } from "../../images/haproxy/fence.ts";
 import { HaproxyProcesses, haproxySocket } from "../../images/haproxy/processes.ts";
-import type { ContainerService } from "../../lib/container-instances.ts";
+import type { ContainerService } from "../../lib/catalog/container-instances.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { Balancer, type Stored } from "./balancer.ts";
 import { faultyClient } from "./faulty-client.ts";

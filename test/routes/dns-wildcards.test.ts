@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type JsonObject, parseObject } from "../../lib/json-object.ts";
+import { type JsonObject, parseObject } from "../../lib/json/json-object.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { DnsChallenges } from "../../template/balancer/certificates/acme/dns-challenges.ts";

@@ -1,8 +1,8 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { parseFlags } from "../../lib/flags.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
+import { parseFlags } from "../../lib/options/flags.ts";
 import { accessOf } from "../../template/balancer/inside/callers.ts";
 import { withScope } from "../../template/balancer/inside/claims.ts";
 import { LinkFiles } from "../../template/balancer/link/files.ts";

@@ -4,7 +4,7 @@ import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, beforeEach, onTestFailed } from "vitest";
 import { ContainerFeed } from "../../images/container-feed.ts";
-import type { Caller, ContainerService } from "../../lib/container-instances.ts";
+import type { Caller, ContainerService } from "../../lib/catalog/container-instances.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { whileRunning } from "../support/programs.ts";

@@ -1,5 +1,5 @@
 import { describe, expect, onTestFinished, test } from "vitest";
-import { replacementReason } from "../../lib/deployments.ts";
+import { replacementReason } from "../../lib/catalog/deployments.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { whileRunning } from "../support/programs.ts";
 import { faults, respondsAfter, startReplica } from "./faulty-replica.ts";

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
 /** Number of writes whose times are remembered. */
 const writesMax = 1_024;

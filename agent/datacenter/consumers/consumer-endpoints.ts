@@ -1,9 +1,9 @@
 import type { Consumer, Tool, Trace, Use } from "../../../lib/api/index.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { withoutPause } from "../../../lib/steps.ts";
 import type { Answer, ConsumerEndpoints, ReadOptions, Server } from "../../endpoints/index.ts";
 import {
 	type ChangeRecord,

@@ -1,5 +1,5 @@
 import type { ReceivedAnnouncement, Tool, Use } from "../../../lib/api/index.ts";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { type ConsumerReport, type SeenClient, short } from "./report.ts";
 import { ToolList } from "./tool-list.ts";

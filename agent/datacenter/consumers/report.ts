@@ -7,6 +7,7 @@ import type {
 	TraceStepName,
 	Use,
 } from "../../../lib/api/index.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import {
 	anything,
@@ -20,7 +21,6 @@ import {
 	parseBody,
 	text,
 } from "../../../lib/json/index.ts";
-import type { Steps } from "../../../lib/steps.ts";
 import { routeBody, routeOf } from "./announced-routes.ts";
 
 /** A client of one agent, as the agent has seen it. Times are in milliseconds since the Unix epoch. */

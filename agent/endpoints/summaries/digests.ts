@@ -1,6 +1,6 @@
-import { inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
+import { inSlices, type MaybeLater } from "../../../lib/async/in-slices.ts";
+import { pauseCounter, type Steps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { pauseCounter, type Steps } from "../../../lib/steps.ts";
 
 /** Number of digests that are made in one step, which takes about a millisecond. */
 const digestsPerStep = 64;

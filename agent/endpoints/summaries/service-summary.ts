@@ -1,6 +1,6 @@
 import { type BriefServiceSummary, type ServiceSummary, stateOfService } from "../../../lib/api/index.ts";
+import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
-import { forEachInSteps, type Steps } from "../../../lib/steps.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
 import { changedAt, instanceState, reasonOf, worseCheck } from "./health.ts";
 

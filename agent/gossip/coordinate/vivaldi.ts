@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Random } from "../../../lib/env/index.ts";
 
 /** A node's position in a space whose distances are round trip times. All values are in seconds. */

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Address, Clock } from "../../../lib/env/index.ts";
 
 const rememberedMs = 10 * 60_000;

@@ -1,5 +1,5 @@
 import type { Address } from "../../../lib/env/index.ts";
-import { sameBytes } from "../../../lib/same-bytes.ts";
+import { sameBytes } from "../../util/same-bytes.ts";
 
 /** A node's description of itself. It never changes: a new description is a new object. */
 export interface Announcement {

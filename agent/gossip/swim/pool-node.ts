@@ -1,4 +1,4 @@
-import { formatIpAddress, ipAddressOf, parseIpAddress } from "../../../lib/ip-address.ts";
+import { formatIpAddress, ipAddressOf, parseIpAddress } from "../../../lib/net/ip-address.ts";
 import type { Alive, NodeState } from "../wire/messages.ts";
 import type { Announcement } from "./node-directory.ts";
 

@@ -1,6 +1,6 @@
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { sameBytes } from "../../../lib/same-bytes.ts";
+import { sameBytes } from "../../util/same-bytes.ts";
 
 /** The keys of a pool. The first, primary key encrypts, and all are tried to decrypt. Error messages never contain keys. */
 export class Keyring {

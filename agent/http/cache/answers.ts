@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Timer } from "../../../lib/env/index.ts";
 import type { QuickConnection, QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";

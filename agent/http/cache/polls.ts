@@ -1,7 +1,7 @@
-import { createDeadlines, type Deadlines, type Waiting } from "../../../lib/deadlines.ts";
 import type { Timer } from "../../../lib/env/index.ts";
 import { assert } from "../../../lib/errors.ts";
 import type { WatchSet } from "../../endpoints/index.ts";
+import { createDeadlines, type Deadlines, type Waiting } from "../../util/deadlines.ts";
 import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";

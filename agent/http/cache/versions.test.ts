@@ -1,7 +1,7 @@
 import { inspect } from "node:util";
 import fc from "fast-check";
 import { beforeEach, describe, expect, it } from "vitest";
-import { withoutPause } from "../../../lib/steps.ts";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { StateStore, WatchSet } from "../../state/index.ts";
 import { type Stamp, Versions } from "./versions.ts";
 

@@ -1,7 +1,7 @@
 import type { RE2JS } from "re2js";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
-import { compileRe2, matchingWork, newRe2Budget, type Re2Budget } from "../../../lib/re2.ts";
+import { compileRe2, matchingWork, newRe2Budget, type Re2Budget } from "../../../lib/text/re2.ts";
 import type { Selectors, SelectorType } from "../../structs/index.ts";
 import type { Expression, Match } from "./syntax.ts";
 import { FilterWork } from "./work.ts";

@@ -1,6 +1,6 @@
+import { withTimeLimit, workMsMax } from "../../../lib/async/time-limit.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
-import { quickWorkMax } from "../../../lib/re2.ts";
-import { withTimeLimit, workMsMax } from "../../../lib/time-limit.ts";
+import { quickWorkMax } from "../../../lib/text/re2.ts";
 
 /** Ends the first attempt for an entry. */
 const notQuick = new Error("the entry needs a time limit");

@@ -1,7 +1,7 @@
-import { inSlices } from "../../../lib/in-slices.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { filterInSteps } from "../../../lib/async/steps.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { filterInSteps } from "../../../lib/steps.ts";
 import { compileFilter, type Predicate, parseFilter, type SchemaName, schemas } from "../filter/index.ts";
 import type { ApiRequest } from "./route.ts";
 

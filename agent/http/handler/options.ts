@@ -1,6 +1,5 @@
 import type { DnsAnswer, DnsQuestionType, NotifyResult, Verdict } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import type { FairQueue } from "../../../lib/fair-queue/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { SocketRights } from "../../../lib/node/index.ts";
@@ -10,6 +9,7 @@ import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ChangeListener, Endpoints, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
 import type { Authorizer, RightsSource } from "../../security/policy/index.ts";
+import type { FairQueue } from "../../util/fair-queue/index.ts";
 import type { RecordWrite } from "./write-event.ts";
 
 /** An address to listen on, for HTTP or (`secure`) HTTPS. Port 0 selects a free port. `path` is a Unix socket with its owner and mode. */

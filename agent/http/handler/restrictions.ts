@@ -1,4 +1,4 @@
-import { ipNetworks } from "../../../lib/ip-networks.ts";
+import { ipNetworks } from "../../../lib/net/ip-networks.ts";
 import type { HttpConfig } from "./options.ts";
 import { plainText, type Reply } from "./reply.ts";
 

@@ -1,6 +1,5 @@
 import type { IncomingHttpHeaders } from "node:http";
-import type { BoundedMap } from "../../../lib/bounded-map.ts";
-import type { ClientRates } from "../../../lib/client-rates.ts";
+import type { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Decoder, ParsedBody } from "../../../lib/json/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
@@ -8,6 +7,7 @@ import type { EndSignal, GuardedEndpoints, WatchSet } from "../../endpoints/inde
 import type { LocalAgent, MemberPool } from "../../local/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import type { Authorizer, Permission, TokenRights } from "../../security/policy/index.ts";
+import type { ClientRates } from "../../util/client-rates.ts";
 import type { Description } from "./description.ts";
 import type { HttpConfig, HttpServerOptions } from "./options.ts";
 import type { Query } from "./query-string.ts";

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
-import type { FairQueue, QueuedRequest } from "../../../lib/fair-queue/index.ts";
 import type { WatchSet } from "../../endpoints/index.ts";
+import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
 import { type EncodedBody, piecesOf } from "../wire/encode-body.ts";
 import { keepAliveMs } from "../wire/exchange.ts";
 import { hasRoomFor, isLarge, writePaced } from "../wire/paced-write.ts";

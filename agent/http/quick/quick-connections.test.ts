@@ -3,7 +3,7 @@ import type { Socket } from "node:net";
 import { Duplex } from "node:stream";
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { FairQueue, type QueuedRequest } from "../../../lib/fair-queue/index.ts";
+import { FairQueue, type QueuedRequest } from "../../util/fair-queue/index.ts";
 import { request } from "../testing/raw-client.ts";
 import { createQuickConnections } from "./quick-connections.ts";
 

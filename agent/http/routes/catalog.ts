@@ -1,8 +1,8 @@
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { filterInSteps } from "../../../lib/async/steps.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { filterInSteps } from "../../../lib/steps.ts";
 import type { Answer, NodeRecord, ServiceRecord, TaggedService } from "../../endpoints/index.ts";
 import {
 	deregistrationObject,

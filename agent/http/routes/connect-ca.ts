@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
 import { type Answer, type AuthorityRoots, rootDetails } from "../../endpoints/index.ts";

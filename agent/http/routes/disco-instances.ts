@@ -1,4 +1,4 @@
-import { slicePauses } from "../../../lib/in-slices.ts";
+import { slicePauses } from "../../../lib/async/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import type { Answer, InstanceRecord } from "../../endpoints/index.ts";
 import { healthEntryJson } from "../../structs/index.ts";

@@ -1,8 +1,8 @@
 import type { BriefNodeSummary, BriefServiceSummary, ServiceSummary } from "../../../lib/api/index.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { filterGroupsInSteps } from "../../../lib/async/steps.ts";
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { filterGroupsInSteps } from "../../../lib/steps.ts";
 import {
 	type Answer,
 	type HealthCount,

@@ -1,7 +1,7 @@
 import { type IncomingMessage, request as requestHttp } from "node:http";
 import { request as requestHttps } from "node:https";
+import { createLimit } from "../../../lib/async/timeout-signal.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { createLimit } from "../../../lib/limit.ts";
 import { clientTls } from "../../../lib/tls/index.ts";
 import type { MetricsProxyConfig } from "../../config/index.ts";
 import { requireEvery } from "../../security/policy/index.ts";

@@ -1,6 +1,6 @@
 import type { SearchResults } from "../../../lib/api/index.ts";
 import { errorCode } from "../../../lib/errors.ts";
-import { parseIpAddress } from "../../../lib/ip-address.ts";
+import { parseIpAddress } from "../../../lib/net/ip-address.ts";
 import type { Answer, Endpoints, InstanceRecord, ReadOptions } from "../../endpoints/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { bestMatches } from "../handler/best-matches.ts";

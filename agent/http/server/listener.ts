@@ -1,8 +1,8 @@
 import { type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http";
 import fastify, { type FastifyInstance } from "fastify";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
-import { ClientRates } from "../../../lib/client-rates.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { errorMessage } from "../../../lib/errors.ts";
+import { ClientRates } from "../../util/client-rates.ts";
 import type { Take } from "../cache/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { judgePath, routedPath } from "../handler/paths.ts";

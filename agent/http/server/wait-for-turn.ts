@@ -1,6 +1,6 @@
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
-import type { FairQueue, QueuedRequest } from "../../../lib/fair-queue/index.ts";
+import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
 import { isVital, refusalOf, refusalText } from "../quick/refusals.ts";
 
 /** Size of a request without its body, as far as it counts for the queue. */

@@ -1,7 +1,7 @@
-import { InOrder } from "../../../lib/in-order.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
+import { InOrder } from "../../../lib/async/in-order.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Steps } from "../../../lib/steps.ts";
 import { textInSteps } from "../handler/body.ts";
 import { holdingBytes } from "./read-body.ts";
 

@@ -1,5 +1,5 @@
 import type { Writable } from "node:stream";
-import { Fifo } from "../../../lib/fair-queue/index.ts";
+import { Fifo } from "../../util/fair-queue/index.ts";
 import { afterOthers } from "./after-others.ts";
 import { type EncodedBody, piecesOf } from "./encode-body.ts";
 

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { withoutEnd } from "../../../lib/text/index.ts";
 import type { JsonPieces, Reply } from "../handler/reply.ts";
 import type { ApiRequest } from "../handler/route.ts";

@@ -1,4 +1,4 @@
-import { backoffMs } from "../../../lib/backoff.ts";
+import { backoffMs } from "../../../lib/async/backoff.ts";
 import { assert } from "../../../lib/errors.ts";
 import { endCatchUp } from "./catch-up.ts";
 import { isVoter, voters } from "./configuration.ts";

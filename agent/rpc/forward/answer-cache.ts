@@ -1,5 +1,5 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
-import type { Steps } from "../../../lib/steps.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
 /** Limits the number of requests whose last answer is cached, and the bytes of all answers. */
 const questionsMax = 4_096;

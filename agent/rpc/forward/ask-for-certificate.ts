@@ -1,5 +1,5 @@
-import { createDeadlines } from "../../../lib/deadlines.ts";
 import type { Clock, Connection } from "../../../lib/env/index.ts";
+import { createDeadlines } from "../../util/deadlines.ts";
 import { ConnectionStream } from "../wire/connection-stream.ts";
 import { methods } from "../wire/methods.ts";
 import { RpcStream } from "../wire/rpc-stream.ts";

@@ -1,7 +1,7 @@
-import { inSlices } from "../../../lib/in-slices.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
 import { encodeInParts } from "../../../lib/msgpack/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Steps } from "../../../lib/steps.ts";
 import type { Answer, EndSignal, ReadOptions, WriteOptions } from "../../endpoints/index.ts";
 import type { QueryMeta, QueryOptions } from "../wire/common.ts";
 import { queryMeta } from "../wire/common.ts";

@@ -1,8 +1,8 @@
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
-import { withoutPause } from "../../../lib/steps.ts";
 import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
 import { createAnswerCache } from "./answer-cache.ts";

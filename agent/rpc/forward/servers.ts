@@ -1,6 +1,6 @@
-import { createDeadlines, type Deadlines } from "../../../lib/deadlines.ts";
 import type { Address, Clock, Network } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { createDeadlines, type Deadlines } from "../../util/deadlines.ts";
 import type { CalledMethod, Method } from "../wire/rpc.ts";
 import { RpcClient } from "../wire/rpc-client.ts";
 import type { CallOptions } from "../wire/rpc-stream.ts";

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { settle } from "../../../lib/env/testing/index.ts";
-import { withoutPause } from "../../../lib/steps.ts";
 import {
 	checkContent,
 	registration,

@@ -1,7 +1,7 @@
 import type { Address, Clock, Connection, Listener, Network } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { FairQueue } from "../../../lib/fair-queue/index.ts";
-import { Incoming } from "../../../lib/stream/index.ts";
+import type { FairQueue } from "../../util/fair-queue/index.ts";
+import { Incoming } from "../../util/stream/index.ts";
 import { ConnectionStream } from "./connection-stream.ts";
 import type { ServedMethod } from "./rpc.ts";
 import { serveRpcStream } from "./serve-rpc.ts";

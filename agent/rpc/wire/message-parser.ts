@@ -1,9 +1,9 @@
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
 import { type Readable, Reader, readInSteps, ValueEnd } from "../../../lib/msgpack/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Steps } from "../../../lib/steps.ts";
-import type { Parse } from "../../../lib/stream/index.ts";
+import type { Parse } from "../../util/stream/index.ts";
 
 /** A codec, or a reader that needs the value's encoded bytes. */
 export type ReplyReader<Value> = Readable<Value> | { readEncoded(encoded: Uint8Array): Steps<Value> };

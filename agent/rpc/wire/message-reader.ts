@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Parse, Received } from "../../../lib/stream/index.ts";
+import { type Parse, Received } from "../../util/stream/index.ts";
 
 /** Limits the size of a request or answer. The limit is high because a list of keys may be long. */
 const messageBytesMax = 64 * 1024 * 1024;

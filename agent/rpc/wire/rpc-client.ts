@@ -1,6 +1,6 @@
-import { createDeadlines, type Deadlines } from "../../../lib/deadlines.ts";
 import { type Address, type Clock, type Connection, type Network, pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { createDeadlines, type Deadlines } from "../../util/deadlines.ts";
 import { firstBytes } from "./first-byte.ts";
 import type { CalledMethod } from "./rpc.ts";
 import { type CallOptions, RpcStream } from "./rpc-stream.ts";

@@ -1,9 +1,9 @@
-import type { Deadlines, Waiting } from "../../../lib/deadlines.ts";
 import type { Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Infer } from "../../../lib/msgpack/index.ts";
-import type { Parse } from "../../../lib/stream/index.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
+import type { Deadlines, Waiting } from "../../util/deadlines.ts";
+import type { Parse } from "../../util/stream/index.ts";
 import { message } from "./message.ts";
 import { messageParser, replyParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";

@@ -1,9 +1,9 @@
 import { readFileSync } from "node:fs";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { FakeClock, FakeNetwork } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { FairQueue } from "../../../lib/fair-queue/index.ts";
 import {
 	bool,
 	type Codec,
@@ -17,8 +17,8 @@ import {
 	writeValue,
 } from "../../../lib/msgpack/index.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
-import { withoutPause } from "../../../lib/steps.ts";
 import { referenceText } from "../../endpoints/error-texts.ts";
+import { FairQueue } from "../../util/fair-queue/index.ts";
 import { empty } from "./common.ts";
 import { listenOnServerPort } from "./first-byte.ts";
 import { readReply } from "./message-parser.ts";

@@ -1,11 +1,11 @@
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
 import type { Address } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { FairQueue, QueuedRequest } from "../../../lib/fair-queue/index.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
 import { nodeClock, withSource } from "../../../lib/node/index.ts";
-import type { Steps } from "../../../lib/steps.ts";
-import type { Parse } from "../../../lib/stream/index.ts";
 import { CallEnd, referenceText } from "../../endpoints/index.ts";
+import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
+import type { Parse } from "../../util/stream/index.ts";
 import { message } from "./message.ts";
 import { type ArgumentRead, argumentParser, messageParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";

@@ -1,5 +1,5 @@
 import type { Clock, Connection } from "../../../lib/env/index.ts";
-import type { FairQueue } from "../../../lib/fair-queue/index.ts";
+import type { FairQueue } from "../../util/fair-queue/index.ts";
 import { OpenWrites } from "./open-writes.ts";
 import type { ServedMethod } from "./rpc.ts";
 import { serveRpcStream } from "./serve-rpc.ts";

@@ -1,6 +1,6 @@
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { flatMapInSteps } from "../../../lib/async/steps.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
-import { flatMapInSteps } from "../../../lib/steps.ts";
 import type {
 	CheckContent,
 	Endpoints,

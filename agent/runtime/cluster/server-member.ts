@@ -1,4 +1,4 @@
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 

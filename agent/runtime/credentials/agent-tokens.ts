@@ -1,5 +1,5 @@
 import { timingSafeEqual } from "node:crypto";
-import { InOrder } from "../../../lib/in-order.ts";
+import { InOrder } from "../../../lib/async/in-order.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AclConfig, ConfiguredTokens } from "../../config/index.ts";
 import { type AgentTokenName, type AgentTokens, agentTokenNames } from "../../local/index.ts";

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { createSecureContext } from "node:tls";
-import { Backoff } from "../../../lib/backoff.ts";
+import { Backoff } from "../../../lib/async/backoff.ts";
 import { discoverAddresses } from "../../../lib/cloud/index.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";

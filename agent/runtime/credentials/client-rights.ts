@@ -1,7 +1,7 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { inSlices, type MaybeLater } from "../../../lib/async/in-slices.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { inSlices, type MaybeLater } from "../../../lib/in-slices.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { sha256 } from "../../../lib/node/index.ts";
 import type { AclConfig } from "../../config/index.ts";

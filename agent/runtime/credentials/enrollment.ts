@@ -1,6 +1,6 @@
 import type { X509Certificate } from "node:crypto";
 import { DiscoError } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { EnrollmentEndpoints, OperatorEndpoints } from "../../endpoints/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";

@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
 /** Limits the cached texts. The oldest one is evicted first. */
 const textsMax = 1024;

@@ -1,5 +1,5 @@
+import type { MaybeLater } from "../../../lib/async/in-slices.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import type { MaybeLater } from "../../../lib/in-slices.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclExpandedToken } from "../../endpoints/index.ts";

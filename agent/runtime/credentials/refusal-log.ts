@@ -1,7 +1,7 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
-import { ClientRates } from "../../../lib/client-rates.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { ClientRates } from "../../util/client-rates.ts";
 
 /** Refusals of the same address for the same reason are logged once in this time. */
 const quietMs = 600_000;

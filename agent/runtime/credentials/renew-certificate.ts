@@ -1,9 +1,9 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
-import { Backoff } from "../../../lib/backoff.ts";
+import { Backoff } from "../../../lib/async/backoff.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import {

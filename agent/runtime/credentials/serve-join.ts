@@ -1,4 +1,3 @@
-import { ClientRates } from "../../../lib/client-rates.ts";
 import type { Clock, Connection } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
@@ -10,6 +9,7 @@ import {
 	type JoinRequest,
 	requestBytesMax,
 } from "../../security/identity/index.ts";
+import { ClientRates } from "../../util/client-rates.ts";
 import { refusalLog } from "./refusal-log.ts";
 
 /** A new agent sends its request within this time. */

@@ -1,8 +1,8 @@
 import { X509Certificate } from "node:crypto";
 import { performance } from "node:perf_hooks";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
-import { withoutPause } from "../../../lib/steps.ts";
 import type { Cluster } from "../cluster/index.ts";
 import type { StateEngine } from "../state-engine.ts";
 import { type RaftSources, watchRaft } from "./raft-events.ts";

@@ -1,6 +1,6 @@
 import type { Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
-import { deploymentKeysMax, deploymentPrefix, parseResult, projectOfKey } from "../../../lib/deployments.ts";
+import { deploymentKeysMax, deploymentPrefix, parseResult, projectOfKey } from "../../../lib/catalog/deployments.ts";
 import type { Change } from "../../../lib/notify/message.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { OwnDatacenter } from "../own-datacenter.ts";

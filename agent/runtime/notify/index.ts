@@ -4,7 +4,7 @@ import { setMaxListeners } from "node:events";
 import type { NotifyResult } from "../../../lib/api/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { sendMessage, sendSample } from "../../../lib/notify/send.ts";
 import type { Judge } from "../../http/index.ts";
 import { allowAll, anonymousToken } from "../../security/policy/index.ts";

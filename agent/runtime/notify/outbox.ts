@@ -1,4 +1,4 @@
-import { backoffMs } from "../../../lib/backoff.ts";
+import { backoffMs } from "../../../lib/async/backoff.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Change, Message } from "../../../lib/notify/message.ts";

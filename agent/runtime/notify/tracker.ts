@@ -1,6 +1,6 @@
 import type { Verdict } from "../../../lib/api/index.ts";
 import { hasLeader } from "../../../lib/api/verdict/unknown-facts.ts";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Change } from "../../../lib/notify/message.ts";
 import { type Claims, closedMax, listedMax, markOf, type Peers } from "./peers.ts";
 import {

@@ -3,9 +3,9 @@ import { join } from "node:path";
 import { keyReference } from "../../../lib/crypto/index.ts";
 import { type Address, type Clock, type Disk, type Network, type Random, shuffle } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { ipNetworks } from "../../../lib/ip-networks.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { compileRe2, groupsOfMatch } from "../../../lib/re2.ts";
+import { ipNetworks } from "../../../lib/net/ip-networks.ts";
+import { compileRe2, groupsOfMatch } from "../../../lib/text/re2.ts";
 import type { GossipConfig, RuntimeConfig } from "../../config/index.ts";
 import {
 	type Framing,

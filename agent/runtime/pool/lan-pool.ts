@@ -1,5 +1,5 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
 import { discoverAddresses } from "../../../lib/cloud/index.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { GossipConfig, RuntimeConfig } from "../../config/index.ts";

@@ -1,4 +1,4 @@
-import { backoffMs } from "../../../lib/backoff.ts";
+import { backoffMs } from "../../../lib/async/backoff.ts";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";

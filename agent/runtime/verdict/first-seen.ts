@@ -1,5 +1,5 @@
 import type { Problem } from "../../../lib/api/index.ts";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 
 /** A problem that no verdict has had for this long may have ended meanwhile. It exceeds the pause of a hidden tab of the web UI. */

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from "node:util";
 import type { MergedRoute, Verdict } from "../../../lib/api/index.ts";
 import { hidePasswords } from "../../../lib/api/verdict/hide-secrets.ts";
 import { mayHideRoutes } from "../../../lib/api/verdict/unknown-facts.ts";
-import { backoffMs } from "../../../lib/backoff.ts";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
-import { shortInstanceName } from "../../../lib/instance-name.ts";
+import { backoffMs } from "../../../lib/async/backoff.ts";
+import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import {
 	type Incident,
 	incidentKey,

@@ -6,7 +6,7 @@ import {
 	trafficSubjectsMax,
 	type Verdict,
 } from "../../../lib/api/index.ts";
-import { groupBy } from "../../../lib/group-by.ts";
+import { groupBy } from "../../../lib/collections/group-by.ts";
 import { failedProbesText, incidentKey } from "../../../lib/routes/incidents.ts";
 
 /** A balancer probes once for each token, and the token changes this often. */

@@ -1,5 +1,5 @@
 import type { MergedRoute, RouteTraffic, Tool } from "../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../lib/instance-name.ts";
+import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { type Incident, incidentKey, isFoundByTraffic } from "../../../lib/routes/incidents.ts";
 import { compareRoutes } from "../../../lib/routes/index.ts";
 

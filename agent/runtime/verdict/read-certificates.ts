@@ -6,9 +6,9 @@ import {
 	servedCertificate,
 } from "../../../lib/api/verdict/machine/certificates.ts";
 import { certificateLeftMsMin } from "../../../lib/api/verdict/rules/machine-rules.ts";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 
 /** Another server's certificate is read again after this time, or much earlier if it may be about to be replaced. */
 const validKeptMs = 5 * 60_000;

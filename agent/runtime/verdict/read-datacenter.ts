@@ -2,17 +2,17 @@ import { isMaintenanceCheck, type ProblemCode } from "../../../lib/api/index.ts"
 import { serverFacts } from "../../../lib/api/verdict/agent-facts.ts";
 import type { CheckFact, Facts, MemberFact } from "../../../lib/api/verdict/facts.ts";
 import { problemsPerCodeMax } from "../../../lib/api/verdict/found.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { forEachInSteps, type Steps } from "../../../lib/async/steps.ts";
 import {
 	type DeploymentProgress,
 	deploymentKeysMax,
 	deploymentPrefix,
 	parseProgress,
 	projectOfKey,
-} from "../../../lib/deployments.ts";
+} from "../../../lib/catalog/deployments.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
-import { forEachInSteps, type Steps } from "../../../lib/steps.ts";
 import type { Answer, AutopilotHealth, Endpoints, ReadOptions } from "../../endpoints/index.ts";
 import { memberStatusNumbers } from "../../http/index.ts";
 import type { CheckRecord, KvRecord } from "../../state/index.ts";

@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import type { ClusterStage } from "../../../lib/api/index.ts";
+import { InOrder } from "../../../lib/async/in-order.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { InOrder } from "../../../lib/in-order.ts";
 import { makeFolders, writeFileAtomic } from "../../../lib/node/index.ts";
 
 /** What an agent of a cluster from `disco cluster init` needs to start: the content of `DATA_DIR/cluster/identity.json`. */

@@ -1,5 +1,5 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import {
 	type Authority,
 	createAuthority,

@@ -1,5 +1,5 @@
+import { type Steps, sharedSteps, withoutPause } from "../../../lib/async/steps.ts";
 import { blake2b256, blake2b256InSteps } from "../../../lib/checksum/index.ts";
-import { type Steps, sharedSteps, withoutPause } from "../../../lib/steps.ts";
 
 /** The parts of policies, roles and tokens that their hash covers. */
 interface HashedPolicy {

@@ -1,3 +1,4 @@
+import { type Steps, withoutPause } from "../../../lib/async/steps.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import {
 	type ConfigEntry,
@@ -6,9 +7,8 @@ import {
 	type Position,
 	readLenientConfig,
 } from "../../../lib/hcl/index.ts";
-import { nearest } from "../../../lib/nearest.ts";
-import { type Steps, withoutPause } from "../../../lib/steps.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
+import { nearest } from "../../../lib/text/nearest.ts";
 import type { Resource } from "./authorizer.ts";
 import { type Level, namedResources, type Policy, type Rule, wholeResources } from "./rule.ts";
 

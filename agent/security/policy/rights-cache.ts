@@ -1,5 +1,5 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
-import { type Steps, sharedSteps, withoutPause } from "../../../lib/steps.ts";
+import { type Steps, sharedSteps, withoutPause } from "../../../lib/async/steps.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Granted, grantedPolicies, type PolicyText } from "./granted-policies.ts";
 import { readPolicy } from "./parse-policy.ts";
 import { compileInSteps, type DefaultPolicy, type Rights } from "./rights.ts";

@@ -1,4 +1,4 @@
-import { type Steps, withoutPause } from "../../../lib/steps.ts";
+import { type Steps, withoutPause } from "../../../lib/async/steps.ts";
 import type { Access, Authorizer, Permission, Resource } from "./authorizer.ts";
 import { type Level, namedResources, type Policy, wholeResources } from "./rule.ts";
 import { type Decision, RuleTable } from "./rule-table.ts";

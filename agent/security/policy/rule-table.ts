@@ -1,4 +1,4 @@
-import { type Steps, sortedInSteps } from "../../../lib/steps.ts";
+import { type Steps, sortedInSteps } from "../../../lib/async/steps.ts";
 import type { Level, Rule } from "./rule.ts";
 
 /** All rules with the same kind of match and the same name, merged into one decision. */

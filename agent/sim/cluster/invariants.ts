@@ -1,4 +1,4 @@
-import { sameBytes } from "../../../lib/same-bytes.ts";
+import { sameBytes } from "../../util/same-bytes.ts";
 
 /**
  * Checks that must hold at every moment of every run (Raft, figure 3). Records the first violation.

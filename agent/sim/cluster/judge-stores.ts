@@ -1,4 +1,4 @@
-import { withoutPause } from "../../../lib/steps.ts";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { World } from "./world.ts";
 

@@ -1,4 +1,4 @@
-import { withoutPause } from "../../../lib/steps.ts";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import type { StateStore, TxnOperation } from "../../state/index.ts";
 import { type AskedWorld, Client, write } from "./clients.ts";
 import type { Guest } from "./guests.ts";

@@ -1,6 +1,6 @@
-import { inSlices } from "../../../lib/in-slices.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { collectInSteps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { collectInSteps } from "../../../lib/steps.ts";
 import { snapshotRecordsOf } from "../../fsm/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";
 import { decodeArchive, encodeArchive } from "../archive.ts";

@@ -1,7 +1,7 @@
-import { consulRecordNames, consulSkippable } from "../../../lib/consul-records.ts";
+import { pauseCounter, type Steps } from "../../../lib/async/steps.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
+import { consulRecordNames, consulSkippable } from "../../../lib/formats/consul-records.ts";
 import { type Codec, Reader, string, struct, u64 } from "../../../lib/msgpack/index.ts";
-import { pauseCounter, type Steps } from "../../../lib/steps.ts";
 import { SnapshotEncoder } from "../../fsm/index.ts";
 import { registerRequest, storedRole, storedToken } from "../../rpc/index.ts";
 import type { SnapshotRecord } from "../../state/index.ts";

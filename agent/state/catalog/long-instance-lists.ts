@@ -1,4 +1,4 @@
-import { type Steps, sharedSteps } from "../../../lib/steps.ts";
+import { type Steps, sharedSteps } from "../../../lib/async/steps.ts";
 import { compositeKey, foldCase } from "../byte-order.ts";
 import type { OrderedMap } from "../ordered-map.ts";
 import type { CheckRecord, InstanceRecord, NodeRecord, ServiceRecord } from "../records.ts";

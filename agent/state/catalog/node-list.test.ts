@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
-import { withoutPause } from "../../../lib/steps.ts";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { StateStore } from "../index.ts";
 import { checkContent, registration, serviceContent } from "../testing/records.ts";
 

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { expect, it } from "vitest";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { compareUtf8 } from "../../../lib/json/index.ts";
-import { withoutPause } from "../../../lib/steps.ts";
 import { StateStore } from "../index.ts";
 import { checkContent, registration, serviceContent } from "../testing/records.ts";
 

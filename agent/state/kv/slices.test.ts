@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { hurriedClock } from "../../../lib/env/testing/hurried-clock.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
-import { withoutPause } from "../../../lib/steps.ts";
 import { StateStore, WatchSet } from "../index.ts";
 
 const value = new Uint8Array([1]);

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { withoutPause } from "../../../lib/steps.ts";
+import { withoutPause } from "../../../lib/async/steps.ts";
 import { StateStore } from "../index.ts";
 import { Tombstones, tombstonesMax } from "./tombstones.ts";
 

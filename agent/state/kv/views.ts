@@ -1,5 +1,5 @@
-import { BoundedMap } from "../../../lib/bounded-map.ts";
-import { type Steps, sharedSteps } from "../../../lib/steps.ts";
+import { type Steps, sharedSteps } from "../../../lib/async/steps.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { byteOrderKey } from "../byte-order.ts";
 import type { DeletedTree } from "../deleted-tree.ts";
 import { LastLists } from "../last-lists.ts";

@@ -1,5 +1,5 @@
 import { type ReadonlySignal, type Signal, signal } from "@preact/signals";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { place } from "../router.ts";
 import { settings } from "../settings.ts";
 import { request } from "./request.ts";

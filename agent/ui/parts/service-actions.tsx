@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { nodeMaintenanceId, serviceMaintenancePrefix } from "../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../lib/instance-name.ts";
+import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { agentOf, deregister, drain, forEach, type Instance, maintain, readInstances } from "../api/agents.ts";
 import { messageOf } from "../api/request.ts";
 import { refusalOf } from "../api/rights.ts";

@@ -7,7 +7,7 @@ import type {
 	Client,
 } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { policyId } from "./find.ts";
 import { readTemplatedPolicies } from "./templated-policy-file.ts";
 

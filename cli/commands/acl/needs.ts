@@ -1,6 +1,6 @@
 import { hasName, type NamedNeed, permissionNames } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { nearest } from "../../../lib/nearest.ts";
+import { nearest } from "../../../lib/text/nearest.ts";
 
 /** Reads `key:write app/db operator:read`: each permission is followed by a name if its resource has names. */
 export function parseNeeds(words: readonly string[]): readonly NamedNeed[] {

@@ -7,8 +7,8 @@ import {
 	serviceIdentityRules,
 } from "../../../agent/security/policy/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import type { FlagSpecs } from "../../../lib/flags.ts";
 import { readTextFile } from "../../../lib/node/index.ts";
+import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { printedPolicy } from "./printed-policy.ts";

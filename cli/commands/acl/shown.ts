@@ -1,4 +1,4 @@
-import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import type { CommandIo } from "../../command.ts";
 import { serverFlags } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";

@@ -1,5 +1,5 @@
 import type { Client } from "../../../client/index.ts";
-import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { roleId } from "./find.ts";
 import { type GrantsValues, grantsFlags, grantsOf } from "./grants-options.ts";
 import type { Grants } from "./merge-grants.ts";

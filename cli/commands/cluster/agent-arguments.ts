@@ -4,7 +4,7 @@ import { agentFlags, loadAgentConfig, type RuntimeConfig } from "../../../agent/
 import { nodeNameInvalid } from "../../../agent/security/identity/index.ts";
 import { isIdentityName } from "../../../agent/security/policy/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import type { CommandIo } from "../../command.ts";
 
 /** The agent's options that matter most for these commands; the others work, too, but the help does not list them. */

@@ -2,7 +2,7 @@ import type { RunningAgent } from "../../../agent/runtime/index.ts";
 import type { Client } from "../../../client/index.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
 const readyMsMax = 30_000;

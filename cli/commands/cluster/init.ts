@@ -2,7 +2,7 @@ import type { RuntimeConfig } from "../../../agent/config/index.ts";
 import type { RunningAgent } from "../../../agent/runtime/index.ts";
 import { changeIdentity, type Identity } from "../../../agent/security/identity/index.ts";
 import { createClient, type Profile } from "../../../client/index.ts";
-import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
+import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
 import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";
 import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";
 import { outputWidth } from "../../output/wrap.ts";

@@ -9,7 +9,7 @@ import {
 	writeIdentity,
 } from "../../../agent/security/identity/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
+import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
 import { type Command, type CommandIo, helpText, requireArguments } from "../../command.ts";
 import { dataArgument } from "../../input/data-argument.ts";
 import { outputWidth } from "../../output/wrap.ts";

@@ -1,6 +1,6 @@
 import type { RuntimeConfig } from "../../../agent/config/index.ts";
 import type { Identity } from "../../../agent/security/identity/index.ts";
-import { isPublicAddress } from "../../../lib/machine-addresses.ts";
+import { isPublicAddress } from "../../../lib/net/machine-addresses.ts";
 import type { CommandIo } from "../../command.ts";
 
 /** The port at which balancers pass requests to each other. */

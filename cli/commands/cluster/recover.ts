@@ -1,7 +1,7 @@
 import { recoverServer } from "../../../agent/runtime/index.ts";
-import { type FlagSpecs, parseFlags } from "../../../lib/flags.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeNetwork } from "../../../lib/node/index.ts";
+import { type FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
 import { type Command, helpText, requireArguments } from "../../command.ts";
 import { outputWidth } from "../../output/wrap.ts";
 import { runAgent } from "../agent.ts";

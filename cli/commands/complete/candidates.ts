@@ -1,4 +1,4 @@
-import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import type { Command, CommandEntry } from "../../command.ts";
 
 /** The kinds of names that an agent knows. An `id` belongs to a service of the agent itself. */

@@ -1,7 +1,7 @@
 /** The options that `disco deploy` and `disco rollback` share. */
 import { shellWord } from "../../../lib/api/verdict/shell-word.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { ParsedFlags } from "../../../lib/flags.ts";
+import type { ParsedFlags } from "../../../lib/options/flags.ts";
 import type { CommandIo } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, wantsJson } from "../../output/format.ts";

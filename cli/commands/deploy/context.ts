@@ -1,4 +1,4 @@
-import { Backoff } from "../../../lib/backoff.ts";
+import { Backoff } from "../../../lib/async/backoff.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Output } from "./output.ts";
 

@@ -1,4 +1,4 @@
-import type { DeploymentResult } from "../../../lib/deployments.ts";
+import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { uninterrupted } from "./context.ts";
 import { describeContainers, describeOutages, describeRollback, reportService, summarize } from "./describe.ts";

@@ -1,6 +1,6 @@
 import { stripVTControlCharacters } from "node:util";
 import { oneLine } from "../../../lib/api/verdict/one-line.ts";
-import type { DeploymentResult } from "../../../lib/deployments.ts";
+import type { DeploymentResult } from "../../../lib/catalog/deployments.ts";
 import type { CommandIo } from "../../command.ts";
 import { jsonText } from "../../output/format.ts";
 import { createWaiting } from "../../output/progress.ts";

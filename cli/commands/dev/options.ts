@@ -3,7 +3,7 @@ import { isIP } from "node:net";
 import { delimiter, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { FlagSpecs, parseFlags } from "../../../lib/flags.ts";
+import type { FlagSpecs, parseFlags } from "../../../lib/options/flags.ts";
 
 export const devFlags = {
 	bind: { kind: "string", usage: "Address for all programs (default: 127.0.0.1)", placeholder: "address" },

@@ -1,10 +1,10 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { Backoff } from "../../../lib/backoff.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { Backoff } from "../../../lib/async/backoff.ts";
+import { keepRunning } from "../../../lib/async/restart-loop.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import { keepRunning } from "../../../lib/restart-loop.ts";
 import { type Child, startChild } from "./child.ts";
 import type { Guard } from "./guard.ts";
 import type { Journal } from "./journal.ts";

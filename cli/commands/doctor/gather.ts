@@ -13,7 +13,7 @@ import { diskOf } from "../../../lib/api/verdict/machine/disk.ts";
 import { processOf } from "../../../lib/api/verdict/machine/process.ts";
 import { verdictOf, verdictWithoutFacts } from "../../../lib/api/verdict/verdict.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { fileReason } from "../../output/file-reason.ts";
 import { ifUnanswered } from "../unanswered.ts";
 import { askDns } from "./ask-dns.ts";

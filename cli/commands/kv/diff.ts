@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { cleanKey } from "../../../client/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
-import { exportBytesMax, fromBase64 } from "../../../lib/kv-export.ts";
+import { exportBytesMax, fromBase64 } from "../../../lib/formats/kv-export.ts";
 import { readBytes } from "../../../lib/node/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";

@@ -1,5 +1,5 @@
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import type { KvEntry } from "../../../lib/kv-export.ts";
+import type { KvEntry } from "../../../lib/formats/kv-export.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type Assignment, readAssignments } from "../../../registrator/sources/compose/env-file.ts";
 import { fillIn, type Lookup } from "../../../registrator/sources/compose/variables.ts";

@@ -1,7 +1,7 @@
 import { existsSync } from "node:fs";
 import { type Client, cleanKey, isHttpStatus } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { exportBytesMax, type KvEntry, parseExport } from "../../../lib/kv-export.ts";
+import { exportBytesMax, type KvEntry, parseExport } from "../../../lib/formats/kv-export.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { type KvEntry, parseExport } from "../../../lib/kv-export.ts";
+import { type KvEntry, parseExport } from "../../../lib/formats/kv-export.ts";
 
 interface PrintedOptions {
 	/** Name of the file in errors. */

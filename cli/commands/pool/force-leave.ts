@@ -1,6 +1,6 @@
 import type { Client } from "../../../client/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { nearest } from "../../../lib/nearest.ts";
+import { nearest } from "../../../lib/text/nearest.ts";
 import { type CommandIo, isCompatible, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { readLostServers } from "../doctor/servers.ts";

@@ -1,6 +1,6 @@
 import type { AgentMember } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { type CommandIo, isCompatible, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns, pairs } from "../../output/columns.ts";

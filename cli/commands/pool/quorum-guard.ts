@@ -3,7 +3,7 @@ import { isOnEtcd } from "../../../lib/api/verdict/agent-facts.ts";
 import type { ServerFact } from "../../../lib/api/verdict/facts.ts";
 import { quorumOf, recoveryAdvice } from "../../../lib/api/verdict/rules/server-rules.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import type { FlagSpecs } from "../../../lib/flags.ts";
+import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import { type CommandIo, isCompatible } from "../../command.ts";
 import { readServers } from "../doctor/servers.ts";
 import { ifUnanswered } from "../unanswered.ts";

@@ -1,5 +1,5 @@
 import type { MemberReachability } from "../../../client/index.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";

@@ -1,6 +1,6 @@
 import type { RouteInstanceReport, RouteTraffic } from "../../../lib/api/index.ts";
+import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { shortInstanceName } from "../../../lib/instance-name.ts";
 import {
 	certificateText,
 	type MergedRoute,

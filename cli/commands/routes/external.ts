@@ -1,7 +1,7 @@
 import type { Client, TxnOperation } from "../../../client/index.ts";
+import { metaProblem } from "../../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { externalNode } from "../../../lib/routes/index.ts";
-import { metaProblem } from "../../../lib/service-meta.ts";
 
 /** A service outside Docker. `meta` has its routes. */
 export interface ExternalRoute {

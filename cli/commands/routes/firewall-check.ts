@@ -1,5 +1,5 @@
 import { existsSync, readFileSync } from "node:fs";
-import { type LocalContainers, localContainersFile } from "../../../lib/container-instances.ts";
+import { type LocalContainers, localContainersFile } from "../../../lib/catalog/container-instances.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { type MergedRoute, parseRouteAddress } from "../../../lib/routes/index.ts";
 import { edgeBalancerFolder } from "../../../lib/routes/local-routes.ts";

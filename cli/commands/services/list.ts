@@ -1,5 +1,5 @@
 import type { AgentCheck } from "../../../lib/api/index.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { fittedColumns } from "../../output/columns.ts";

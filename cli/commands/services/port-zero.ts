@@ -1,7 +1,7 @@
 import type { Client, ReadOptions } from "../../../client/index.ts";
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { containerKey } from "../../../lib/container-instances.ts";
-import { portZeroAdvice } from "../../../lib/port-zero.ts";
+import { containerKey } from "../../../lib/catalog/container-instances.ts";
+import { portZeroAdvice } from "../../../lib/net/port-zero.ts";
 import { oneLine } from "../../output/columns.ts";
 import { inTurns } from "../doctor/in-turns.ts";
 import type { RoutedService } from "./text.ts";

@@ -1,6 +1,6 @@
 import type { LostServer } from "../../../lib/api/index.ts";
 import { type ServiceRow, servingText } from "../../../lib/api/verdict/service-rows.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { clippedLines, oneLine } from "../../output/columns.ts";
 import { labelled, wrapped } from "../../output/wrap.ts";
 import { lostLine } from "../status/lost-text.ts";

@@ -1,4 +1,4 @@
-import { consulRecordNames, consulSkippable } from "../../../lib/consul-records.ts";
+import { consulRecordNames, consulSkippable } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 
 /** Reads the records of a state that Consul wrote: a header, and then a type and a msgpack value for each record. */

@@ -1,5 +1,5 @@
 import { policyTemplates } from "../../../agent/security/policy/index.ts";
-import { consulRecordsOfServers, consulRecordsRestored } from "../../../lib/consul-records.ts";
+import { consulRecordsOfServers, consulRecordsRestored } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 import { consulRecords } from "./consul-records.ts";
 import { isDiscoState } from "./state-records.ts";

@@ -1,4 +1,4 @@
-import { hostPort } from "../../ip-address.ts";
+import { hostPort } from "../../net/ip-address.ts";
 import { joinCodes } from "../problems.ts";
 import type { EtcdFact, Facts, MemberFact, ServerFact } from "./facts.ts";
 

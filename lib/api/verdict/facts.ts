@@ -1,4 +1,4 @@
-import type { DeploymentProgress } from "../../deployments.ts";
+import type { DeploymentProgress } from "../../catalog/deployments.ts";
 import type {
 	AgentCheck,
 	AgentMember,

@@ -1,4 +1,4 @@
-import { hideUrlSecrets } from "../../url-secrets.ts";
+import { hideUrlSecrets } from "../../net/url-secrets.ts";
 
 const hidden = "<hidden>";
 const words = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}secret(?:[_-]?(?:access[_-]?)?(?:id|key))?|\w{0,40}token|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;

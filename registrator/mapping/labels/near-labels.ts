@@ -1,5 +1,5 @@
 /** Finds variables and labels that were probably meant to be those of routes, such as `SERVICE_5000_ROUTE2`. */
-import { nearest } from "../../../lib/nearest.ts";
+import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
 import type { MetadataSpelling } from "../metadata.ts";
 import { isAddressKey, isRouteKey, problemOption, problemText, type RouteMeta, unquoted } from "../route-keys.ts";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
-import { nearest } from "../../../lib/nearest.ts";
 import { nginxProxyMeta } from "../../../lib/routes/nginx-proxy-meta.ts";
+import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
 import { tcpPorts } from "../ports.ts";
 import { unquoted } from "../route-keys.ts";

@@ -1,5 +1,5 @@
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { nearest } from "../../../lib/nearest.ts";
+import { nearest } from "../../../lib/text/nearest.ts";
 import { type Fields, isMap } from "./merge.ts";
 
 /** Reads the files of a project. Errors contain the file's name. */

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json-object.ts";
+import { textOf } from "../../../lib/json/json-object.ts";
 import { AcmeSource } from "./acme-source.ts";
 import { Copies, type OrderedCertificate, type SharedKey } from "./copies.ts";
 import { HostTable } from "./host-table.ts";

@@ -2,7 +2,7 @@ import { createHash } from "node:crypto";
 import { readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { errorMessage } from "../../../lib/errors.ts";
-import { objectOf, parseObject, textOf } from "../../../lib/json-object.ts";
+import { objectOf, parseObject, textOf } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { leftBehind, makeFolders, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { HostCertificate } from "./types.ts";

@@ -1,5 +1,5 @@
 import { X509Certificate } from "node:crypto";
-import { numberOf, parseObject, textOf } from "../../../lib/json-object.ts";
+import { numberOf, parseObject, textOf } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { wildcardOf } from "../../../lib/routes/index.ts";
 import { Copies, hashOf } from "./copies.ts";

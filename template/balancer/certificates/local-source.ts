@@ -1,6 +1,6 @@
 import { basename } from "node:path";
-import { inSlices } from "../../../lib/in-slices.ts";
-import type { Steps } from "../../../lib/steps.ts";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
 import type { Copies, SharedKey } from "./copies.ts";
 import type { LocalAuthority } from "./local-authority.ts";
 import { type KeySharing, sharedKey } from "./shared-key.ts";

@@ -3,7 +3,7 @@
  * the time at which it is full again.
  */
 import { getDomain } from "tldts";
-import { numberOf } from "../../../lib/json-object.ts";
+import { numberOf } from "../../../lib/json/json-object.ts";
 import type { HostRecord, Limits } from "./order-records.ts";
 
 export const minuteMs = 60_000;

@@ -1,4 +1,4 @@
-import { type JsonObject, listOf, numberOf, objectOf, textOf } from "../../../lib/json-object.ts";
+import { type JsonObject, listOf, numberOf, objectOf, textOf } from "../../../lib/json/json-object.ts";
 import type { OrderedCertificate } from "./copies.ts";
 
 /** Describes a stored certificate. */

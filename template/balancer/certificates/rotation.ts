@@ -2,7 +2,7 @@ import { existsSync } from "node:fs";
 import { readFile, rm } from "node:fs/promises";
 import { kvText } from "../../../client/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json-object.ts";
+import { textOf } from "../../../lib/json/json-object.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { accountKind, retiredAccountKeys } from "./acme/account-key.ts";
 import { localAuthorityKind } from "./local-authority.ts";

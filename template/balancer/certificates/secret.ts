@@ -2,7 +2,7 @@ import { link } from "node:fs/promises";
 import { openAesGcm, sealAesGcm } from "../../../lib/crypto/index.ts";
 import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json-object.ts";
+import { textOf } from "../../../lib/json/json-object.ts";
 import { readTextFile, stageFile } from "../../../lib/node/index.ts";
 import type { Records } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";

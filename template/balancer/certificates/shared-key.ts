@@ -1,6 +1,6 @@
 import { basename } from "node:path";
 import { DiscoError } from "../../../lib/errors.ts";
-import { textOf } from "../../../lib/json-object.ts";
+import { textOf } from "../../../lib/json/json-object.ts";
 import type { Copies, SharedKey } from "./copies.ts";
 import type { Secret } from "./secret.ts";
 import type { Changes, Records } from "./store.ts";

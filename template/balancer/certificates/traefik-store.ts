@@ -1,6 +1,6 @@
 import { isIP } from "node:net";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
-import { listOf, objectOf, textOf } from "../../../lib/json-object.ts";
+import { listOf, objectOf, textOf } from "../../../lib/json/json-object.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
 import { type ImportedCertificate, importedCertificate } from "./imported.ts";
 import { isLocalName } from "./local-names.ts";

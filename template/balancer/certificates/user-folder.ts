@@ -1,10 +1,10 @@
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { inSlices } from "../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../lib/async/steps.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
-import { inSlices } from "../../../lib/in-slices.ts";
 import { readBytesSync } from "../../../lib/node/index.ts";
 import { wildcardOf } from "../../../lib/routes/index.ts";
-import type { Steps } from "../../../lib/steps.ts";
 import { type PemFile, parsePemFile } from "./pem-file.ts";
 import type { CertificateWorld } from "./types.ts";
 import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";

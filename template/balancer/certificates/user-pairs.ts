@@ -1,7 +1,7 @@
 import { createPublicKey, type KeyObject, type X509Certificate } from "node:crypto";
 import { dirname } from "node:path";
+import type { Steps } from "../../../lib/async/steps.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import type { Steps } from "../../../lib/steps.ts";
 import { namesOf, opensslRefusal, pairText } from "./pair.ts";
 import type { PemFile } from "./pem-file.ts";
 import type { HostCertificate } from "./types.ts";

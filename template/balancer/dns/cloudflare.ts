@@ -1,6 +1,6 @@
 import { domainToASCII } from "node:url";
 import { retryAtMsOf } from "../../../lib/fetch/exchange.ts";
-import { type JsonObject, listOf, numberOf, objectOf, parseObject, textOf } from "../../../lib/json-object.ts";
+import { type JsonObject, listOf, numberOf, objectOf, parseObject, textOf } from "../../../lib/json/json-object.ts";
 import { type HostChange, type HostProvider, hostsIn, isAddress, isHostType, type ZoneEntry } from "./host-records.ts";
 import { allPages, remembered, request } from "./http-api.ts";
 import { fromZoneText, plainName, type RecordType, zoneText } from "./message.ts";

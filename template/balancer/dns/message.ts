@@ -1,6 +1,6 @@
 import { randomInt } from "node:crypto";
 import { type Answer, decode, encode } from "dns-packet";
-import { formatIpAddress, parseIpAddress } from "../../../lib/ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../../../lib/net/ip-address.ts";
 
 export type RecordType = "A" | "AAAA" | "CNAME" | "NS" | "TXT";
 

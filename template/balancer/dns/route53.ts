@@ -1,4 +1,4 @@
-import { InOrder } from "../../../lib/in-order.ts";
+import { InOrder } from "../../../lib/async/in-order.ts";
 import { type HostChange, type HostProvider, hostsIn, isHostType, type ZoneEntry } from "./host-records.ts";
 import { allPages, remembered } from "./http-api.ts";
 import { type DnsRecord, fromZoneText, plainName, type RecordType, zoneText } from "./message.ts";

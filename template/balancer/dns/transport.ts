@@ -1,7 +1,7 @@
 import { createSocket } from "node:dgram";
 import { on, once } from "node:events";
 import { connect, isIPv6 } from "node:net";
-import { createLimit } from "../../../lib/limit.ts";
+import { createLimit } from "../../../lib/async/timeout-signal.ts";
 import { headerBytes } from "./message.ts";
 
 export interface Peer {

@@ -1,5 +1,5 @@
-import type { Caller } from "../../../lib/container-instances.ts";
-import { groupBy } from "../../../lib/group-by.ts";
+import type { Caller } from "../../../lib/catalog/container-instances.ts";
+import { groupBy } from "../../../lib/collections/group-by.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import type { Route } from "../routes/types.ts";
 

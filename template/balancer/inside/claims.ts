@@ -1,4 +1,4 @@
-import { projectKey } from "../../../lib/container-instances.ts";
+import { projectKey } from "../../../lib/catalog/container-instances.ts";
 import type { Claim } from "../routes/labels.ts";
 
 const noProject = "-";

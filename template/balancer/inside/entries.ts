@@ -1,4 +1,4 @@
-import { groupBy } from "../../../lib/group-by.ts";
+import { groupBy } from "../../../lib/collections/group-by.ts";
 import type { Access } from "./callers.ts";
 
 /** An entry of the map for HTTP or HTTPS. */

@@ -1,10 +1,10 @@
 import { networkInterfaces } from "node:os";
 import type { ToolProblem } from "../../../lib/api/index.ts";
-import { isContainerOf } from "../../../lib/container-instances.ts";
+import { isContainerOf } from "../../../lib/catalog/container-instances.ts";
 import type { Activity } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { readKey, Secret } from "../certificates/secret.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";

@@ -1,4 +1,4 @@
-import { Backoff } from "../../../lib/backoff.ts";
+import { Backoff } from "../../../lib/async/backoff.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { HaproxyMaster, ignoreSilence, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";

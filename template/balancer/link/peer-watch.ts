@@ -1,6 +1,6 @@
 import type { ToolProblem } from "../../../lib/api/index.ts";
 import { type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
 import { type LinkFault, LinkProbe } from "./probe.ts";

@@ -1,6 +1,6 @@
 import { kvBytes } from "../../../client/index.ts";
 import type { NodeRecord } from "../../../lib/api/index.ts";
-import { formatIpAddress, parseIpAddress } from "../../../lib/ip-address.ts";
+import { formatIpAddress, parseIpAddress } from "../../../lib/net/ip-address.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import type { Secret } from "../certificates/secret.ts";
 import { answers, type Following } from "../sources/following.ts";

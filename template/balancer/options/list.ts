@@ -1,4 +1,4 @@
-import { onceForEach } from "../../../lib/once-for-each.ts";
+import { onceForEach } from "../../../lib/collections/memoize.ts";
 import { allow } from "./allow.ts";
 import { auth } from "./auth.ts";
 import { balance } from "./balance.ts";

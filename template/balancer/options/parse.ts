@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
-import { nearest } from "../../../lib/nearest.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
+import { nearest } from "../../../lib/text/nearest.ts";
 import { allOptions, type RouteOptions } from "./list.ts";
 import { invalid } from "./values.ts";
 

@@ -1,5 +1,5 @@
 import { hash as digest } from "node:crypto";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
 const waitingMax = 16;
 /** One client that guesses passwords must not fill the queue. */

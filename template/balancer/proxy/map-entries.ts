@@ -1,4 +1,4 @@
-import { onceForEach } from "../../../lib/once-for-each.ts";
+import { onceForEach } from "../../../lib/collections/memoize.ts";
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { ownTokenPrefixes } from "../certificates/index.ts";
 import { addCallerEntries } from "../inside/entries.ts";

@@ -1,6 +1,6 @@
+import { InOrder } from "../../../lib/async/in-order.ts";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { InOrder } from "../../../lib/in-order.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import type { Dependency } from "../../dependencies/index.ts";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
 import { join } from "node:path";
-import { onceForEach } from "../../../lib/once-for-each.ts";
+import { onceForEach } from "../../../lib/collections/memoize.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { sectionText } from "../../haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";

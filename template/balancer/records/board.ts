@@ -2,7 +2,7 @@ import { isIP } from "node:net";
 import { type Client, kvText } from "../../../client/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { listOf, parseObject } from "../../../lib/json-object.ts";
+import { listOf, parseObject } from "../../../lib/json/json-object.ts";
 import { parseLedger, type RecordLedger, recordKeys } from "../../../lib/routes/dns-records.ts";
 import type { Offers } from "./address-choice.ts";
 

@@ -1,8 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { isIP } from "node:net";
 import { networkInterfaces } from "node:os";
-import { formatIpAddress, ipAddressOf } from "../../../lib/ip-address.ts";
-import { isPublicAddress, machineAddresses } from "../../../lib/machine-addresses.ts";
+import { formatIpAddress, ipAddressOf } from "../../../lib/net/ip-address.ts";
+import { isPublicAddress, machineAddresses } from "../../../lib/net/machine-addresses.ts";
 
 const ipv6File = "/proc/net/if_inet6";
 /** Linux's flags for temporary, duplicate and deprecated addresses. */

@@ -1,5 +1,5 @@
-import { groupBy } from "../../../lib/group-by.ts";
-import { onceForEach } from "../../../lib/once-for-each.ts";
+import { groupBy } from "../../../lib/collections/group-by.ts";
+import { onceForEach } from "../../../lib/collections/memoize.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import { isProtected } from "../options/list.ts";
 import { isPrivate } from "../routes/private-names.ts";

@@ -1,12 +1,12 @@
 import { readFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
 import type { Client } from "../../../client/index.ts";
-import { Backoff } from "../../../lib/backoff.ts";
+import { Backoff } from "../../../lib/async/backoff.ts";
+import { InOrder } from "../../../lib/async/in-order.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
-import { InOrder } from "../../../lib/in-order.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
 import type { Logger } from "../../../lib/log/index.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 
 type World = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;

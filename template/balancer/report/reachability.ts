@@ -1,6 +1,6 @@
 import { connect } from "node:net";
+import { onceForEach } from "../../../lib/collections/memoize.ts";
 import { errorCode } from "../../../lib/errors.ts";
-import { onceForEach } from "../../../lib/once-for-each.ts";
 import { endpointText, type Server } from "../../haproxy/index.ts";
 
 const timeoutMs = 2_000;

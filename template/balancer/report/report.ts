@@ -1,7 +1,7 @@
 import type { RouteCause, RouteInstanceReport, RouteReport, ToolProblem } from "../../../lib/api/index.ts";
-import { containerKey } from "../../../lib/container-instances.ts";
-import { shortInstanceName } from "../../../lib/instance-name.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { containerKey } from "../../../lib/catalog/container-instances.ts";
+import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { compareRoutes, routeAddressText, routeKeys } from "../../../lib/routes/index.ts";
 import { endpointText, instancesOf, type Server, takesRequests } from "../../haproxy/index.ts";
 import { optionsIn } from "../options/list.ts";

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { type Client, HttpStatusError } from "../../../client/index.ts";
 import type { BalancerLog, BalancerQuestion, BalancerTurn } from "../../../lib/api/index.ts";
-import { Backoff } from "../../../lib/backoff.ts";
+import { Backoff } from "../../../lib/async/backoff.ts";
 import { type Activity, type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";

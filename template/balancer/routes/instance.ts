@@ -1,8 +1,8 @@
 import type { ServiceEntry } from "../../../lib/api/index.ts";
-import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../../lib/container-instances.ts";
-import type { Gate } from "../../../lib/deployment-gates.ts";
-import { replacementReason } from "../../../lib/deployments.ts";
+import { containerKey, isStartingCheck, unconfirmedPrefix } from "../../../lib/catalog/container-instances.ts";
+import { replacementReason } from "../../../lib/catalog/deployments.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../dependencies/index.ts";
+import type { Gate } from "./deployment-gates.ts";
 
 /** An instance of a service, as routes need it. */
 export interface RouteInstance
@@ -71,4 +71,4 @@ export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "I
 	return `${container ?? ID}@${Node}`;
 }
 
-export { shortInstanceName } from "../../../lib/instance-name.ts";
+export { shortInstanceName } from "../../../lib/catalog/instance-name.ts";

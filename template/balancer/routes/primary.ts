@@ -1,6 +1,6 @@
 /** `tcp://NAME.internal` is often a database, whose instances have different data. These functions choose the one that all machines use. */
 import { isDeepStrictEqual } from "node:util";
-import { containerKey } from "../../../lib/container-instances.ts";
+import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import type { RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 import type { Owner, Primary, Route } from "./types.ts";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import type { Gates } from "../../../lib/deployments.ts";
+import type { Gates } from "../../../lib/catalog/deployments.ts";
 import { takesRequests } from "../../haproxy/index.ts";
 import { backendOf } from "../proxy/backends.ts";
 import { DeploymentGates } from "../sources/gates.ts";

@@ -1,4 +1,4 @@
-import { standsByAmong } from "../../../lib/deployment-gates.ts";
+import { standsByAmong } from "./deployment-gates.ts";
 import type { RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 

@@ -1,9 +1,9 @@
 import { RE2JSException } from "re2js";
-import { BoundedMap } from "../../../lib/bounded-map.ts";
-import { compileRe2 } from "../../../lib/re2.ts";
+import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
 import { closingText, compareRouters } from "../../../lib/routes/router-comparison.ts";
 import type { Router, RouterMatch } from "../../../lib/routes/translated-routers.ts";
+import { compileRe2 } from "../../../lib/text/re2.ts";
 import { type Claim, withWarning } from "./labels.ts";
 import { reservationAgainst } from "./ownership.ts";
 import { hasAddress, instanceRouters, routersBehind, withPathsBelow } from "./traefik-origins.ts";

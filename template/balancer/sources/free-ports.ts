@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { isNotListening } from "../../../lib/haproxy/index.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import { listeningFailure } from "./listeners.ts";
 
 /** The HAProxy that answers in the data folder. */

@@ -1,15 +1,15 @@
 import { isDeepStrictEqual } from "node:util";
 import { kvText, type WatchQuery } from "../../../client/index.ts";
 import type { KvPair } from "../../../lib/api/index.ts";
-import { containerKey } from "../../../lib/container-instances.ts";
-import { GateIndex } from "../../../lib/deployment-gates.ts";
+import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import {
 	deploymentKeysMax,
 	deploymentPrefix,
 	type Gates,
 	parseProgress,
 	projectOfKey,
-} from "../../../lib/deployments.ts";
+} from "../../../lib/catalog/deployments.ts";
+import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { answers, type Following } from "./following.ts";
 

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import type { ToolProblem } from "../../../lib/api/index.ts";
 import { errorCode } from "../../../lib/errors.ts";
-import { hostPort } from "../../../lib/ip-address.ts";
+import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 
 /** Returns a problem if another program has one of the ports. The balancer itself reports other reasons why it cannot listen. */

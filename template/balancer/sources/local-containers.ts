@@ -1,4 +1,4 @@
-import type { ContainerService, LocalContainers } from "../../../lib/container-instances.ts";
+import type { ContainerService, LocalContainers } from "../../../lib/catalog/container-instances.ts";
 import { messageFromParent, sendToParent } from "../../../lib/process/edge-start.ts";
 
 /** The containers of this machine, by the IDs of their services. */

@@ -1,5 +1,5 @@
 import { readFile } from "node:fs/promises";
-import { containerKey } from "../../../lib/container-instances.ts";
+import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";

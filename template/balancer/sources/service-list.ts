@@ -1,5 +1,5 @@
 import { isClientError, type ReadResult, type WatchQuery } from "../../../client/index.ts";
-import { routeMetaKeys } from "../../../lib/route-meta-keys.ts";
+import { routeMetaKeys } from "../../../lib/catalog/route-meta-keys.ts";
 import type { Following } from "./following.ts";
 
 /** How long an agent that cannot list changes is not asked for them. It may be upgraded meanwhile. */

@@ -1,4 +1,4 @@
-import type { ContainerService } from "../../../lib/container-instances.ts";
+import type { ContainerService } from "../../../lib/catalog/container-instances.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { edgeContainersVariable } from "../../../lib/process/edge-start.ts";

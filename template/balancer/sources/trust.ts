@@ -3,7 +3,7 @@ import {
 	containerKey,
 	isContainerOf,
 	unconfirmedCheck,
-} from "../../../lib/container-instances.ts";
+} from "../../../lib/catalog/container-instances.ts";
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import type { LocalView } from "./local-containers.ts";
 

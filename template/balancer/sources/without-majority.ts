@@ -5,9 +5,9 @@ import {
 	isContainerOf,
 	projectKey,
 	unconfirmedPrefix,
-} from "../../../lib/container-instances.ts";
+} from "../../../lib/catalog/container-instances.ts";
+import { groupBy } from "../../../lib/collections/group-by.ts";
 import type { Activity } from "../../../lib/env/index.ts";
-import { groupBy } from "../../../lib/group-by.ts";
 import { worstStatus } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import type { Following } from "./following.ts";

@@ -1,5 +1,5 @@
 import type { TrafficCounts } from "../../../lib/api/index.ts";
-import { backoffMs } from "../../../lib/backoff.ts";
+import { backoffMs } from "../../../lib/async/backoff.ts";
 import {
 	addCounts,
 	type BadJudgement,

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from "node:util";
 import type { RouteTraffic } from "../../../lib/api/index.ts";
+import { InOrder } from "../../../lib/async/in-order.ts";
+import { groupBy } from "../../../lib/collections/group-by.ts";
 import { type Activity, type Clock, pause, untilBeatMs } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { groupBy } from "../../../lib/group-by.ts";
-import { InOrder } from "../../../lib/in-order.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { routeAddressText } from "../../../lib/routes/index.ts";
 import {

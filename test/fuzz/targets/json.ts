@@ -1,6 +1,6 @@
 import { textInSteps } from "../../../agent/http/handler/body.ts";
+import { readExport } from "../../../lib/formats/kv-export.ts";
 import { bodyLimits, encodeJson, jsonMistake, parseBody, parseFirstJson } from "../../../lib/json/index.ts";
-import { readExport } from "../../../lib/kv-export.ts";
 import { filesIn, filled } from "../samples.ts";
 import { inPasses, refused, type Target, withCode } from "../target.ts";
 

@@ -5,7 +5,7 @@ import { snapshotRecordsOf } from "../../../agent/fsm/index.ts";
 import { recordTypes, writeRecord } from "../../../agent/fsm/snapshot-records.ts";
 import { encodeConsulState } from "../../../agent/snapshot/consul/consul-state.ts";
 import type { SnapshotRecord } from "../../../agent/state/index.ts";
-import { decodeTar } from "../../../lib/tar.ts";
+import { decodeTar } from "../../../lib/formats/tar.ts";
 import { inPasses, refused, type Target, withCode } from "../target.ts";
 
 const isRefusal = withCode("SNAPSHOT_INVALID", "DATA_NEWER");

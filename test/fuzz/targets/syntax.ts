@@ -1,4 +1,4 @@
-import { findMistake, syntaxes } from "../../../lib/syntax/index.ts";
+import { findMistake, syntaxes } from "../../../agent/http/routes/kv/syntax/index.ts";
 import { decodeText } from "../../../lib/text/index.ts";
 import { filesIn } from "../samples.ts";
 import { inPasses, refused, type Target, withCode } from "../target.ts";

@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import { withoutPause } from "../../../../lib/steps.ts";
+import { withoutPause } from "../../../../lib/async/steps.ts";
 import { write } from "../../../datacenter/testing/test-server.ts";
 import {
 	initialManagement,

@@ -1,6 +1,6 @@
-import { inSlices } from "../../../../lib/in-slices.ts";
+import { inSlices } from "../../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../../lib/async/steps.ts";
 import { listOf, objectOf, text, textOfBody } from "../../../../lib/json/index.ts";
-import type { Steps } from "../../../../lib/steps.ts";
 import {
 	type AclEndpoints,
 	type AclExpandedToken,

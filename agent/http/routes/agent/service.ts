@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { inSlices } from "../../../../lib/in-slices.ts";
+import { inSlices } from "../../../../lib/async/in-slices.ts";
 import { encodeJson } from "../../../../lib/json/index.ts";
 import type { EndSignal } from "../../../endpoints/index.ts";
 import type { LocalService } from "../../../local/index.ts";

@@ -1,7 +1,7 @@
 import type { KvChanges } from "../../../../lib/api/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
+import { readExport } from "../../../../lib/formats/kv-export.ts";
 import { bodyLimits, decodeBody, listOf, text } from "../../../../lib/json/index.ts";
-import { readExport } from "../../../../lib/kv-export.ts";
 import type { KvChange } from "../../../endpoints/index.ts";
 import { filteredHeader } from "../../handler/answer-headers.ts";
 import { jsonBody } from "../../handler/body.ts";

@@ -1,5 +1,5 @@
 import type { KvCheck } from "../../../../lib/api/index.ts";
-import { inSlices } from "../../../../lib/in-slices.ts";
+import { inSlices } from "../../../../lib/async/in-slices.ts";
 import { decodeText } from "../../../../lib/text/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
@@ -27,7 +27,7 @@ export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
 }
 
 async function check({ query, body }: ApiRequest, { clock }: Context): Promise<Reply> {
-	const { findMistake, syntaxes } = await import("../../../../lib/syntax/index.ts");
+	const { findMistake, syntaxes } = await import("./syntax/index.ts");
 	const syntax = syntaxes.find((name) => name === query.first("as"));
 	if (syntax === undefined)
 		throw badRequest(`as is ${JSON.stringify(query.first("as") ?? "")}; give ${syntaxes.join(", ")}`);

@@ -1,5 +1,5 @@
+import { inSlices } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { inSlices } from "../../../../lib/in-slices.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { AclExpandedToken } from "../../../endpoints/index.ts";
 import {

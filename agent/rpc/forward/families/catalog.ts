@@ -1,7 +1,7 @@
-import { inSlices } from "../../../../lib/in-slices.ts";
+import { inSlices } from "../../../../lib/async/in-slices.ts";
+import { filterInSteps } from "../../../../lib/async/steps.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { filterInSteps } from "../../../../lib/steps.ts";
 import {
 	type AnswerFilters,
 	type CatalogEndpoints,

@@ -1,4 +1,4 @@
-import { flatMapInSteps } from "../../../../lib/steps.ts";
+import { flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { type AnswerFilters, type Endpoints, filtered, type HealthEndpoints } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";

@@ -1,8 +1,8 @@
+import { inSlices } from "../../../../lib/async/in-slices.ts";
+import { filterGroupsInSteps, flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { inSlices } from "../../../../lib/in-slices.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { filterGroupsInSteps, flatMapInSteps } from "../../../../lib/steps.ts";
 import {
 	type AnswerFilters,
 	type Endpoints,

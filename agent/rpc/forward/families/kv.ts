@@ -1,5 +1,5 @@
+import { flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { flatMapInSteps } from "../../../../lib/steps.ts";
 import type { Endpoints, KvEndpoints } from "../../../endpoints/index.ts";
 import type { KvWrite } from "../../../state/index.ts";
 import { type KvEntry, keyMsgpack, keyRecordOf } from "../../../structs/index.ts";

@@ -1,5 +1,5 @@
 import { randomUUID } from "node:crypto";
-import { BoundedMap } from "../../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 
 /** Number of lists that a server can compare with. Callers that know an older one get the whole list. */
 const versionsMax = 64;

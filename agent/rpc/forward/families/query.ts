@@ -1,6 +1,6 @@
+import { flatMapInSteps } from "../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Infer } from "../../../../lib/msgpack/index.ts";
-import { flatMapInSteps } from "../../../../lib/steps.ts";
 import type { Endpoints, QueryEndpoints, QuerySource } from "../../../endpoints/index.ts";
 import { contentOf, newRecord, queryMsgpack } from "../../../structs/index.ts";
 import { querySource } from "../../wire/common.ts";

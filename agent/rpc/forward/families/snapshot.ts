@@ -1,7 +1,6 @@
 import type { Clock, Connection, Network } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encode } from "../../../../lib/msgpack/index.ts";
-import { Incoming } from "../../../../lib/stream/index.ts";
 import {
 	type GuardedEndpoints,
 	type ReadOptions,
@@ -9,6 +8,7 @@ import {
 	type SnapshotEndpoints,
 	type WriteOptions,
 } from "../../../endpoints/index.ts";
+import { Incoming } from "../../../util/stream/index.ts";
 import { firstBytes } from "../../wire/first-byte.ts";
 import { messageParser } from "../../wire/message-parser.ts";
 import { errorOf } from "../../wire/rpc-stream.ts";

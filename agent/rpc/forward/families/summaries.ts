@@ -1,10 +1,10 @@
 import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
-import { BoundedMap } from "../../../../lib/bounded-map.ts";
+import { inSlices } from "../../../../lib/async/in-slices.ts";
+import { flatMapInSteps } from "../../../../lib/async/steps.ts";
+import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { inSlices } from "../../../../lib/in-slices.ts";
 import { compareUtf8, type Decoder, listOf, mapOf, number, text } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { flatMapInSteps } from "../../../../lib/steps.ts";
 import {
 	type Answer,
 	type InternalEndpoints,

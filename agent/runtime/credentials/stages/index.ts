@@ -1,4 +1,4 @@
-import { InOrder } from "../../../../lib/in-order.ts";
+import { InOrder } from "../../../../lib/async/in-order.ts";
 import type { ClusterActions } from "../../../http/index.ts";
 import type { AgentContext } from "../../agent-context.ts";
 import type { OwnDatacenter } from "../../own-datacenter.ts";

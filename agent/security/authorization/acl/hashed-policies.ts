@@ -1,4 +1,4 @@
-import { inSlices } from "../../../../lib/in-slices.ts";
+import { inSlices } from "../../../../lib/async/in-slices.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { hashPolicies } from "../../policy/index.ts";

@@ -1,8 +1,8 @@
+import { inSlices } from "../../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../../lib/async/steps.ts";
 import { uuid } from "../../../../lib/env/index.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
-import { inSlices } from "../../../../lib/in-slices.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import type { Steps } from "../../../../lib/steps.ts";
 import type { AclEndpoints, AclPolicyInput } from "../../../endpoints/index.ts";
 import type { AclPolicyRecord } from "../../../state/index.ts";
 import { globalManagement, globalReadOnly, isPolicyName, readPolicy } from "../../policy/index.ts";

@@ -1,4 +1,4 @@
-import { andThen } from "../../../../lib/in-slices.ts";
+import { andThen } from "../../../../lib/async/in-slices.ts";
 import type { AnyMethod } from "../../../endpoints/index.ts";
 import type { RightsSource, TokenRights } from "../../policy/index.ts";
 import type { Requester, RuleParts } from "./requester.ts";

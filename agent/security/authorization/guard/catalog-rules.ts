@@ -1,7 +1,7 @@
+import { andThen, inSlices } from "../../../../lib/async/in-slices.ts";
+import { someInSteps, withoutPause } from "../../../../lib/async/steps.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { andThen, inSlices } from "../../../../lib/in-slices.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { someInSteps, withoutPause } from "../../../../lib/steps.ts";
 import type { ReadOptions } from "../../../endpoints/index.ts";
 import type {
 	CheckContent,

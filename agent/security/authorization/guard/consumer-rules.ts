@@ -1,6 +1,6 @@
 import type { Consumer, RouteTrafficDetail, Tool, Trace, Use } from "../../../../lib/api/index.ts";
+import { withoutPause } from "../../../../lib/async/steps.ts";
 import { routeKeys } from "../../../../lib/routes/index.ts";
-import { withoutPause } from "../../../../lib/steps.ts";
 import { isOfMachine } from "./operator-rules.ts";
 import { agentRead, keyRead, keyWrite, nodeRead, nodeWrite, type Requester, serviceRead } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../../../lib/in-slices.ts";
+import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
 import type { RightsSource, TokenRights } from "../../policy/index.ts";
 
 /** The rights of tokens as a server finds them, in its own state or in the primary datacenter. */

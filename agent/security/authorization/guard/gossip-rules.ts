@@ -1,5 +1,5 @@
+import { andThen } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { andThen } from "../../../../lib/in-slices.ts";
 import type { CoordinateRecord } from "../../../state/index.ts";
 import type { TokenRights } from "../../policy/index.ts";
 import { eventRead, eventWrite, nodeRead, nodeWrite } from "./requester.ts";

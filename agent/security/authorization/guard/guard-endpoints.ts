@@ -1,5 +1,5 @@
+import { andThen, type MaybeLater } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { andThen, type MaybeLater } from "../../../../lib/in-slices.ts";
 import { isReadOnlyTxn } from "../../../datacenter/index.ts";
 import {
 	type AnyMethod,

@@ -1,7 +1,7 @@
 import type { BriefNodeSummary } from "../../../../lib/api/index.ts";
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { forEachInSteps, someInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { forEachInSteps, someInSteps } from "../../../../lib/steps.ts";
 import { nodeDigests, type ServiceDigest, serviceDigests } from "../../../endpoints/index.ts";
 import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import { nodeRead, operatorRead, type Requester, serviceRead } from "./requester.ts";

@@ -1,7 +1,7 @@
-import { BoundedMap } from "../../../../lib/bounded-map.ts";
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { forEachInSteps } from "../../../../lib/async/steps.ts";
+import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { forEachInSteps } from "../../../../lib/steps.ts";
 import type { KvRecord, KvWrite } from "../../../state/index.ts";
 import { keyList, keyRead, keyWrite, operatorWrite, type Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";

@@ -1,5 +1,5 @@
+import { andThen, type MaybeLater } from "../../../../lib/async/in-slices.ts";
 import { errorCode } from "../../../../lib/errors.ts";
-import { andThen, type MaybeLater } from "../../../../lib/in-slices.ts";
 import { observer, type UseLog } from "../../policy/index.ts";
 import type { FoundRights, ServerRights } from "./found-rights.ts";
 

@@ -1,5 +1,5 @@
+import { andThen } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { andThen } from "../../../../lib/in-slices.ts";
 import { hiddenToken } from "../../../datacenter/index.ts";
 import type { Answer, ReadableInstances } from "../../../endpoints/index.ts";
 import type { InstanceRecord, PreparedQueryContent, PreparedQueryRecord } from "../../../state/index.ts";

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../../../lib/in-slices.ts";
+import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
 import type { AnswerFilters } from "../../../endpoints/index.ts";
 import type { StateStore } from "../../../state/index.ts";
 import { type Permission, permissionDenied, type TokenRights } from "../../policy/index.ts";

@@ -1,4 +1,4 @@
-import type { MaybeLater } from "../../../../lib/in-slices.ts";
+import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
 import type { Endpoints } from "../../../endpoints/index.ts";
 import type { Requester, RuleParts } from "./requester.ts";
 

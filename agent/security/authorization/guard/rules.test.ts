@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../../../lib/async/steps.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { withoutPause } from "../../../../lib/steps.ts";
 import { createAuthority } from "../../../../lib/x509/index.ts";
 import {
 	bytes,

@@ -1,7 +1,7 @@
-import { BoundedMap } from "../../../../lib/bounded-map.ts";
+import { inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../../lib/errors.ts";
-import { inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
 import type { AclTables, AclTokenRecord, HashSecret } from "../../../state/index.ts";
 import { anonymousToken, type DefaultPolicy, RightsCache, type TokenRights } from "../../policy/index.ts";
 import type { FoundRights, ServerRights } from "./found-rights.ts";

@@ -1,6 +1,6 @@
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { someInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { someInSteps } from "../../../../lib/steps.ts";
 import type { Answer } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import { nodeRead, type Requester, serviceRead } from "./requester.ts";

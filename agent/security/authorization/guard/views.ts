@@ -1,6 +1,6 @@
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import { forEachInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import { forEachInSteps } from "../../../../lib/steps.ts";
 import type { Authorizer } from "../../policy/index.ts";
 
 /** The part of a value that some rights allow to read. */

@@ -1,7 +1,7 @@
+import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
+import type { Steps } from "../../../../lib/async/steps.ts";
 import type { Clock, Timer } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { andThen, inSlices, type MaybeLater } from "../../../../lib/in-slices.ts";
-import type { Steps } from "../../../../lib/steps.ts";
 import { type AclTables, WatchSet } from "../../../state/index.ts";
 import type { FoundRights, ServerRights } from "./found-rights.ts";
 

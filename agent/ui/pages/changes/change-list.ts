@@ -1,5 +1,5 @@
 import { isMaintenanceCheck, type Timeline, type TimelineEntry } from "../../../../lib/api/index.ts";
-import { projectOfKey } from "../../../../lib/deployments.ts";
+import { projectOfKey } from "../../../../lib/catalog/deployments.ts";
 
 /** The changes that the page has read, newest first. */
 export interface ChangeList {

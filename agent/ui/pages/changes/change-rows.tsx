@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { ComponentChildren } from "preact";
 import { stateOfCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../../lib/instance-name.ts";
+import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { folderOf, lastPartOf } from "../../api/key-names.ts";
 import { undoChange } from "../../api/keys.ts";
 import { refusalOf } from "../../api/rights.ts";

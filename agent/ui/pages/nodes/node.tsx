@@ -1,6 +1,6 @@
 import { useRef } from "preact/hooks";
 import { severity } from "../../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../../lib/instance-name.ts";
+import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { type BriefNode, useNode, useWholeChecks } from "../../api/catalog.ts";
 import { isServer, programOf, useMembers } from "../../api/members.ts";
 import { lost } from "../../api/situation.ts";

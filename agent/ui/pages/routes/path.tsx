@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import type { RouteInstanceReport } from "../../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../../lib/instance-name.ts";
+import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { certificateText, type MergedRoute, waysOf } from "../../../../lib/routes/merge.ts";
 import { causeOf } from "../../cause.ts";
 import { Icon, type IconName } from "../../parts/icon.tsx";

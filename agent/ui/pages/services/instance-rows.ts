@@ -1,5 +1,5 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
-import { shortInstanceName } from "../../../../lib/instance-name.ts";
+import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { type BriefEntry, instanceKey } from "../../api/catalog.ts";
 import { type State, stateOfInstance } from "../../health.ts";
 import { pairsOf } from "../../parts/facts.tsx";

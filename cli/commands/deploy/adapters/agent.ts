@@ -1,6 +1,6 @@
 import { type Client, isClientError, kvText } from "../../../../client/index.ts";
 import type { TrafficReport } from "../../../../lib/api/index.ts";
-import { containerKey, isStartingCheck } from "../../../../lib/container-instances.ts";
+import { containerKey, isStartingCheck } from "../../../../lib/catalog/container-instances.ts";
 import {
 	type DeploymentProgress,
 	type DeploymentResult,
@@ -8,7 +8,7 @@ import {
 	parseProgress,
 	releasesKey,
 	replacementReason,
-} from "../../../../lib/deployments.ts";
+} from "../../../../lib/catalog/deployments.ts";
 import { hasAddress } from "../../../../registrator/mapping/route-keys.ts";
 import { deployError } from "../errors.ts";
 import type { Instance } from "../plan/container.ts";

@@ -1,6 +1,6 @@
 import { type Client, isClientError, isHttpStatus } from "../../../../client/index.ts";
 import { serviceMaintenancePrefix } from "../../../../lib/api/index.ts";
-import { replacementReason } from "../../../../lib/deployments.ts";
+import { replacementReason } from "../../../../lib/catalog/deployments.ts";
 
 /** `drain` expires soon after the command has ended, `hold` ends with the command, and `pause` lasts until the next run. */
 export type MaintenanceMode = "drain" | "hold" | "pause" | "off";

@@ -1,4 +1,4 @@
-import type { DeploymentProgress } from "../../../../lib/deployments.ts";
+import type { DeploymentProgress } from "../../../../lib/catalog/deployments.ts";
 import { findApplication } from "./application.ts";
 import { type Changes, findChanges } from "./changes.ts";
 import {

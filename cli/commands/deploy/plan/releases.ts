@@ -1,5 +1,5 @@
 /** The record of the images that a project has run. It has no variables. Pure. */
-import { fieldsOf, parseObject } from "../../../../lib/deployments.ts";
+import { fieldsOf, parseObject } from "../../../../lib/catalog/deployments.ts";
 import { imageBaseName } from "./renames.ts";
 
 const releasesMax = 3;

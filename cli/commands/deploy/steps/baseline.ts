@@ -1,5 +1,5 @@
 import type { InstanceProbe, TrafficCounts, TrafficReport } from "../../../../lib/api/index.ts";
-import { groupBy } from "../../../../lib/group-by.ts";
+import { groupBy } from "../../../../lib/collections/group-by.ts";
 import { unansweredRequests } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import type { Host } from "../adapters/hosts.ts";

@@ -1,7 +1,7 @@
 import type { TrafficCounts } from "../../../../lib/api/index.ts";
-import type { DeploymentProgress, DeploymentResult, Gates, Switch } from "../../../../lib/deployments.ts";
+import { InOrder } from "../../../../lib/async/in-order.ts";
+import type { DeploymentProgress, DeploymentResult, Gates, Switch } from "../../../../lib/catalog/deployments.ts";
 import { errorMessage } from "../../../../lib/errors.ts";
-import { InOrder } from "../../../../lib/in-order.ts";
 import { noCounts } from "../../../../lib/traffic/index.ts";
 import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, polls } from "../context.ts";

@@ -1,6 +1,6 @@
 import { randomBytes } from "node:crypto";
 import { posix } from "node:path";
-import { encodeTar } from "../../../../lib/tar.ts";
+import { encodeTar } from "../../../../lib/formats/tar.ts";
 import { type Container, shortId } from "../plan/container.ts";
 import { findImageName } from "./releases.ts";
 import type { Target } from "./target.ts";

@@ -1,4 +1,4 @@
-import { groupBy } from "../../../../lib/group-by.ts";
+import { groupBy } from "../../../../lib/collections/group-by.ts";
 import type { Host } from "../adapters/hosts.ts";
 import { polls, uninterrupted } from "../context.ts";
 import { describeTarget } from "../describe.ts";

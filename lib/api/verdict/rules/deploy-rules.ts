@@ -1,4 +1,4 @@
-import { deploymentKey } from "../../../deployments.ts";
+import { deploymentKey } from "../../../catalog/deployments.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Found, warning } from "../found.ts";
 import { shellWord } from "../shell-word.ts";

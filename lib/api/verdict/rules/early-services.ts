@@ -1,5 +1,5 @@
-import { isStartingCheck } from "../../../container-instances.ts";
-import { groupBy } from "../../../group-by.ts";
+import { isStartingCheck } from "../../../catalog/container-instances.ts";
+import { groupBy } from "../../../collections/group-by.ts";
 import type { Facts } from "../facts.ts";
 
 /**

@@ -1,4 +1,4 @@
-import { unconnectedKeys } from "../../../unconnected-network.ts";
+import { unconnectedKeys } from "../../../catalog/unconnected-network.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Found, failure } from "../found.ts";
 import { shellWord } from "../shell-word.ts";

@@ -1,4 +1,4 @@
-import { shortInstanceName } from "../../../instance-name.ts";
+import { shortInstanceName } from "../../../catalog/instance-name.ts";
 import { isMaintenanceCheck, type ProblemCode } from "../../index.ts";
 import type { Facts } from "../facts.ts";
 import { about, type Found, failure, warning } from "../found.ts";

@@ -1,5 +1,5 @@
 import { createHash, createPublicKey, generateKeyPairSync, type KeyObject } from "node:crypto";
-import { type JsonObject, listOf, textOf } from "../../../../lib/json-object.ts";
+import { type JsonObject, listOf, textOf } from "../../../../lib/json/json-object.ts";
 import { privateKeyText } from "../pair.ts";
 import type { Secret } from "../secret.ts";
 import type { KeyKind } from "../shared-key.ts";

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../../lib/env/index.ts";
-import { numberOf, textOf } from "../../../../lib/json-object.ts";
+import { numberOf, textOf } from "../../../../lib/json/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import type { DnsRecord } from "../../dns/message.ts";
 import { DnsError, isWithin } from "../../dns/provider.ts";

@@ -1,6 +1,6 @@
 import { hash } from "node:crypto";
+import { InOrder } from "../../../../lib/async/in-order.ts";
 import { pause } from "../../../../lib/env/index.ts";
-import { InOrder } from "../../../../lib/in-order.ts";
 import type { HostProvider } from "../../dns/host-records.ts";
 import { DnsError, type DnsProvider, type Zone } from "../../dns/provider.ts";
 import { minuteMs } from "../order-limits.ts";

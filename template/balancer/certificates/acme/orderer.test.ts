@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { FakeClock, fakeRandom } from "../../../../lib/env/testing/index.ts";
-import { type JsonObject, parseObject } from "../../../../lib/json-object.ts";
+import { type JsonObject, parseObject } from "../../../../lib/json/json-object.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
 import { dayMs, hourMs, minuteMs, registeredDomain } from "../order-limits.ts";
 import { orderProblem } from "../order-problem.ts";

@@ -1,7 +1,7 @@
 import { createHash, createPrivateKey } from "node:crypto";
-import { Backoff } from "../../../../lib/backoff.ts";
+import { Backoff } from "../../../../lib/async/backoff.ts";
 import { pause } from "../../../../lib/env/index.ts";
-import { type JsonObject, listOf, objectOf, textOf } from "../../../../lib/json-object.ts";
+import { type JsonObject, listOf, objectOf, textOf } from "../../../../lib/json/json-object.ts";
 import { createSigningRequest } from "../../../../lib/x509/index.ts";
 import { minuteMs, registeredDomain } from "../order-limits.ts";
 import { isToken } from "../order-records.ts";

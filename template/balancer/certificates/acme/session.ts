@@ -2,7 +2,7 @@ import { createPrivateKey, type KeyObject, sign } from "node:crypto";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { exchange, type Reply, retryAtMsOf } from "../../../../lib/fetch/exchange.ts";
-import { type JsonObject, objectOf, parseObject, textOf } from "../../../../lib/json-object.ts";
+import { type JsonObject, objectOf, parseObject, textOf } from "../../../../lib/json/json-object.ts";
 import type { Logger } from "../../../../lib/log/index.ts";
 import { certificatesIn } from "../../../../lib/tls/pem.ts";
 import { dayMs } from "../order-limits.ts";

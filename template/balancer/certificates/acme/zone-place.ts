@@ -1,5 +1,5 @@
 import type { Resolver } from "node:dns/promises";
-import { Backoff } from "../../../../lib/backoff.ts";
+import { Backoff } from "../../../../lib/async/backoff.ts";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import type { Logger } from "../../../../lib/log/index.ts";

@@ -1,4 +1,4 @@
-import { groupBy } from "../../../../lib/group-by.ts";
+import { groupBy } from "../../../../lib/collections/group-by.ts";
 import type { InstanceProbes } from "./instance-probes.ts";
 
 const namesMax = 3;

@@ -1,4 +1,4 @@
-import { forEachInSteps, type Steps } from "../../../../../lib/steps.ts";
+import { forEachInSteps, type Steps } from "../../../../../lib/async/steps.ts";
 import type { AclChange } from "../../../../state/index.ts";
 
 interface Indexed {

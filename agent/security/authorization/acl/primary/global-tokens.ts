@@ -1,4 +1,4 @@
-import { BoundedMap } from "../../../../../lib/bounded-map.ts";
+import { BoundedMap } from "../../../../../lib/collections/bounded-map.ts";
 import { sha256 } from "../../../../../lib/node/index.ts";
 import type { AclExpandedToken } from "../../../../endpoints/index.ts";
 import type { AclFamily, PrimaryDatacenter } from "../family.ts";

@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
+import { withoutPause } from "../../../../../lib/async/steps.ts";
 import { fakeRandom } from "../../../../../lib/env/testing/index.ts";
-import { withoutPause } from "../../../../../lib/steps.ts";
 import { read, write } from "../../../../datacenter/testing/test-server.ts";
 import type { AclEndpoints } from "../../../../endpoints/acl-endpoints.ts";
 import { anonymousToken, globalManagement } from "../../../policy/index.ts";

@@ -1,7 +1,7 @@
-import { backoffMs } from "../../../../../lib/backoff.ts";
+import { backoffMs } from "../../../../../lib/async/backoff.ts";
+import { inSlices } from "../../../../../lib/async/in-slices.ts";
 import { pause } from "../../../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../../../lib/errors.ts";
-import { inSlices } from "../../../../../lib/in-slices.ts";
 import type {
 	AclEndpoints,
 	AclReplicationStatus,

@@ -1,0 +1,70 @@
+import { parse as parseToml, TomlError } from "smol-toml";
+import type { Steps } from "../../../../../lib/async/steps.ts";
+import { DiscoError } from "../../../../../lib/errors.ts";
+import { readHcl } from "../../../../../lib/hcl/index.ts";
+import { jsonMistake } from "../../../../../lib/json/index.ts";
+import { readYamlDocuments, YamlError } from "../../../../../lib/yaml/index.ts";
+
+export const syntaxes = ["json", "yaml", "hcl", "toml"] as const;
+export type Syntax = (typeof syntaxes)[number];
+
+export interface Mistake {
+	/** Counted from 1, like `column`, which counts characters. */
+	readonly line: number;
+	readonly column: number;
+	readonly reason: string;
+}
+
+/** Returns the first mistake in a text, or undefined if it is valid. Only HCL is slow enough to need steps. */
+export function* findMistake(text: string, syntax: Syntax): Steps<Mistake | undefined> {
+	switch (syntax) {
+		case "json": {
+			const mistake = jsonMistake(text);
+			return mistake && { ...placeOf(text, mistake.offset), reason: mistake.reason };
+		}
+		case "yaml":
+			return thrownBy(text, () => readYamlDocuments(text));
+		case "hcl":
+			try {
+				yield* readHcl(text, file);
+				return undefined;
+			} catch (error) {
+				return mistakeOf(text, error);
+			}
+		case "toml":
+			return thrownBy(text, () => parseToml(text, { maxDepth: 100, integersAsBigInt: "asNeeded" }));
+	}
+}
+
+/** The parser of HCL names the file, the line and the column at the beginning of its messages. */
+const file = "text";
+const position = new RegExp(`^${file}:(\\d+):(\\d+): `);
+
+function thrownBy(text: string, parse: () => unknown): Mistake | undefined {
+	try {
+		parse();
+		return undefined;
+	} catch (error) {
+		return mistakeOf(text, error);
+	}
+}
+
+function mistakeOf(text: string, error: unknown): Mistake {
+	if (error instanceof YamlError) return { ...placeOf(text, error.offset), reason: error.reason };
+	if (error instanceof TomlError) return tomlMistake(text, error);
+	if (!(error instanceof DiscoError)) throw error;
+	const [start = "", line = 1, column = 1] = position.exec(error.message) ?? [];
+	return { line: Number(line), column: Number(column), reason: error.message.slice(start.length) };
+}
+
+/** The package counts columns in UTF-16 units, and its message continues with an excerpt of the text. */
+function tomlMistake(text: string, { line, column, message }: TomlError): Mistake {
+	const before = (text.split("\n")[line - 1] ?? "").slice(0, column - 1);
+	const [reason = ""] = message.replace(/^Invalid TOML document: /, "").split("\n");
+	return { line, column: [...before].length + 1, reason };
+}
+
+function placeOf(text: string, offset: number): Pick<Mistake, "line" | "column"> {
+	const lines = text.slice(0, offset).split(/\r\n?|\n/);
+	return { line: lines.length, column: [...(lines.at(-1) ?? "")].length + 1 };
+}

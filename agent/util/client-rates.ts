@@ -1,0 +1,41 @@
+import { BoundedMap } from "../../lib/collections/bounded-map.ts";
+import type { Clock } from "../../lib/env/index.ts";
+import { parseIpAddress } from "../../lib/net/ip-address.ts";
+
+/**
+ * Maximum number of clients whose rate is remembered. Beyond it, the one that came first is forgotten and starts with a full
+ * allowance.
+ */
+const clientsMax = 65_536;
+
+/** Limits how often each client may do something. */
+export class ClientRates {
+	readonly #clock: Clock;
+	readonly #allowances = new BoundedMap<string, { left: number; atMs: number }>({ entriesMax: clientsMax });
+
+	constructor(clock: Clock) {
+		this.#clock = clock;
+	}
+
+	/** Counts an attempt of the client at this IP address. Returns false if it has exceeded `perSecond`. */
+	allows(address: string, perSecond: number): boolean {
+		const key = networkOf(address);
+		const nowMs = this.#clock.monotonicMs();
+		let allowance = this.#allowances.peek(key);
+		if (allowance === undefined) {
+			allowance = { left: perSecond, atMs: nowMs };
+			this.#allowances.set(key, allowance);
+		}
+		allowance.left = Math.min(perSecond, allowance.left + ((nowMs - allowance.atMs) * perSecond) / 1000);
+		allowance.atMs = nowMs;
+		if (allowance.left < 1) return false;
+		allowance.left--;
+		return true;
+	}
+}
+
+/** Returns the key for a client's rate: the /64 network for IPv6, because one client can use all its addresses. */
+function networkOf(client: string): string {
+	const address = client.includes(":") ? parseIpAddress(client) : undefined;
+	return address?.version === 6 ? Buffer.from(address.bytes.subarray(0, 8)).toString("hex") : client;
+}

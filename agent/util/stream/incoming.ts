@@ -1,0 +1,77 @@
+import { DiscoError } from "../../../lib/errors.ts";
+import { type Parse, Received } from "./received.ts";
+
+/** Reads a byte stream whose chunks have no meaning: a number of bytes, or one value with a parser. */
+export class Incoming {
+	readonly #chunks: AsyncIterator<Uint8Array>;
+	readonly #received = new Received();
+	#ended = false;
+
+	constructor(chunks: AsyncIterable<Uint8Array>) {
+		this.#chunks = chunks[Symbol.asyncIterator]();
+	}
+
+	/** Returns the next byte; undefined at the end of the stream. */
+	async byte(): Promise<number | undefined> {
+		while (this.#received.sizeBytes === 0) if (!(await this.#more())) return undefined;
+		return this.#received.take(1)[0];
+	}
+
+	/** Returns exactly `count` bytes as a view that is valid until the next read. Fails with `STREAM_ENDED`. */
+	async bytes(count: number): Promise<Uint8Array> {
+		while (this.#received.sizeBytes < count) if (!(await this.#more())) throw ended();
+		return this.#received.take(count);
+	}
+
+	/**
+	 * Returns one value. `parse` is called again with more data until the value is complete, up to `bytesMax` bytes
+	 * (`MESSAGE_TOO_LARGE`). Returns undefined if the stream ends before the value begins, and fails with `STREAM_ENDED` if it
+	 * ends within the value.
+	 */
+	async value<Value>(parse: Parse<Value>, bytesMax: number): Promise<Value | undefined> {
+		for (;;) {
+			const found = this.#received.value(parse, bytesMax);
+			if (found !== undefined) return found.value;
+			const before = this.#received.sizeBytes;
+			if (await this.#more()) continue;
+			if (before === 0) return undefined;
+			throw ended();
+		}
+	}
+
+	/** Yields the next `count` bytes as they arrive. The caller must read all of them. */
+	async *stream(count: number): AsyncGenerator<Uint8Array> {
+		for (let left = count; left > 0; ) {
+			if (this.#received.sizeBytes === 0 && !(await this.#more())) throw ended();
+			const taken = this.#received.take(left);
+			left -= taken.length;
+			yield taken;
+		}
+	}
+
+	/** Yields the bytes that have already arrived, and then the rest of the stream, for another reader. */
+	async *rest(): AsyncGenerator<Uint8Array> {
+		const { sizeBytes } = this.#received;
+		if (sizeBytes > 0) yield this.#received.take(sizeBytes).slice();
+		for (;;) {
+			const next = await this.#chunks.next();
+			if (next.done === true) return;
+			yield next.value;
+		}
+	}
+
+	async #more(): Promise<boolean> {
+		if (this.#ended) return false;
+		const next = await this.#chunks.next();
+		if (next.done === true) {
+			this.#ended = true;
+			return false;
+		}
+		this.#received.push(next.value);
+		return true;
+	}
+}
+
+function ended(): DiscoError {
+	return new DiscoError("STREAM_ENDED", "the peer ended the stream within a message", { retryable: true });
+}

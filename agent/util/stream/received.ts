@@ -1,0 +1,85 @@
+import { DiscoError, errorCode } from "../../../lib/errors.ts";
+
+/**
+ * Reads one value at `offset`. Returns the value and the position after it; throws `MSGPACK_TRUNCATED` if the value is not
+ * complete yet.
+ */
+export type Parse<Value> = (
+	buffer: Uint8Array,
+	offset: number,
+) => { readonly value: Value; readonly endOffset: number };
+
+const nothing = new Uint8Array();
+
+/** The bytes of a stream that have arrived but were not read yet. */
+export class Received {
+	/** The unread bytes are those from `#at` on. */
+	#buffer: Uint8Array = nothing;
+	/** The memory of `#buffer`, which can have free space after it. */
+	#room: Uint8Array = nothing;
+	#at = 0;
+
+	get sizeBytes(): number {
+		return this.#buffer.length - this.#at;
+	}
+
+	/** Appends a chunk. Earlier chunks are not modified. */
+	push(chunk: Uint8Array): void {
+		if (this.sizeBytes > 0) this.#append(chunk);
+		else {
+			this.#room = chunk;
+			this.#buffer = chunk;
+			this.#at = 0;
+		}
+	}
+
+	/** Returns a view of the next bytes, at most `countMax`; it is valid until the next `push`. */
+	take(countMax: number): Uint8Array {
+		const taken = this.#buffer.subarray(this.#at, this.#at + countMax);
+		this.#moveTo(this.#at + taken.length);
+		return taken;
+	}
+
+	/**
+	 * Returns the next value; undefined if it is not complete yet. Fails with the errors of `parse`, and with `MESSAGE_TOO_LARGE`
+	 * if it has more than `bytesMax` bytes.
+	 */
+	value<Value>(parse: Parse<Value>, bytesMax: number): { readonly value: Value } | undefined {
+		if (this.sizeBytes > 0) {
+			try {
+				const parsed = parse(this.#buffer, this.#at);
+				this.#moveTo(parsed.endOffset);
+				return parsed;
+			} catch (error) {
+				if (errorCode(error) !== "MSGPACK_TRUNCATED") throw error;
+			}
+		}
+		if (this.sizeBytes <= bytesMax) return undefined;
+		throw new DiscoError("MESSAGE_TOO_LARGE", `a message is larger than ${bytesMax} bytes; the connection is closed`);
+	}
+
+	/** Releases the buffer when everything in it was read, because a stream may wait for its next message for minutes. */
+	#moveTo(offset: number): void {
+		this.#at = offset;
+		if (offset === this.#buffer.length) this.push(nothing);
+	}
+
+	/**
+	 * Appends a chunk to the unread bytes. A new buffer is twice as large as necessary, so that a long message is not copied with
+	 * each chunk.
+	 */
+	#append(chunk: Uint8Array): void {
+		const end = this.#buffer.length;
+		const wanted = this.sizeBytes + chunk.length;
+		if (end + chunk.length <= this.#room.length) {
+			this.#room.set(chunk, end);
+			this.#buffer = this.#room.subarray(0, end + chunk.length);
+			return;
+		}
+		this.#room = new Uint8Array(2 * wanted);
+		this.#room.set(this.#buffer.subarray(this.#at));
+		this.#room.set(chunk, this.sizeBytes);
+		this.#buffer = this.#room.subarray(0, wanted);
+		this.#at = 0;
+	}
+}

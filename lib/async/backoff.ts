@@ -1,0 +1,47 @@
+import { type Clock, pause, type Random } from "../env/index.ts";
+
+/** Delays start at `firstMs` and double until they reach `maxMs`. */
+export interface BackoffLimits {
+	readonly firstMs: number;
+	readonly maxMs: number;
+}
+
+/** Keeps the factor finite, because 0 times infinity is not a number. */
+const doublingsMax = 50;
+
+/** Returns the delay after this many failures in a row, for callers that count them. Fewer than one count as one. */
+export function backoffMs({ firstMs, maxMs }: BackoffLimits, failures: number): number {
+	const doublings = Math.min(Math.max(0, failures - 1), doublingsMax);
+	return Math.min(maxMs, firstMs * 2 ** doublings);
+}
+
+/** Shortens a delay by a random part of up to `share` (0 to 1), so that many clients do not retry together. */
+export function withJitter(delayMs: number, share: number, random: Pick<Random, "next">): number {
+	return delayMs * (1 - share * random.next());
+}
+
+/** Exponential backoff for one sequence of attempts. */
+export class Backoff {
+	readonly #limits: BackoffLimits;
+	#failures = 0;
+
+	constructor(limits: BackoffLimits) {
+		this.#limits = limits;
+	}
+
+	/** Counts a failure, and returns the delay before the next attempt. */
+	nextMs(): number {
+		this.#failures++;
+		return backoffMs(this.#limits, this.#failures);
+	}
+
+	/** Counts a failure, and resolves when the next attempt is due or `signal` is aborted. */
+	wait(clock: Clock, signal?: AbortSignal): Promise<void> {
+		return pause(this.nextMs(), clock, signal);
+	}
+
+	/** Starts again with the first delay. */
+	reset(): void {
+		this.#failures = 0;
+	}
+}

@@ -1,0 +1,121 @@
+import type { Clock } from "../env/clock.ts";
+import type { Steps } from "./steps.ts";
+
+/** A value, or a promise for it if computing it takes long. */
+export type MaybeLater<Value> = Value | Promise<Value>;
+
+/** Continues with a value that may be there already. */
+export function andThen<Value, Next>(
+	value: MaybeLater<Value>,
+	next: (value: Value) => MaybeLater<Next>,
+): MaybeLater<Next> {
+	return value instanceof Promise ? value.then(next) : next(value);
+}
+
+/** Long work runs for this long before the event loop gets its turn. */
+const sliceMs = 2;
+/** The first slice runs in the caller's turn, so the fair queue counts it against the client. It is long enough for most requests. */
+const firstSliceMs = 4;
+/** Limits the first slices of one turn while jobs wait, because one change can wake many readers. */
+const firstSlicesMsMax = 20;
+
+interface Job {
+	/** Runs steps until this time, and returns whether the job has ended. */
+	readonly proceed: (endMs: number) => boolean;
+	usedMs: number;
+}
+
+interface Waiting {
+	readonly jobs: Set<Job>;
+	/** Time of the first slices in this turn of the event loop. */
+	firstSlicesMs: number;
+}
+
+/** The jobs that wait for a slice. Each simulated machine has its own clock, and so its own jobs. */
+const waitingOf = new WeakMap<Clock, Waiting>();
+
+/**
+ * Runs steps so that they do not block the event loop. Returns their result immediately if one slice is enough, and otherwise a promise. Each turn of
+ * the loop runs one slice, of the job that has had the least time, so that neither many jobs nor long ones delay the short ones.
+ */
+export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybeLater<Result> {
+	const first = steps.next();
+	if (first.done === true) return first.value;
+	const waiting = waitingOf.get(clock);
+	if (waiting === undefined || waiting.firstSlicesMs < firstSlicesMsMax) {
+		const startMs = clock.monotonicMs();
+		const step = runUntil(steps, startMs + firstSliceMs, clock);
+		if (waiting !== undefined) waiting.firstSlicesMs += clock.monotonicMs() - startMs;
+		if (step.done === true) return step.value;
+	}
+	return new Promise((resolve, reject) => {
+		const proceed = (endMs: number) => {
+			try {
+				const step = runUntil(steps, endMs, clock);
+				if (step.done === true) resolve(step.value);
+				return step.done === true;
+			} catch (error) {
+				reject(error);
+				return true;
+			}
+		};
+		schedule({ proceed, usedMs: 0 }, clock);
+	});
+}
+
+/** Returns a function for loops that await, and so cannot be steps. They await it in each round, and it pauses when a slice is used up. */
+export function slicePauses(clock: Clock): () => MaybeLater<void> {
+	let endMs = clock.monotonicMs() + sliceMs;
+	return () => {
+		if (clock.monotonicMs() < endMs) return undefined;
+		return new Promise((resolve) => {
+			clock.after(0, () => {
+				endMs = clock.monotonicMs() + sliceMs;
+				resolve();
+			});
+		});
+	};
+}
+
+function runUntil<Result>(steps: Steps<Result>, endMs: number, clock: Clock): IteratorResult<undefined, Result> {
+	for (;;) {
+		const step = steps.next();
+		if (step.done === true || clock.monotonicMs() >= endMs) return step;
+	}
+}
+
+function schedule(job: Job, clock: Clock): void {
+	const waiting = waitingOf.get(clock) ?? { jobs: new Set(), firstSlicesMs: 0 };
+	if (!waitingOf.has(clock)) {
+		waitingOf.set(clock, waiting);
+		clock.after(0, () => runSlice(waiting, clock));
+	}
+	waiting.jobs.add(job);
+}
+
+/** Runs one slice. If a job ends early, the next one gets the rest. */
+function runSlice(waiting: Waiting, clock: Clock): void {
+	const { jobs } = waiting;
+	waiting.firstSlicesMs = 0;
+	let nowMs = clock.monotonicMs();
+	const endMs = nowMs + sliceMs;
+	while (nowMs < endMs) {
+		const job = leastServed(jobs);
+		if (job === undefined) break;
+		const startMs = nowMs;
+		if (job.proceed(endMs)) jobs.delete(job);
+		nowMs = clock.monotonicMs();
+		job.usedMs += nowMs - startMs;
+	}
+	if (jobs.size > 0) clock.after(0, () => runSlice(waiting, clock));
+	else waitingOf.delete(clock);
+}
+
+function leastServed(jobs: ReadonlySet<Job>): Job | undefined {
+	let least: Job | undefined;
+	for (const job of jobs) {
+		if (job.usedMs === 0) return job;
+		if (least === undefined || job.usedMs < least.usedMs) least = job;
+	}
+	return least;
+}

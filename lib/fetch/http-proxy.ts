@@ -1,0 +1,109 @@
+import { request } from "node:http";
+import { isIP, type Socket } from "node:net";
+import { DiscoError, errorMessage } from "../errors.ts";
+import { hostPort } from "../net/ip-address.ts";
+import { ipNetworks } from "../net/ip-networks.ts";
+
+/** A server that a request is for. `host` is a name or an IP address without brackets. */
+export interface ProxyTarget {
+	readonly protocol: "http" | "https";
+	readonly host: string;
+	readonly port: number;
+}
+
+/** An HTTP proxy. */
+export interface HttpProxy extends ProxyTarget {
+	/** The headers that the proxy needs, which contain its password. */
+	readonly headers: Readonly<Record<string, string>>;
+}
+
+/**
+ * Returns the proxy for a server by the rules of Go's programs: `HTTPS_PROXY` or `HTTP_PROXY` by the server's protocol, also in
+ * lower case, except for loopback and for the hosts in `NO_PROXY`. Error: `PROXY_INVALID`.
+ */
+export function proxyFor(
+	target: ProxyTarget,
+	variables: Readonly<Record<string, string | undefined>>,
+): HttpProxy | undefined {
+	const variable = (name: string) => (variables[name] || variables[name.toLowerCase()] || "").trim();
+	const name = `${target.protocol.toUpperCase()}_PROXY`;
+	const text = variable(name);
+	const host = target.host.toLowerCase();
+	if (text === "" || host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host)) return undefined;
+	const exceptions = variable("NO_PROXY").toLowerCase().split(",");
+	if (exceptions.some((exception) => isExcepted(host, target.port, exception.trim()))) return undefined;
+	return parseProxy(text.includes("://") ? text : `http://${text}`, name);
+}
+
+function parseProxy(text: string, name: string): HttpProxy {
+	const url = URL.canParse(text) ? new URL(text) : undefined;
+	if (url === undefined || !/^https?:$/.test(url.protocol)) {
+		// The value is not quoted, because it may contain a password.
+		throw new DiscoError("PROXY_INVALID", `${name} is not an HTTP proxy; write http://HOST:PORT or https://HOST:PORT`);
+	}
+	const protocol = url.protocol === "https:" ? "https" : "http";
+	const user = `${url.username}:${url.password}`.replace(/%([\da-f]{2})/gi, (_, hex: string) =>
+		String.fromCharCode(Number.parseInt(hex, 16)),
+	);
+	return {
+		protocol,
+		host: url.hostname.replace(/^\[|\]$/g, ""),
+		port: Number(url.port || (protocol === "https" ? 443 : 80)),
+		headers: user === ":" ? {} : { "proxy-authorization": `Basic ${Buffer.from(user, "latin1").toString("base64")}` },
+	};
+}
+
+/** Matches one entry of `NO_PROXY`: `*`, a network, an address, a domain, or `.domain` for its subdomains only; with or without a port. */
+function isExcepted(host: string, port: number, entry: string): boolean {
+	if (entry === "*") return true;
+	const [, network = "", bits = ""] = /^(.+)\/(\d+)$/.exec(entry) ?? [];
+	if (isIP(network) !== 0) return Number(bits) <= (isIP(network) === 4 ? 32 : 128) && ipNetworks([entry]).has(host);
+	const [, name = entry, onlyPort] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
+	if (name === "" || (onlyPort !== undefined && Number(onlyPort) !== port)) return false;
+	if (isIP(host) !== 0) return host === name;
+	const domain = name.replace(/^\*\./, ".");
+	return domain.startsWith(".") ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
+}
+
+/** Opens a TCP connection to a server through a proxy (CONNECT). The caller starts TLS on it. Error: `PROXY_FAILED`. */
+export async function tunnel(
+	proxy: HttpProxy,
+	target: ProxyTarget,
+	timeoutMs: number,
+	signal?: AbortSignal,
+): Promise<Socket> {
+	const start = proxy.protocol === "https" ? (await import("node:https")).request : request;
+	const tls = proxy.protocol === "https" ? (await import("../tls/client.ts")).clientTls() : {};
+	const path = hostPort(target.host, target.port);
+	const headers = { ...proxy.headers, host: path };
+	const outgoing = start({
+		...tls,
+		host: proxy.host,
+		port: proxy.port,
+		method: "CONNECT",
+		path,
+		headers,
+		agent: false,
+		signal,
+	});
+	return new Promise((resolve, reject) => {
+		const late = setTimeout(() => outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
+		const fail = (reason: string) => {
+			clearTimeout(late);
+			const message = `the proxy ${hostPort(proxy.host, proxy.port)} does not connect to ${path}: ${reason}`;
+			reject(new DiscoError("PROXY_FAILED", message, { retryable: true }));
+		};
+		outgoing.on("error", (error) => fail(errorMessage(error)));
+		outgoing.once("connect", ({ statusCode }, socket, head) => {
+			if (statusCode !== 200) {
+				socket.destroy();
+				fail(`it answers with status ${statusCode}`);
+				return;
+			}
+			clearTimeout(late);
+			if (head.length > 0) socket.unshift(head);
+			resolve(socket);
+		});
+		outgoing.end();
+	});
+}

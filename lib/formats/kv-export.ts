@@ -1,0 +1,117 @@
+import { type Steps, withoutPause } from "../async/steps.ts";
+import { DiscoError, errorMessage } from "../errors.ts";
+import {
+	type Decoded,
+	foldedName,
+	isObject,
+	type Json,
+	type JsonLimits,
+	listOf,
+	objectOf,
+	readJson,
+	text,
+	unsigned64,
+} from "../json/index.ts";
+
+/** A key with its value, as `kv export` prints it. */
+export interface KvEntry {
+	readonly key: string;
+	readonly flags: bigint;
+	readonly value: Buffer;
+}
+
+/** Limits the size of an export. It may be as large as an answer of the API, from which exports are made. */
+export const exportBytesMax = 256 * 1024 * 1024;
+
+/** Names are compared without regard to case, so these fields match those of the API (`Key`, `Flags`, `Value`), too. */
+const entryFields = { key: text, flags: unsigned64, value: text };
+const decodeEntries = listOf(objectOf(entryFields, { ignoreUnknown: true }));
+
+/**
+ * Parses the output of `kv export` or the API: a list of keys with values in base64, or one key on each line. `name` is the data's name
+ * in errors. Fails with `KV_EXPORT_INVALID`, which names the key. Callers parse everything before they write.
+ */
+export function parseExport(data: string, name: string): readonly KvEntry[] {
+	return withoutPause(readExport(data, name));
+}
+
+/** Works like `parseExport`, in steps. The limits apply to a list or to each line, and also to the number of lines. */
+export function* readExport(data: string, name: string, limits?: JsonLimits): Steps<readonly KvEntry[]> {
+	if (!/\S/.test(data)) throw invalid(`${name} is empty`);
+	const entries: KvEntry[] = [];
+	let sincePause = 0;
+	for (const { key, flags = 0n, value = "" } of yield* decoded(data, name, limits)) {
+		if (key === undefined || key === "") throw invalid(`entry ${entries.length + 1} has no key`);
+		const bytes = fromBase64(value);
+		if (bytes === undefined) {
+			throw invalid(
+				`the value of key ${JSON.stringify(key)} is not base64; write a plain value with disco kv put, or encode it (printf %s TEXT | base64 -w0)`,
+			);
+		}
+		entries.push({ key, flags, value: bytes });
+		sincePause += entryLength + value.length;
+		if (sincePause < stepLength) continue;
+		sincePause = 0;
+		yield;
+	}
+	return entries;
+}
+
+/** Number of characters of base64 between two pauses, and the number that an entry counts as. */
+const stepLength = 128 * 1024;
+const entryLength = 256;
+
+function* decoded(data: string, name: string, limits?: JsonLimits): Steps<readonly Decoded<typeof entryFields>[]> {
+	try {
+		const reader = { text: data, at: 0 };
+		const first = yield* readJson(reader, limits);
+		const values = [first];
+		// `jq -c '.[]'` prints an object on each line.
+		while (isObject(first) && isAt(nextObject, reader)) {
+			if (values.length === limits?.valuesMax) throw new DiscoError("JSON_INVALID", `more than ${values.length} lines`);
+			values.push(yield* readJson(reader, limits));
+			if (values.length % 256 === 0) yield;
+		}
+		// Keys in further text would be lost silently.
+		if (!isAt(end, reader)) {
+			const advice = "jq -s '.' makes one list of several objects";
+			throw new DiscoError("JSON_INVALID", `more text follows the first value; ${advice}`);
+		}
+		// A watch prints a single key as an object.
+		return decodeEntries(values.length > 1 || (isObject(first) && hasKey(first)) ? values : first, "");
+	} catch (error) {
+		throw invalid(`${name} is not a list of keys as kv export prints it (${errorMessage(error)})`);
+	}
+}
+
+const nextObject = /[^\S\n]*\n\s*\{/y;
+const end = /\s*$/y;
+
+function isAt(pattern: RegExp, { text: data, at }: { readonly text: string; readonly at: number }): boolean {
+	pattern.lastIndex = at;
+	return pattern.test(data);
+}
+
+function hasKey(object: ReadonlyMap<string, Json>): boolean {
+	return [...object.keys()].some((name) => foldedName(name) === "key");
+}
+
+const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
+
+/** Returns the bytes of padded base64 in one or several lines, or undefined for other text. */
+export function fromBase64(text: string): Buffer | undefined {
+	const joined = /\s/.test(text) ? text.replace(/[\r\n]/g, "") : text;
+	// Test the pattern on pieces, because a long text would exhaust the stack.
+	for (let at = 0; at < joined.length; at += pieceLength) {
+		const piece = joined.slice(at, at + pieceLength);
+		const isLast = at + pieceLength >= joined.length;
+		if (!base64.test(piece) || (!isLast && piece.endsWith("="))) return undefined;
+	}
+	return Buffer.from(joined, "base64");
+}
+
+const pieceLength = 4 * 1024;
+
+function invalid(why: string): DiscoError {
+	return new DiscoError("KV_EXPORT_INVALID", `${why}; nothing was written`);
+}

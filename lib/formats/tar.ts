@@ -1,0 +1,96 @@
+import { assert, DiscoError } from "../errors.ts";
+
+/** Size of a block in a POSIX.1-1988 "ustar" archive. */
+const blockBytes = 512;
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+
+export interface TarFile {
+	readonly name: string;
+	readonly pieces: readonly Uint8Array[];
+}
+
+/** Returns the archive piece by piece, and passes the given pieces on without copying them. Files have mode 0600, user 0 and group 0. */
+export function* encodeTar(files: readonly TarFile[], modifiedMs: number): Generator<Uint8Array> {
+	for (const { name, pieces } of files) {
+		const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
+		const { before, after } = tarFrame(name, sizeBytes, modifiedMs);
+		yield before;
+		yield* pieces;
+		yield after;
+	}
+	yield new Uint8Array(2 * blockBytes);
+}
+
+/** Returns the bytes before and after the content of one file, for a caller that streams the content. The name of a directory ends with a slash. */
+export function tarFrame(name: string, sizeBytes: number, modifiedMs: number, mode = 0o600) {
+	return {
+		before: header(name, sizeBytes, Math.floor(modifiedMs / 1000), mode),
+		after: new Uint8Array(paddingOf(sizeBytes)),
+	};
+}
+
+/**
+ * Returns the plain files of an archive by name, and skips entries of other types. Fails with `SNAPSHOT_INVALID` if a header's
+ * checksum is wrong or the archive is cut short.
+ */
+export function decodeTar(archive: Uint8Array): ReadonlyMap<string, Uint8Array> {
+	const files = new Map<string, Uint8Array>();
+	for (let at = 0; ; ) {
+		const block = archive.subarray(at, at + blockBytes);
+		if (block.length < blockBytes) throw invalid("the archive is cut short");
+		if (block.every((byte) => byte === 0)) return files;
+		if (octal(block, 148, 8) !== checksumOf(block)) throw invalid(`the header at byte ${at} is damaged`);
+		const sizeBytes = octal(block, 124, 12);
+		const from = at + blockBytes;
+		if (from + sizeBytes > archive.length) throw invalid("the archive is cut short");
+		const type = block[156];
+		if (type === 0 || type === 0x30) files.set(text(block, 0, 100), archive.subarray(from, from + sizeBytes));
+		at = from + sizeBytes + paddingOf(sizeBytes);
+	}
+}
+
+function header(name: string, sizeBytes: number, modifiedSeconds: number, mode: number): Uint8Array {
+	assert(encoder.encode(name).length <= 100, "the name fits into a tar header");
+	const block = new Uint8Array(blockBytes);
+	const put = (value: string, at: number) => block.set(encoder.encode(value), at);
+	put(name, 0);
+	put(`${digits(mode, 7)}\0`, 100);
+	put("0000000\0", 108);
+	put("0000000\0", 116);
+	put(`${digits(sizeBytes, 11)}\0`, 124);
+	put(`${digits(modifiedSeconds, 11)}\0`, 136);
+	put(name.endsWith("/") ? "5" : "0", 156);
+	put("ustar\u000000", 257);
+	put(`${digits(checksumOf(block), 6)}\0 `, 148);
+	return block;
+}
+
+/** Returns the sum of the header's bytes, in which the checksum's own field counts as spaces. */
+function checksumOf(block: Uint8Array): number {
+	return block.reduce((sum, byte, at) => sum + (at >= 148 && at < 156 ? 0x20 : byte), 0);
+}
+
+function digits(value: number, width: number): string {
+	return value.toString(8).padStart(width, "0");
+}
+
+function octal(block: Uint8Array, from: number, length: number): number {
+	const digitsFound = text(block, from, length).trim();
+	if (!/^[0-7]+$/.test(digitsFound)) throw invalid("a header's number is damaged");
+	return Number.parseInt(digitsFound, 8);
+}
+
+function text(block: Uint8Array, from: number, length: number): string {
+	const field = block.subarray(from, from + length);
+	const end = field.indexOf(0);
+	return decoder.decode(end < 0 ? field : field.subarray(0, end));
+}
+
+function paddingOf(sizeBytes: number): number {
+	return (blockBytes - (sizeBytes % blockBytes)) % blockBytes;
+}
+
+function invalid(why: string): DiscoError {
+	return new DiscoError("SNAPSHOT_INVALID", `the snapshot cannot be read: ${why}`);
+}

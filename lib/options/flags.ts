@@ -1,0 +1,160 @@
+import { tryParseDurationMs } from "../duration.ts";
+import { DiscoError } from "../errors.ts";
+import { nearest } from "../text/nearest.ts";
+
+/**
+ * A command-line option in the syntax of Go's `flag` package, which Consul, consul-template, envconsul and registrator use:
+ * `-name value`, `-name=value`, `--name value`. A `bool` needs no value, but can be written as `-name=false`. A `list` can be
+ * repeated. A `duration` is returned in milliseconds.
+ */
+export interface FlagSpec {
+	readonly kind: "bool" | "string" | "int" | "duration" | "list";
+	/** One line of help text. */
+	readonly usage: string;
+	/** Placeholder for the value in the help text (default: the kind of value). */
+	readonly placeholder?: string;
+	/** The value of an option that is given alone. Other values then need `=`, like those of a `bool`. */
+	readonly alone?: string;
+	/** Other names of the same option, such as old ones; not shown in the help text. */
+	readonly aliases?: readonly string[];
+	/** Accepted, but not shown in the help text. */
+	readonly hidden?: boolean;
+}
+
+export type FlagSpecs = Readonly<Record<string, FlagSpec>>;
+
+type FlagValue<Spec extends FlagSpec> = Spec["kind"] extends "bool"
+	? boolean
+	: Spec["kind"] extends "int" | "duration"
+		? number
+		: Spec["kind"] extends "list"
+			? readonly string[]
+			: string;
+
+export interface ParsedFlags<Specs extends FlagSpecs> {
+	/** The options that were given. A repeated one has its last value; a `list` has all of them in order. */
+	readonly values: { readonly [Name in keyof Specs]?: FlagValue<Specs[Name]> };
+	/** Every option in the given order, for the few whose effect depends on the options before them. */
+	readonly inOrder: readonly { readonly name: keyof Specs & string; readonly text: string; readonly alias?: string }[];
+	/** The words that are not options or their values. */
+	readonly rest: readonly string[];
+	/** Whether `-h`, `-help` or `--help` was given, unless `specs` defines them. */
+	readonly help: boolean;
+}
+
+/**
+ * Reads options up to the first argument that is not one, as Go's `flag.Parse` does. With `anywhere`, it also reads options between and
+ * after the arguments, up to `--`. Negative numbers are then arguments.
+ *
+ * Errors: `FLAG_UNKNOWN`, `FLAG_VALUE_MISSING`, `FLAG_VALUE_INVALID`. Each message names the option, the value and what would be
+ * right.
+ */
+export function parseFlags<const Specs extends FlagSpecs>(
+	args: readonly string[],
+	specs: Specs,
+	{ anywhere = false }: { readonly anywhere?: boolean } = {},
+): ParsedFlags<Specs> {
+	const names = new Map<string, string>();
+	for (const [name, spec] of Object.entries(specs)) {
+		for (const spelling of [name, ...(spec.aliases ?? [])]) names.set(spelling, name);
+	}
+	const values: Record<string, unknown> = {};
+	const inOrder: { name: string; text: string; alias?: string }[] = [];
+	const passed: string[] = [];
+	let position = 0;
+	let help = false;
+	while (position < args.length) {
+		const word = args[position] ?? "";
+		if (word === "--") {
+			position++;
+			break;
+		}
+		const match = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/.exec(word);
+		if (match === null && !anywhere) break;
+		position++;
+		if (match === null || (anywhere && /^-\.?\d/.test(word))) {
+			passed.push(word);
+			continue;
+		}
+		const spelling = match[1] ?? "";
+		const name = names.get(spelling);
+		if (name === undefined) {
+			if (spelling === "h" || spelling === "help") {
+				help = true;
+				continue;
+			}
+			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${suggestion(spelling, names)}`);
+		}
+		const spec = specs[name] as FlagSpec;
+		let text = match[2] ?? spec.alone;
+		if (text === undefined) {
+			if (spec.kind === "bool") {
+				text = "true";
+			} else {
+				text = args[position];
+				if (text === undefined) throw new DiscoError("FLAG_VALUE_MISSING", `option -${spelling} needs a value`);
+				position++;
+			}
+		}
+		inOrder.push({ name, text, ...(spelling === name ? {} : { alias: spelling }) });
+		const value = parseValue(spec, spelling, text);
+		if (spec.kind === "list") values[name] = [...((values[name] as string[] | undefined) ?? []), value];
+		else values[name] = value;
+	}
+	return { values: values as ParsedFlags<Specs>["values"], inOrder, rest: [...passed, ...args.slice(position)], help };
+}
+
+/** Reads a boolean in the forms that Go's `strconv.ParseBool` accepts; returns undefined for anything else. */
+export function parseBool(text: string): boolean | undefined {
+	if (/^(?:1|t|T|true|TRUE|True)$/.test(text)) return true;
+	if (/^(?:0|f|F|false|FALSE|False)$/.test(text)) return false;
+	return undefined;
+}
+
+function parseValue(spec: FlagSpec, name: string, text: string): unknown {
+	switch (spec.kind) {
+		case "bool": {
+			const value = parseBool(text);
+			if (value === undefined) throw invalid(name, text, "true or false");
+			return value;
+		}
+		case "int":
+			if (!/^[+-]?\d+$/.test(text)) throw invalid(name, text, "a whole number");
+			return Number(text);
+		case "duration": {
+			const value = tryParseDurationMs(text);
+			if (value === undefined) throw invalid(name, text, "a duration such as 10s or 1m30s");
+			return value;
+		}
+		case "string":
+		case "list":
+			return text;
+	}
+}
+
+function invalid(name: string, text: string, wanted: string): DiscoError {
+	return new DiscoError("FLAG_VALUE_INVALID", `option -${name}: "${text}" is not ${wanted}`);
+}
+
+/** Returns ` (did you mean -x?)` if a known name is within two edits of the unknown one. */
+function suggestion(unknown: string, names: ReadonlyMap<string, string>): string {
+	const best = nearest(unknown, names.keys());
+	return best === undefined ? "" : ` (did you mean -${best}?)`;
+}
+
+/** Returns the options for a help text, in two columns and in the order of `specs`. */
+export function flagsHelp(specs: FlagSpecs): string {
+	const rows = Object.entries(specs)
+		.filter(([, spec]) => spec.hidden !== true)
+		.map(([name, spec]) => {
+			const value =
+				spec.kind === "bool" ? "" : ` <${spec.placeholder ?? (spec.kind === "list" ? "value" : spec.kind)}>`;
+			return [`  -${name}${spec.alone === undefined ? value : `[=${spec.placeholder}]`}`, spec.usage] as const;
+		});
+	const width = Math.min(34, Math.max(...rows.map(([left]) => left.length)));
+	return rows
+		.map(([left, usage]) =>
+			left.length > width ? `${left}\n${" ".repeat(width + 2)}${usage}` : `${left.padEnd(width + 2)}${usage}`,
+		)
+		.join("\n");
+}

@@ -1,0 +1,25 @@
+import { DiscoError } from "../errors.ts";
+import type { FlagSpecs } from "./flags.ts";
+
+/** Extends an error of the command line if a command has lost its arguments because it has no quotes, as in `-exec nginx -s reload`. */
+export function withQuotingAdvice(error: unknown, args: readonly string[], specs: FlagSpecs): unknown {
+	if (!(error instanceof DiscoError)) return error;
+
+	for (const [index, word] of args.entries()) {
+		const [, name, inline] = /^--?(exec|check|verify|template|on-change)(?:=(.*))?$/s.exec(word) ?? [];
+		const [value = "", next] = [...(inline === undefined ? [] : [inline]), ...args.slice(index + 1)];
+		if (name === undefined || next === undefined) continue;
+
+		const hasCommand =
+			name === "on-change" ? value.startsWith("exec=") : name !== "template" || value.split(":").length > 2;
+		const isOwnOption = Object.hasOwn(specs, /^--?([^=]+)/.exec(next)?.[1] ?? "");
+		if (!hasCommand || isOwnOption || /\s/.test(value)) continue;
+
+		return new DiscoError(
+			error.code,
+			`${error.message}; a command with arguments needs quotes, as in -${name} '${value} ...'`,
+		);
+	}
+
+	return error;
+}

@@ -1,0 +1,100 @@
+import { RE2JS } from "re2js";
+import { withTimeLimit } from "../async/time-limit.ts";
+
+/** Maximum size of the regular expressions of one request. */
+const sizeMax = 24_576;
+
+/** The size that further regular expressions of a request may have. */
+export interface Re2Budget {
+	left: number;
+}
+
+export function newRe2Budget(): Re2Budget {
+	return { left: sizeMax };
+}
+
+/**
+ * Compiles a regular expression in Go's syntax that a client or another agent has sent. Throws if it is invalid, or so large that compiling it would block the
+ * event loop: a few characters can ask for thousands of steps.
+ */
+export function compileRe2(pattern: string, budget = newRe2Budget()): RE2JS {
+	budget.left -= pattern.length;
+	if (budget.left >= 0) budget.left -= repeatedSize(pattern) + classesSize(pattern);
+	if (budget.left < 0)
+		throw new Error(
+			`expression too large: more than ${sizeMax} characters when repetitions and classes are written out`,
+		);
+	return RE2JS.compile(pattern);
+}
+
+/** Matching needs no time limit up to this number of comparisons, which take at most 40 ms. */
+export const quickWorkMax = 400_000;
+
+/** Returns the most comparisons that matching can need: each character with each instruction. */
+export function matchingWork(pattern: RE2JS, text: string): number {
+	return pattern.programSize() * (text.length + 1);
+}
+
+/** Returns the first match and its groups, or undefined without one. Fails with `WORK_TOO_LONG`; the pattern must not be used afterwards. */
+export function groupsOfMatch(pattern: RE2JS, text: string): string[] | undefined {
+	const find = () => {
+		const matcher = pattern.matcher(text);
+		if (!matcher.find()) return undefined;
+		return Array.from({ length: matcher.groupCount() + 1 }, (_, group) => matcher.group(group) ?? "");
+	};
+	// Each comparison can copy the positions of all groups.
+	return matchingWork(pattern, text) * (pattern.groupCount() + 1) <= quickWorkMax ? find() : withTimeLimit(find);
+}
+
+/** Matches quoted text, an escape, a class in brackets, a repetition with its counts, or a single character. */
+const token =
+	/\\Q[\s\S]*?(?:\\E|$)|\\[pPx]\{[^{}]*\}|\\[\s\S]|\[\^?\]?(?:\[:\^?\w+:\]|\\[\s\S]|[^\]\\])*\]?|\{(\d+)(?:,(\d*))?\}|[\s\S]/g;
+/** RE2 refuses greater counts with an error of its own. */
+const countMax = 1000;
+
+/** Compiling a repetition or a group takes as long as this many further characters. Alternatives are free, because real lists have hundreds. */
+const operatorSize = 6;
+const operator = /^[*+?({]/;
+
+/** Returns the number of steps that repetitions such as `(ab){3}` add to an expression. */
+function repeatedSize(pattern: string): number {
+	/** The size of the expression before each open group. */
+	const starts: number[] = [];
+	let size = 0;
+	let last = 0;
+	let added = 0;
+	for (const [text, least, most] of pattern.matchAll(token)) {
+		if (operator.test(text)) added += operatorSize;
+		if (least !== undefined) {
+			const count = Math.max(1, Number(least), Number(most ?? 0));
+			const more = count > countMax ? 0 : last * (count - 1);
+			added += more;
+			size += more;
+			last += more;
+			if (added > sizeMax) break;
+		} else if (text === "(") starts.push(size);
+		else if (text === ")") last = size - (starts.pop() ?? 0);
+		else {
+			last = text.startsWith("\\Q") ? text.length : 1;
+			size += last;
+		}
+	}
+	return added;
+}
+
+/** A Unicode class such as `\pL` takes as long as this many characters, and four times as long if case is ignored. */
+const unicodeClassSize = 16;
+/** If case is ignored, RE2 looks at each letter of a range. This many take as long as one character of an expression. */
+const lettersPerCharacter = 64;
+const lastLetterWithCase = 0x1e943;
+
+function classesSize(pattern: string): number {
+	const unicodeSize = unicodeClassSize * [...pattern.matchAll(/\\[pP]/g)].length;
+	if (!/\(\?[msU]*i/.test(pattern)) return unicodeSize;
+	let size = 4 * unicodeSize;
+	for (const [, hex, letter = ""] of pattern.matchAll(/-(?:\\x\{([0-9a-fA-F]+)\}|(\P{ASCII}))/gu)) {
+		const end = hex === undefined ? (letter.codePointAt(0) ?? 0) : Number.parseInt(hex, 16);
+		size += Math.min(end, lastLetterWithCase) / lettersPerCharacter;
+	}
+	return size;
+}

@@ -1,0 +1,50 @@
+import type { ToolChange, TraceStepName } from "../api/index.ts";
+import type { Clock } from "../env/index.ts";
+
+/** Maximum number of changes that a tool reports. Older ones are forgotten. */
+const changesMax = 100;
+
+type Mutable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
+
+/** The times of the last changes of services that a tool handled. Times in arguments are those of `clock.monotonicMs()`. */
+export class ChangeLog {
+	readonly #clock: Clock;
+	#changes: Mutable<ToolChange>[] = [];
+
+	constructor(clock: Clock) {
+		this.#clock = clock;
+	}
+
+	/** Returns the changes, oldest first. */
+	get changes(): readonly ToolChange[] {
+		return this.#changes;
+	}
+
+	/** Adds a change whose steps follow each other. `timesMs` has the start of the first step, and the end of each. Returns a function that adds a further step, which ends now. */
+	add(
+		change: Partial<Omit<ToolChange, "Steps">> & Pick<ToolChange, "Service">,
+		names: readonly TraceStepName[],
+		timesMs: readonly number[],
+	): (name: TraceStepName) => void {
+		const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();
+		const microseconds = (ms: number) => Math.round((offsetMs + ms) * 1000);
+		const made: Mutable<ToolChange> = {
+			Instance: "",
+			Target: "",
+			Since: 0,
+			Index: 0,
+			...change,
+			Steps: names.map((Name, at) => ({
+				Name,
+				StartUs: microseconds(timesMs[at] ?? 0),
+				EndUs: microseconds(timesMs[at + 1] ?? 0),
+			})),
+		};
+		this.#changes = [...this.#changes.slice(1 - changesMax), made];
+		return (name) => {
+			const last = made.Steps.at(-1)?.EndUs ?? microseconds(this.#clock.monotonicMs());
+			const end = Math.max(last, microseconds(this.#clock.monotonicMs()));
+			made.Steps = [...made.Steps, { Name: name, StartUs: last, EndUs: end }];
+		};
+	}
+}

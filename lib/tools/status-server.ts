@@ -1,0 +1,85 @@
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { errorMessage } from "../errors.ts";
+import type { Logger } from "../log/index.ts";
+import { contentTypes, formatOfQuery, type MetricFamily, metricsText } from "../metrics/index.ts";
+
+export interface Page {
+	readonly status: number;
+	readonly type: string;
+	readonly body: string;
+}
+
+export interface StatusServerOptions {
+	readonly host: string;
+	readonly port: number;
+	/** Returns the page for a path other than `/metrics`, also for a path that does not exist. */
+	readonly page: (path: string) => Page | Promise<Page>;
+	readonly metrics: () => readonly MetricFamily[] | Promise<readonly MetricFamily[]>;
+	/** Returns the page for a method other than GET and HEAD. The default is a plain text. */
+	readonly wrongMethod?: (method: string) => Page;
+	/** Converts the reason why the address cannot be used to the program's error. */
+	readonly listenError: (cause: Error) => Error;
+	/** Gets errors of the server and of pages. */
+	readonly logger: Pick<Logger, "error">;
+}
+
+export interface StatusServer {
+	/** `http://host:port`, with the actual port. */
+	readonly url: string;
+	/** Stops the server. Can be called several times. */
+	close(): Promise<void>;
+}
+
+/** Time-out after which a client that has not sent its request is disconnected. */
+const requestMsMax = 10_000;
+/** Maximum number of connections; further ones are refused. */
+const connectionsMax = 100;
+
+export function plainPage(status: number, body: string): Page {
+	return { status, type: "text/plain; charset=utf-8", body };
+}
+
+/** Starts a read-only server for `/metrics` and the pages of a program. It does not keep the process running. */
+export async function serveStatus(options: StatusServerOptions): Promise<StatusServer> {
+	const { host, port } = options;
+	const server = createServer({ requestTimeout: requestMsMax, headersTimeout: requestMsMax }, (request, response) => {
+		const { method = "", url = "/" } = request;
+		void pageOf(method, url, options).then(({ status, type, body }) => {
+			response.writeHead(status, { "content-type": type, "cache-control": "no-store" });
+			response.end(method === "HEAD" ? "" : body);
+		});
+	});
+	server.maxConnections = connectionsMax;
+	await new Promise<void>((resolve, reject) => {
+		const fail = (error: Error) => reject(options.listenError(error));
+		server.once("error", fail);
+		server.listen(port, host, () => {
+			server.off("error", fail).on("error", (error) => options.logger.error(`-http: ${errorMessage(error)}`));
+			resolve();
+		});
+	});
+	server.unref();
+	return {
+		url: `http://${host.includes(":") ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
+		close: () =>
+			new Promise((resolve) => {
+				server.close(() => resolve());
+				server.closeAllConnections();
+			}),
+	};
+}
+
+async function pageOf(method: string, url: string, options: StatusServerOptions): Promise<Page> {
+	if (method !== "GET" && method !== "HEAD")
+		return options.wrongMethod?.(method) ?? plainPage(405, "only GET and HEAD are supported\n");
+	const [path = "", query] = url.split("?", 2);
+	try {
+		if (path !== "/metrics") return await options.page(path);
+		const format = formatOfQuery(query);
+		return { status: 200, type: contentTypes[format], body: metricsText(await options.metrics(), format) };
+	} catch (error) {
+		options.logger.error(`answering ${url} failed: ${errorMessage(error)}`);
+		return plainPage(500, `${errorMessage(error)}\n`);
+	}
+}
