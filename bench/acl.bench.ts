@@ -4,8 +4,8 @@
  *
  *     npm run build && node --import tsx bench/acl.bench.ts            BENCH_ROUNDS=9 BENCH_SECONDS=3
  */
-import { compileRights, parsePolicy, type Rights } from "../agent/security/policy/index.ts";
-import { type Agent, exchange, startAgent, toolsFolder } from "./agents.ts";
+import { compilePermissions, type Permissions, parsePolicy } from "../agent/security/policy/index.ts";
+import { type Agent, exchange, startAgent, toolsDir } from "./agents.ts";
 import { getsPerSecond } from "./load.ts";
 import { cpuMs } from "./process-figures.ts";
 import { formatSpread, spread } from "./statistics.ts";
@@ -34,12 +34,12 @@ function cpuUs(): number {
 	return user + system;
 }
 
-function decisionNs(rights: Rights): number {
+function decisionNs(permissions: Permissions): number {
 	const permission = { resource: "key", access: "write" } as const;
 	let allowed = 0;
 	const startUs = cpuUs();
 	for (let index = 0; index < decisions; index++) {
-		if (rights.allows(permission, names[index % names.length] as string)) allowed++;
+		if (permissions.allows(permission, names[index % names.length] as string)) allowed++;
 	}
 	const tookUs = cpuUs() - startUs;
 	if (allowed > decisions) throw new Error("unreachable: keeps the loop's result in use");
@@ -56,10 +56,10 @@ for (const ruleCount of [1, 5, 200, 5_000]) {
 		const startUs = cpuUs();
 		const policy = parsePolicy(text, "bench");
 		const parsedUs = cpuUs();
-		const rights = compileRights([policy], "deny");
+		const permissions = compilePermissions([policy], "deny");
 		compileUs.push(cpuUs() - parsedUs);
 		parseUs.push(parsedUs - startUs);
-		eachNs.push(decisionNs(rights));
+		eachNs.push(decisionNs(permissions));
 	}
 	const row = [
 		`decision ${formatSpread(spread(eachNs), " ns")}`,
@@ -69,7 +69,7 @@ for (const ruleCount of [1, 5, 200, 5_000]) {
 	console.log(`${String(ruleCount).padStart(5)} rules  ${row.join("   ")}`);
 }
 
-process.env["PATH"] = `${toolsFolder}:${process.env["PATH"] ?? ""}`;
+process.env["PATH"] = `${toolsDir}:${process.env["PATH"] ?? ""}`;
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 3);
 const management = "8f1c2b1e-5a0e-4b5c-9d6f-2f0d5a3b7c11";
 const paths = { "one key": "/v1/kv/app/1", "20 instances": "/v1/health/service/web" };
@@ -77,9 +77,9 @@ const paths = { "one key": "/v1/kv/app/1", "20 instances": "/v1/health/service/w
 /** Writes a key and 20 instances, and returns the secret of a token that may read them. */
 async function fill(host: string, token: string): Promise<string> {
 	const put = async (path: string, body: unknown) => {
-		const answer = await exchange(host, "PUT", `${path}?token=${token}`, JSON.stringify(body));
-		if (answer.status !== 200) throw new Error(`${path}: ${answer.text}`);
-		return JSON.parse(answer.text) as { readonly SecretID: string };
+		const response = await exchange(host, "PUT", `${path}?token=${token}`, JSON.stringify(body));
+		if (response.status !== 200) throw new Error(`${path}: ${response.text}`);
+		return JSON.parse(response.text) as { readonly SecretID: string };
 	};
 	await put(paths["one key"], "value");
 	for (let node = 0; node < 20; node++) {

@@ -16,7 +16,7 @@ export interface Agent {
 }
 
 /** The folder in which `scripts/test-tools.sh` installs the peers. */
-export const toolsFolder = join(
+export const toolsDir = join(
 	process.env["DISCO_TOOLS"] ?? join(process.env["HOME"] ?? "/root", ".cache/disco-tools"),
 	"bin",
 );
@@ -30,12 +30,12 @@ export async function startAgent(
 	host: string,
 	{ managementToken = "", cores = "", configFile = "" } = {},
 ): Promise<Agent> {
-	const folder = mkdtempSync(join(tmpdir(), `bench-${name}-`));
+	const dir = mkdtempSync(join(tmpdir(), `bench-${name}-`));
 	const options = [
 		"agent",
 		"-server",
 		"-data-dir",
-		join(folder, "data"),
+		join(dir, "data"),
 		"-bind",
 		host,
 		"-client",
@@ -45,7 +45,7 @@ export async function startAgent(
 		...(configFile === "" ? [] : ["-config-file", configFile]),
 		...(managementToken === "" ? [] : ["-hcl", aclSettings(managementToken)]),
 	];
-	const consul = existsSync(join(toolsFolder, "consul")) ? join(toolsFolder, "consul") : "consul";
+	const consul = existsSync(join(toolsDir, "consul")) ? join(toolsDir, "consul") : "consul";
 	const [program, args] =
 		name === "disco"
 			? [process.execPath, ["dist/disco.js", ...options, "-bootstrap", "-ui"]]
@@ -60,7 +60,7 @@ export async function startAgent(
 						"disable_update_check = true performance { raft_multiplier = 1 } limits { http_max_conns_per_client = 10000 }",
 					],
 				];
-	const log = openSync(join(folder, "log"), "w");
+	const log = openSync(join(dir, "log"), "w");
 	const child = spawn(...onCores(cores, program, args), { stdio: ["ignore", log, log] });
 	const ended = new Promise<void>((resolve) => child.once("close", () => resolve()));
 	child.once("error", () => undefined);
@@ -69,18 +69,18 @@ export async function startAgent(
 		child.kill("SIGINT");
 		if (child.exitCode === null && child.signalCode === null && child.pid !== undefined) await ended;
 		clearTimeout(killer);
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	};
 	const deadlineMs = performance.now() + 30_000;
 	while (performance.now() < deadlineMs) {
-		const answer = await exchange(host, "GET", `/v1/health/service/consul?passing&token=${managementToken}`).catch(
+		const response = await exchange(host, "GET", `/v1/health/service/consul?passing&token=${managementToken}`).catch(
 			() => undefined,
 		);
-		if (answer?.status === 200 && answer.text.length > 10) return { name, host, process: child, close };
+		if (response?.status === 200 && response.text.length > 10) return { name, host, process: child, close };
 		await new Promise((resolve) => setTimeout(resolve, 100));
 	}
 	child.kill("SIGKILL");
-	throw new Error(`${name} on ${host} was not ready within 30 s; its log is ${join(folder, "log")}`);
+	throw new Error(`${name} on ${host} was not ready within 30 s; its log is ${join(dir, "log")}`);
 }
 
 /** Returns the command line that runs a program only on these cores. An empty list means all. */

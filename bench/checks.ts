@@ -61,8 +61,8 @@ async function measure(name: Agent["name"], host: string): Promise<void> {
 				checkOf(service * checksOfService + offset),
 			);
 			const body = JSON.stringify({ Name: `service-${service}`, Checks });
-			const answer = await fetch(`http://${host}:8500/v1/agent/service/register`, { method: "PUT", body });
-			if (answer.status !== 200) throw new Error(`${name}: ${answer.status} ${await answer.text()}`);
+			const response = await fetch(`http://${host}:8500/v1/agent/service/register`, { method: "PUT", body });
+			if (response.status !== 200) throw new Error(`${name}: ${response.status} ${await response.text()}`);
 		};
 		const registeringMs = performance.now();
 		const services = Math.ceil(checks / checksOfService);

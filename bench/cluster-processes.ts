@@ -2,10 +2,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { mkdtempSync, openSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { exchange, toolsFolder } from "./agents.ts";
+import { exchange, toolsDir } from "./agents.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
-process.env["PATH"] = `${toolsFolder}:${process.env["PATH"] ?? ""}`;
+process.env["PATH"] = `${toolsDir}:${process.env["PATH"] ?? ""}`;
 
 type Program = "disco" | "consul";
 
@@ -58,7 +58,7 @@ export async function startCluster(
 		readonly engine?: string;
 	} = {},
 ): Promise<Cluster> {
-	const folder = mkdtempSync(join(tmpdir(), `bench-cluster-${name}-`));
+	const dir = mkdtempSync(join(tmpdir(), `bench-cluster-${name}-`));
 	const program = name === "disco" ? [process.execPath, "dist/disco.js"] : ["consul"];
 	const hosts = [0, 1, 2, 3].map((number) => `${network}.${first + number}`);
 	const agents = hosts.map((host, number): Agent => {
@@ -68,8 +68,8 @@ export async function startCluster(
 			host,
 			process: undefined as unknown as ChildProcess,
 			start() {
-				const log = openSync(join(folder, `log-${number}`), "a");
-				const own = [`-node=n${number}`, `-data-dir=${join(folder, `data-${number}`)}`, `-bind=${host}`];
+				const log = openSync(join(dir, `log-${number}`), "a");
+				const own = [`-node=n${number}`, `-data-dir=${join(dir, `data-${number}`)}`, `-bind=${host}`];
 				const joins = hosts.slice(0, 3).map((each) => `-retry-join=${each}`);
 				const limits = "limits { http_max_conns_per_client = 10000 }";
 				const settings = `performance { raft_multiplier = ${multiplier} } ${limits} ${hcl}`;
@@ -87,10 +87,10 @@ export async function startCluster(
 	async function leader(): Promise<Agent> {
 		let found: Agent | undefined;
 		await until(`a leader of ${name}`, async () => {
-			const answers = servers.map(({ host }) =>
+			const responses = servers.map(({ host }) =>
 				exchange(host, "GET", "/v1/status/leader", undefined, { timeoutMs: 1_000 }).catch(() => undefined),
 			);
-			const texts = (await Promise.all(answers)).map((answer) => answer?.text.trim() ?? "");
+			const texts = (await Promise.all(responses)).map((response) => response?.text.trim() ?? "");
 			found = servers.find(({ host }) => texts.filter((text) => text === `"${host}:8300"`).length >= 2);
 			return found !== undefined;
 		});
@@ -104,7 +104,7 @@ export async function startCluster(
 		servers,
 		client,
 		leader,
-		logs: () => hosts.map((_, number) => readFileSync(join(folder, `log-${number}`), "utf8")).join(""),
+		logs: () => hosts.map((_, number) => readFileSync(join(dir, `log-${number}`), "utf8")).join(""),
 		async close() {
 			for (const agent of agents) {
 				const ended = new Promise((resolve) => agent.process.once("close", resolve));
@@ -112,7 +112,7 @@ export async function startCluster(
 				agent.process.kill("SIGKILL");
 				await ended;
 			}
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		},
 	};
 }

@@ -103,9 +103,9 @@ async function compare(load: Load, sides: readonly Side[], rounds: number, secon
 
 /** Runs dnsperf. Fails if an answer was lost or was an error. */
 async function dnsperf(host: string, question: string, seconds: number, mustKnow: boolean): Promise<number> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-dns-"));
+	const dir = mkdtempSync(join(tmpdir(), "bench-dns-"));
 	try {
-		const file = join(folder, "questions");
+		const file = join(dir, "questions");
 		writeFileSync(file, `${question}\n`);
 		const { stdout } = await run("dnsperf", [
 			"-s",
@@ -132,7 +132,7 @@ async function dnsperf(host: string, question: string, seconds: number, mustKnow
 		}
 		return figure(/per second:\s+([\d.]+)/);
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }
 

@@ -23,21 +23,21 @@ export async function dockerPath(rounds: number): Promise<void> {
 		const images = ["scripts/docker-images.sh", "scripts/image.sh"];
 		return insidePrivateEngine(41, images, ["bench/main.ts", "docker-path"]);
 	}
-	const folder = mkdtempSync(join(tmpdir(), "bench-path-"));
+	const dir = mkdtempSync(join(tmpdir(), "bench-path-"));
 	const children: ChildProcess[] = [];
 	const start = (program: string, args: readonly string[]) => {
 		const child = spawn(process.execPath, [`dist/${program}.js`, ...args], { stdio: ["ignore", "ignore", "inherit"] });
 		children.push(child);
 		return child;
 	};
-	const config = join(folder, "haproxy.cfg");
+	const config = join(dir, "haproxy.cfg");
 	try {
 		start("disco", [
 			"agent",
 			"-server",
 			"-bootstrap",
 			"-data-dir",
-			join(folder, "data"),
+			join(dir, "data"),
 			"-bind",
 			"127.0.0.1",
 			"-client",
@@ -94,7 +94,7 @@ export async function dockerPath(rounds: number): Promise<void> {
 		await Promise.all(
 			children.map((child) => child.exitCode ?? new Promise((resolve) => child.once("close", resolve))),
 		);
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }
 
@@ -138,15 +138,15 @@ async function oneStart(container: string, config: string): Promise<Record<Step 
 async function seen(path: string): Promise<number> {
 	let index = 0;
 	for (;;) {
-		const answer = await exchange(
+		const response = await exchange(
 			"127.0.0.1",
 			"GET",
 			`${path}${path.includes("?") ? "&" : "?"}index=${index}&wait=60s`,
 			undefined,
 			{ timeoutMs: 90_000 },
 		);
-		if (answer.text.length > 4) return performance.now();
-		index = answer.index;
+		if (response.text.length > 4) return performance.now();
+		index = response.index;
 	}
 }
 

@@ -42,21 +42,21 @@ if (!isInsideEngine()) {
 }
 
 const docker = new Docker();
-const folder = mkdtempSync(join(tmpdir(), "bench-edge-"));
-chmodSync(folder, 0o755);
-const certificates = join(folder, "certificates");
+const dir = mkdtempSync(join(tmpdir(), "bench-edge-"));
+chmodSync(dir, 0o755);
+const certificates = join(dir, "certificates");
 writeCertificate(certificates, ["localhost", "*.example.com"]);
 writeFileSync(
-	join(folder, "app.cfg"),
+	join(dir, "app.cfg"),
 	`global\n\tmaxconn 500\n\tnbthread 1\ndefaults\n\tmode http\n\ttimeout client 5m\n\toption idle-close-on-response\n\nfrontend app\n\tbind :8000\n\thttp-request return content-type application/json string '{"instance":"app"}'\n`,
 );
-const disco = startDisco(folder, certificates);
-const traefik = startTraefik(folder, certificates);
+const disco = startDisco(dir, certificates);
+const traefik = startTraefik(dir, certificates);
 const running = [disco, traefik];
 let created = 0;
 try {
 	await (await create("first", "first.example.com")).start();
-	await Promise.all(running.map((one) => firstAnswer(one, "first.example.com")));
+	await Promise.all(running.map((one) => firstResponse(one, "first.example.com")));
 	const parts = {
 		starts: measureStarts,
 		replacements: measureReplacements,
@@ -70,7 +70,7 @@ try {
 		if (process.argv.length === 2 || process.argv.includes(name)) await measure();
 } finally {
 	for (const { programs } of running) for (const program of programs.toReversed()) await program.stop();
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 }
 
 /** Creates a container with the labels of both. */
@@ -92,12 +92,12 @@ async function create(
 			[`traefik.http.routers.${service}.rule`]: `Host(\`${host}\`)`,
 			[`traefik.http.services.${service}.loadbalancer.server.port`]: "8000",
 		},
-		HostConfig: { Binds: [`${folder}/app.cfg:/app.cfg:ro`] },
+		HostConfig: { Binds: [`${dir}/app.cfg:/app.cfg:ro`] },
 	});
 }
 
 /** Asks until the host answers with 200, and returns the time by `performance.now`. Requests do not wait for each other. */
-async function firstAnswer({ httpPort, httpsPort, name }: Contender, host: string, secure = false): Promise<number> {
+async function firstResponse({ httpPort, httpsPort, name }: Contender, host: string, secure = false): Promise<number> {
 	let answeredMs: number | undefined;
 	const options = { host: "127.0.0.1", headers: { host }, agent: false };
 	const ask = async () => {
@@ -125,11 +125,11 @@ async function startTimes(contenders: readonly Contender[], secure: boolean): Pr
 		const container = await create(`new${created}`, host, secure ? host : undefined);
 		await sleep(calmMs);
 		const beganMs = performance.now();
-		const [, ...answers] = await Promise.all([
+		const [, ...responses] = await Promise.all([
 			container.start(),
-			...contenders.map((one) => firstAnswer(one, host, secure)),
+			...contenders.map((one) => firstResponse(one, host, secure)),
 		]);
-		for (const [at, atMs] of answers.entries()) times[at]?.push(Number(atMs) - beganMs);
+		for (const [at, atMs] of responses.entries()) times[at]?.push(Number(atMs) - beganMs);
 	}
 	return times;
 }
@@ -144,7 +144,7 @@ async function measureReplacements(): Promise<void> {
 	const host = "shop.example.com";
 	let container = await create("shop", host);
 	await container.start();
-	await Promise.all(running.map((one) => firstAnswer(one, host)));
+	await Promise.all(running.map((one) => firstResponse(one, host)));
 	for (const overlaps of [true, false]) {
 		const loads = running.map(({ httpPort }) =>
 			startLoad({ address: `127.0.0.1:${httpPort}`, host, requestsPerSecond: 100 }),
@@ -170,10 +170,10 @@ async function measureThroughput(): Promise<void> {
 	const container = await create("load", "localhost", "localhost,http://localhost");
 	await container.start();
 	const { IPAddress } = (await container.inspect()).NetworkSettings.Networks["bridge"] ?? {};
-	const caddy = startCaddy(folder, certificates, "localhost", `${IPAddress}:8000`);
+	const caddy = startCaddy(dir, certificates, "localhost", `${IPAddress}:8000`);
 	running.push(caddy);
-	await Promise.all(running.map((one) => firstAnswer(one, "localhost", true)));
-	const script = join(folder, "varied.lua");
+	await Promise.all(running.map((one) => firstResponse(one, "localhost", true)));
+	const script = join(dir, "varied.lua");
 	writeFileSync(
 		script,
 		'local n = 0\nrequest = function()\n\tn = n + 1\n\treturn wrk.format("GET", "/items/" .. n .. "?page=" .. n % 7)\nend\n',
@@ -201,13 +201,13 @@ async function requestsPerCpuSecond(contender: Contender, script: string, url: s
 
 /** disco opens a connection for each POST unless the route has `ROUTE_REUSE_CONNECTIONS`. Traefik always reuses them. */
 async function measurePosts(): Promise<void> {
-	const script = join(folder, "post.lua");
+	const script = join(dir, "post.lua");
 	const variants = { default: [], reuse: ["SERVICE_8000_ROUTE_REUSE_CONNECTIONS=true"] };
 
 	for (const [name, options] of Object.entries(variants)) {
 		const host = `${name}.example.com`;
 		await (await create(name, host, undefined, ...options)).start();
-		await Promise.all(running.map((one) => firstAnswer(one, host)));
+		await Promise.all(running.map((one) => firstResponse(one, host)));
 		await sleep(calmMs);
 		writeFileSync(script, `wrk.method = "POST"\nwrk.body = string.rep("x", 200)\nwrk.headers["Host"] = "${host}"\n`);
 
@@ -223,7 +223,7 @@ async function measureLocalPorts(): Promise<void> {
 	const host = "ports.example.com";
 	const container = await create("ports", host);
 	await container.start();
-	await firstAnswer(disco, host);
+	await firstResponse(disco, host);
 
 	const { IPAddress = "" } = (await container.inspect()).NetworkSettings.Networks["bridge"] ?? {};
 	console.log(await localPortsReport(disco.httpPort, host, IPAddress));
@@ -253,14 +253,14 @@ async function measureManyRoutes(): Promise<void> {
 	for (const count of [0, 1_000]) {
 		let last = "";
 		while (added < count) last = await add();
-		if (last !== "") await firstAnswer(disco, last, true);
+		if (last !== "") await firstResponse(disco, last, true);
 		await sleep(count * 10);
 		const before = await status();
 		const registered: number[] = [];
 		for (let round = 0; round < starts; round++) {
 			await sleep(calmMs);
 			const beganMs = performance.now();
-			registered.push((await firstAnswer(disco, await add(), true)) - beganMs);
+			registered.push((await firstResponse(disco, await add(), true)) - beganMs);
 		}
 		const [started = []] = await startTimes([disco], true);
 		const reloads = ((await status())?.Reloads ?? 0) - (before?.Reloads ?? 0);

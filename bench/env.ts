@@ -14,7 +14,7 @@ import { formatSpread, spread } from "./statistics.ts";
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 15);
 const host = "127.60.0.8";
 const env = { ...process.env, CONSUL_HTTP_ADDR: `${host}:8500` };
-const folder = mkdtempSync(join(tmpdir(), "bench-env-"));
+const dir = mkdtempSync(join(tmpdir(), "bench-env-"));
 const discoEnv = "dist/disco-env.js";
 
 const bareScript = `import { get } from "node:http";
@@ -39,7 +39,7 @@ function untilExecMs(words: readonly string[]): number {
 }
 
 function start(): void {
-	const bare = join(folder, "bare.mjs");
+	const bare = join(dir, "bare.mjs");
 	writeFileSync(bare, bareScript);
 	const commands: Readonly<Record<string, readonly string[]>> = {
 		"node:http + spawn": [bare],
@@ -75,7 +75,7 @@ function processorMs(words: readonly string[]): number {
 }
 
 async function change(): Promise<void> {
-	const stamps = join(folder, "stamps");
+	const stamps = join(dir, "stamps");
 	writeFileSync(stamps, "");
 	const line = `date +%s%N >> ${stamps}; exec sleep 1000`;
 	const words = ["-prefix", "app", "-exec-kill-signal", "SIGTERM", "/bin/sh", "-c", line];
@@ -109,5 +109,5 @@ try {
 	await change();
 } finally {
 	await agent.close();
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 }

@@ -73,7 +73,7 @@ async function onEtcd(): Promise<Cluster> {
 }
 
 async function onRaft(): Promise<Cluster> {
-	const folder = mkdtempSync(join(tmpdir(), "disco-bench-raft-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-bench-raft-"));
 	const peers = await Promise.all(ids.map(async (id) => ({ id, port: await freePort(host) })));
 	const servers = peers.map(({ id, port }) => ({ id, address: `${host}:${port}`, voter: true }));
 	const closers: (() => unknown)[] = [];
@@ -84,7 +84,7 @@ async function onRaft(): Promise<Cluster> {
 			self,
 			clock: nodeClock,
 			disk: nodeDisk,
-			folder: join(folder, self.id),
+			dir: join(dir, self.id),
 			random: nodeRandom,
 			machine: machine(),
 			transport,
@@ -116,7 +116,7 @@ async function onRaft(): Promise<Cluster> {
 		leader: await leaderOf(logs),
 		async close() {
 			for (const close of closers) await close();
-			rmSync(folder, { recursive: true });
+			rmSync(dir, { recursive: true });
 		},
 	};
 }

@@ -28,17 +28,17 @@ export async function putAll(host: string, count: number, put: (number: number) 
 					`PUT ${path} HTTP/1.1\r\nHost: ${host}:8500\r\nContent-Length: ${Buffer.byteLength(body)}\r\n\r\n${body}`,
 				);
 			};
-			let answer = "";
+			let response = "";
 			socket.on("connect", go);
 			socket.on("data", (chunk: Buffer) => {
-				answer += chunk.toString("latin1");
-				const headEnd = answer.indexOf("\r\n\r\n");
-				const length = Number(/^content-length: (\d+)/im.exec(answer)?.[1] ?? 0);
-				if (headEnd < 0 || answer.length < headEnd + 4 + length) return;
+				response += chunk.toString("latin1");
+				const headEnd = response.indexOf("\r\n\r\n");
+				const length = Number(/^content-length: (\d+)/im.exec(response)?.[1] ?? 0);
+				if (headEnd < 0 || response.length < headEnd + 4 + length) return;
 				// Consul sends longer answers in chunks.
-				if (/^transfer-encoding: chunked/im.test(answer) && !answer.endsWith("\r\n0\r\n\r\n")) return;
-				if (!answer.startsWith("HTTP/1.1 200")) reject(new Error(`${host}: ${answer}`));
-				answer = "";
+				if (/^transfer-encoding: chunked/im.test(response) && !response.endsWith("\r\n0\r\n\r\n")) return;
+				if (!response.startsWith("HTTP/1.1 200")) reject(new Error(`${host}: ${response}`));
+				response = "";
 				go();
 			});
 			socket.on("error", reject);

@@ -14,7 +14,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { build } from "esbuild";
-import { exchange, toolsFolder } from "./agents.ts";
+import { exchange, toolsDir } from "./agents.ts";
 import { gossipPort } from "./gossip-pool.ts";
 import { cpuMs, residentMb } from "./process-figures.ts";
 
@@ -25,8 +25,8 @@ const burst = 100;
 const settleSeconds = 20;
 const readySecondsMax = 240;
 
-const folder = mkdtempSync(join(tmpdir(), "bench-gossip-"));
-const own = (name: string) => join(folder, `${name}.mjs`);
+const dir = mkdtempSync(join(tmpdir(), "bench-gossip-"));
+const own = (name: string) => join(dir, `${name}.mjs`);
 await Promise.all(
 	["gossip-member", "gossip-others"].map((name) =>
 		build({ entryPoints: [`bench/${name}.ts`], outfile: own(name), bundle: true, platform: "node", format: "esm" }),
@@ -50,9 +50,9 @@ async function ask(
 	process: ChildProcess,
 	line: string,
 ): Promise<{ readonly alive: number; readonly [field: string]: number }> {
-	const answer = once(process.stdout as NodeJS.ReadableStream, "data");
+	const response = once(process.stdout as NodeJS.ReadableStream, "data");
 	process.stdin?.write(`${line}\n`);
-	return JSON.parse(String((await answer)[0]));
+	return JSON.parse(String((await response)[0]));
 }
 
 async function startAll(
@@ -67,7 +67,7 @@ async function startAll(
 	await once(others.stdout as NodeJS.ReadableStream, "data");
 	const first = `${network}.8.1`;
 	const [serfHost, memberHost, agentHost] = [1, 2, 3].map((at) => `${network}.7.${at}`) as [string, string, string];
-	const serfProgram = existsSync(join(toolsFolder, "serf")) ? join(toolsFolder, "serf") : "serf";
+	const serfProgram = existsSync(join(toolsDir, "serf")) ? join(toolsDir, "serf") : "serf";
 	const rpc = `-rpc-addr=${serfHost}:7373`;
 	const serf = run(serfProgram, [
 		"agent",
@@ -86,7 +86,7 @@ async function startAll(
 			"-node=agent",
 			`-bind=${agentHost}`,
 			`-client=${agentHost}`,
-			`-data-dir=${join(folder, `agent-${count}`)}`,
+			`-data-dir=${join(dir, `agent-${count}`)}`,
 		],
 		...["-log-level=err", "-dns-port=-1", `-retry-join=${first}:${gossipPort}`],
 	]);
@@ -163,5 +163,5 @@ const [size] = process.argv.slice(2);
 try {
 	for (const count of size === undefined ? [100, 1_000] : [Number(size)]) await measure(count);
 } finally {
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 }

@@ -15,8 +15,8 @@ import { slowestDuring } from "./slowest-beside.ts";
 const rounds = 7;
 const bodyBytes = 4 * 1024 * 1024 - 64;
 const managementToken = randomUUID();
-const folder = mkdtempSync(join(tmpdir(), "bench-config-"));
-const configFile = join(folder, "services.hcl");
+const dir = mkdtempSync(join(tmpdir(), "bench-config-"));
+const configFile = join(dir, "services.hcl");
 
 interface Input {
 	readonly path: string;
@@ -105,5 +105,5 @@ try {
 	}
 } finally {
 	for (const agent of agents) await agent.close();
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 }

@@ -31,7 +31,7 @@ const ways = [
 	{ name: "reloads", block: undefined },
 ] as const;
 
-const folder = mkdtempSync(join(tmpdir(), "bench-load-balancing-"));
+const dir = mkdtempSync(join(tmpdir(), "bench-load-balancing-"));
 const agent = await startSource(kind, "127.72.8.2");
 const upstreams = await startUpstreams(host, 10);
 console.log(`${events} events each, ${requestsPerSecond} requests/s, agent ${kind}`);
@@ -41,13 +41,13 @@ try {
 } finally {
 	agent.close();
 	await upstreams.close();
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 }
 
 async function measure({ name, block }: (typeof ways)[number]): Promise<void> {
 	const there = new Set(upstreams.ports.slice(0, 5));
 	await registerAll(agent, upstreams, there);
-	const balancer = createBalancer(mkdtempSync(join(folder, "way-")), bind);
+	const balancer = createBalancer(mkdtempSync(join(dir, "way-")), bind);
 	const renderer = startRenderer(balancer, block);
 	try {
 		await until("the file and its command", () => balancer.reloads() === 1);

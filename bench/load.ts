@@ -75,12 +75,12 @@ export async function questionsPerSecond(
 
 /** Calls `use` with the path of a temporary file that contains the text. */
 async function withFile<Result>(text: string, use: (path: string) => Promise<Result>): Promise<Result> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-load-"));
+	const dir = mkdtempSync(join(tmpdir(), "bench-load-"));
 	try {
-		const path = join(folder, "input");
+		const path = join(dir, "input");
 		writeFileSync(path, text);
 		return await use(path);
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }

@@ -9,7 +9,7 @@ import { request } from "node:http";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ThreeMachines } from "../test/docker/edge-cluster.ts";
-import { newFolder } from "../test/routes/support.ts";
+import { newDir } from "../test/routes/support.ts";
 import { startKnot, type TestNameServer } from "../test/support/name-servers.ts";
 import { eventually, succeed } from "../test/support/programs.ts";
 import { programPath } from "../test/support/tools.ts";
@@ -26,10 +26,10 @@ if (!isInsideEngine()) {
 
 const cluster = new ThreeMachines("203.0.113");
 const { at, addressOf } = cluster;
-const folder = newFolder();
+const dir = newDir();
 const file = (name: string, text: string) => {
-	writeFileSync(join(folder.path, name), text);
-	return join(folder.path, name);
+	writeFileSync(join(dir.path, name), text);
+	return join(dir.path, name);
 };
 // The application logs its POSTs, and accepts requests for half a second after its stop signal.
 const application = file(
@@ -45,7 +45,7 @@ try {
 	});
 	await cluster.start("haproxy:3.2-trixie");
 	const zones = { "example.org": ["ns A 127.0.0.1"] };
-	knot = await startKnot({ host: "203.0.113.100", port: 53, folder: folder.path, zones });
+	knot = await startKnot({ host: "203.0.113.100", port: 53, dir: dir.path, zones });
 	const variables = { ...knot.env, DISCO_DNS_PROVIDER: "rfc2136", DISCO_DNS_RECORDS: powerHost };
 	await cluster.formCluster("--no-healthcheck", ...Object.entries(variables).map((each) => `-e${each.join("=")}`));
 	await cluster.allVote();
@@ -57,7 +57,7 @@ try {
 } finally {
 	await knot?.stop();
 	await cluster.stop();
-	folder.remove();
+	dir.remove();
 }
 
 /** Creates a container of the service that answers at `NAME.example.org`, and returns its ID. */
@@ -92,7 +92,7 @@ function ask(
 		...more,
 	};
 	return once(request(options).end(more.method && "order"), "response").then(
-		([answer]) => answer.resume().statusCode,
+		([response]) => response.resume().statusCode,
 		() => 0,
 	);
 }

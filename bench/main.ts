@@ -21,11 +21,11 @@
  * and BENCH_RESULTS (.disco/bench-table.json) the file with the figures.
  */
 import { errorMessage } from "../lib/errors.ts";
-import { toolsFolder } from "./agents.ts";
+import { toolsDir } from "./agents.ts";
 import { dns } from "./dns.ts";
 import { dockerPath } from "./docker-path.ts";
 import { scaling } from "./scaling.ts";
-import { answers } from "./table/answers.ts";
+import { responses } from "./table/answers.ts";
 import { allowedCores, type Cores, coreSettings, moveTo } from "./table/cores.ts";
 import { lists } from "./table/lists.ts";
 import { latencyTable, markdownTable, writeTable } from "./table/markdown.ts";
@@ -35,7 +35,7 @@ import type { Row, Run, Stage } from "./table/rows.ts";
 import { template } from "./table/template.ts";
 import { largeWorkload, workload } from "./table/workload.ts";
 
-process.env["PATH"] = `${toolsFolder}:${process.env["PATH"] ?? ""}`;
+process.env["PATH"] = `${toolsDir}:${process.env["PATH"] ?? ""}`;
 const endMs = performance.now() + Number(process.env["BENCH_MINUTES"] ?? 8) * 60_000;
 const rounds = Number(process.env["BENCH_ROUNDS"] ?? 3);
 const seconds = Number(process.env["BENCH_SECONDS"] ?? 2);
@@ -43,7 +43,7 @@ const results = openResults(process.env["BENCH_RESULTS"] ?? ".disco/bench-table.
 const tables = [
 	{ name: "Different requests", stages: workload, format: withLatency },
 	{ name: "Ten times the data", stages: [largeWorkload], format: withLatency },
-	{ name: "Repeated requests", stages: [answers], format: byCores },
+	{ name: "Repeated requests", stages: [responses], format: byCores },
 	{ name: "Memory, long lists and templates", stages: [memory, lists, template], format: byCores },
 ];
 const stages = tables.flatMap((table) => table.stages);

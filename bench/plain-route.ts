@@ -5,7 +5,7 @@
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { newFolder, register, send, startBalancer, writeCertificate } from "../test/routes/support.ts";
+import { newDir, register, send, startBalancer, writeCertificate } from "../test/routes/support.ts";
 import { discoWords, startDevAgent } from "../test/support/dev-agents.ts";
 import { type Background, background, eventually, succeed } from "../test/support/programs.ts";
 import { programPath } from "../test/support/tools.ts";
@@ -16,8 +16,8 @@ const rounds = Number(process.env["BENCH_ROUNDS"] ?? 7);
 const requests = 40_000;
 const host = "127.32.0.1";
 const haproxy = programPath("haproxy-3.2");
-const folder = newFolder();
-const certificates = join(folder.path, "certificates");
+const dir = newDir();
+const certificates = join(dir.path, "certificates");
 const { ca } = writeCertificate(certificates, ["shop.example.com"]);
 const running: Pick<Background, "stop">[] = [];
 
@@ -34,7 +34,7 @@ try {
 		{ route: "shop.example.com,http://shop.example.com" },
 	);
 	const args = [`-program=${haproxy}`, `-certificates=${certificates}`];
-	const balancer = await startBalancer({ host, agent: agent.address, dataFolder: join(folder.path, "data"), args });
+	const balancer = await startBalancer({ host, agent: agent.address, dataDir: join(dir.path, "data"), args });
 	running.push(balancer);
 	const ours = { name: "disco", httpPort: balancer.httpPort, httpsPort: balancer.httpsPort, programs: [balancer] };
 	const peer = { name: "minimal", httpPort: 9080, httpsPort: 9443, programs: [minimal] };
@@ -52,11 +52,11 @@ try {
 	}
 } finally {
 	for (const program of running.toReversed()) await program.stop();
-	folder.remove();
+	dir.remove();
 }
 
 function startHaproxy(name: string, lines: string): Background {
-	const file = join(folder.path, `${name}.cfg`);
+	const file = join(dir.path, `${name}.cfg`);
 	const timeouts = ["connect", "client", "server"].map((each) => ` timeout ${each} 1m\n`).join("");
 	writeFileSync(file, `global\n maxconn 1000\nlisten ${name}\n mode http\n${timeouts} ${lines}\n`);
 	const program = background(haproxy, ["-db", "-f", file]);

@@ -10,16 +10,16 @@ export function isInsideEngine(): boolean {
 
 /** Starts a private engine, runs `images` with it, and then `words` with this Node inside its network namespace. */
 export function insidePrivateEngine(index: number, images: readonly string[], words: readonly string[]): void {
-	const folder = join(mkdtempSync(join(tmpdir(), "bench-engine-")), "engine");
+	const dir = join(mkdtempSync(join(tmpdir(), "bench-engine-")), "engine");
 	const engine = (...args: string[]) =>
 		execFileSync("bash", ["scripts/docker-engine.sh", ...args], { stdio: "inherit" });
-	engine("start", folder, String(index));
+	engine("start", dir, String(index));
 	try {
-		const env = { ...process.env, DISCO_ENGINE: folder };
-		const inside = ["scripts/docker-engine.sh", "run", folder];
+		const env = { ...process.env, DISCO_ENGINE: dir };
+		const inside = ["scripts/docker-engine.sh", "run", dir];
 		for (const script of images) execFileSync("bash", [...inside, "bash", script], { env, stdio: "ignore" });
 		execFileSync("bash", [...inside, process.execPath, "--import", "tsx", ...words], { env, stdio: "inherit" });
 	} finally {
-		engine("stop", folder);
+		engine("stop", dir);
 	}
 }

@@ -26,11 +26,11 @@ interface Server {
 }
 
 /** Starts a single server with a data folder, which takes no snapshots because of the number of its entries. */
-function startServer(name: "disco" | "consul", host: string, folder: string): Server {
+function startServer(name: "disco" | "consul", host: string, dir: string): Server {
 	const program = name === "disco" ? [process.execPath, "dist/disco.js"] : ["consul"];
-	const log = openSync(join(folder, "output"), "a");
+	const log = openSync(join(dir, "output"), "a");
 	const settings = "performance { raft_multiplier = 1 } raft_snapshot_threshold = 100000000";
-	const own = ["-server", "-bootstrap-expect=1", "-node=n", `-data-dir=${join(folder, "data")}`];
+	const own = ["-server", "-bootstrap-expect=1", "-node=n", `-data-dir=${join(dir, "data")}`];
 	const [command = "", ...args] = [...program, "agent", ...own, `-bind=${host}`, `-client=${host}`, "-hcl", settings];
 	const begunMs = performance.now();
 	const child = spawn(command, args, { stdio: ["ignore", log, log] });
@@ -55,8 +55,8 @@ async function untilThere(host: string, number: number): Promise<void> {
 }
 
 /** Writes the puts `from` to `to` into the log of a server that is not running, with the log's own code. */
-async function fillLog(host: string, folder: string, from: number, to: number): Promise<void> {
-	const data = join(folder, "data");
+async function fillLog(host: string, dir: string, from: number, to: number): Promise<void> {
+	const data = join(dir, "data");
 	const transport = new StreamTransport({ network: nodeNetwork, clock: nodeClock });
 	let onLeading: () => void = () => undefined;
 	const leading = new Promise<void>((resolve) => {
@@ -66,7 +66,7 @@ async function fillLog(host: string, folder: string, from: number, to: number): 
 		self: { id: readFileSync(join(data, "node-id"), "utf8").trim(), address: `${host}:8300` },
 		clock: nodeClock,
 		disk: nodeDisk,
-		folder: join(data, "raft"),
+		dir: join(data, "raft"),
 		random: nodeRandom,
 		machine: { apply: () => undefined, restore: async () => undefined, snapshot: () => [] },
 		transport,
@@ -108,8 +108,8 @@ interface Recovery {
 }
 
 /** Starts the server with the data in the folder and waits for the last of its keys. */
-async function recover(name: "disco" | "consul", host: string, folder: string, last: number): Promise<Recovery> {
-	const server = startServer(name, host, folder);
+async function recover(name: "disco" | "consul", host: string, dir: string, last: number): Promise<Recovery> {
+	const server = startServer(name, host, dir);
 	await untilThere(host, last);
 	const tookMs = performance.now() - server.begunMs;
 	const figures = { tookMs, processorMs: cpuMs(server.process.pid), memoryMb: residentMb(server.process.pid) };
@@ -117,9 +117,9 @@ async function recover(name: "disco" | "consul", host: string, folder: string, l
 	return figures;
 }
 
-function folderMb(folder: string): number {
-	return readdirSync(folder, { recursive: true, encoding: "utf8" }).reduce((sum, name) => {
-		const found = statSync(join(folder, name));
+function dirMb(dir: string): number {
+	return readdirSync(dir, { recursive: true, encoding: "utf8" }).reduce((sum, name) => {
+		const found = statSync(join(dir, name));
 		return sum + (found.isFile() ? found.size : 0) / 1e6;
 	}, 0);
 }
@@ -147,26 +147,26 @@ export async function recovery(): Promise<void> {
 		["disco", "127.31.2.1"],
 		["consul", "127.31.2.2"],
 	] as const) {
-		const folder = mkdtempSync(join(tmpdir(), `bench-recovery-${name}-`));
-		const raft = join(folder, "data", "raft");
+		const dir = mkdtempSync(join(tmpdir(), `bench-recovery-${name}-`));
+		const raft = join(dir, "data", "raft");
 		try {
-			const first = startServer(name, host, folder);
+			const first = startServer(name, host, dir);
 			await until(`a leader of ${name}`, async () => {
 				const { path, body } = keyPut(0);
 				return (await exchange(host, "PUT", path, body)).status === 200;
 			});
 			await first.close("SIGKILL");
-			const empty = await recover(name, host, folder, 0);
-			const filling = startServer(name, host, folder);
+			const empty = await recover(name, host, dir, 0);
+			const filling = startServer(name, host, dir);
 			await untilThere(host, 0);
 			await putAll(host, comparedCount, (at) => keyPut(at + 1));
 			await filling.close("SIGKILL");
-			print(name, comparedCount, folderMb(raft), empty, await recover(name, host, folder, comparedCount));
+			print(name, comparedCount, dirMb(raft), empty, await recover(name, host, dir, comparedCount));
 			if (name === "consul" || comparedCount === entryCount) continue;
-			await fillLog(host, folder, comparedCount + 1, entryCount);
-			print(name, entryCount, folderMb(raft), empty, await recover(name, host, folder, entryCount - 1));
+			await fillLog(host, dir, comparedCount + 1, entryCount);
+			print(name, entryCount, dirMb(raft), empty, await recover(name, host, dir, entryCount - 1));
 		} finally {
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		}
 	}
 }

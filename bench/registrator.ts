@@ -137,8 +137,8 @@ async function burstOfReal(count: number): Promise<void> {
 }
 
 async function burstOfSimulated(count: number): Promise<void> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-docker-api-"));
-	const api = await startDockerApi(join(folder, "docker.sock"));
+	const dir = mkdtempSync(join(tmpdir(), "bench-docker-api-"));
+	const api = await startDockerApi(join(dir, "docker.sock"));
 	try {
 		const names = Array.from({ length: count }, (_, index) => `sim-${index}`);
 		await withRegistrator({ DOCKER_HOST: api.address }, ["-ip", "10.9.8.7"], async ({ pid = 0 }) => {
@@ -161,7 +161,7 @@ async function burstOfSimulated(count: number): Promise<void> {
 		});
 	} finally {
 		await api.close();
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	}
 }
 
@@ -171,9 +171,9 @@ const lag = (ms: number) => (ms <= 0 ? "before or with it, 0 ms" : `${Math.round
 async function untilCatalog(service: string, count: number): Promise<number> {
 	for (let index = 0; ; ) {
 		const path = `/v1/catalog/service/${service}?index=${index}&wait=60s`;
-		const answer = await exchange(host, "GET", path, undefined, { timeoutMs: 90_000 });
-		if ((JSON.parse(answer.text) as unknown[]).length === count) return performance.now();
-		index = answer.index;
+		const response = await exchange(host, "GET", path, undefined, { timeoutMs: 90_000 });
+		if ((JSON.parse(response.text) as unknown[]).length === count) return performance.now();
+		index = response.index;
 	}
 }
 
@@ -202,9 +202,9 @@ async function dockerEvents() {
 	const request = get({ socketPath, path: "/events?filters=%7B%22event%22%3A%5B%22start%22%2C%22die%22%5D%7D" });
 	request.on("error", () => {});
 	await new Promise<void>((resolve) => {
-		request.on("response", (answer) => {
-			answer.on("error", () => {});
-			answer.on("data", (chunk: Buffer) => {
+		request.on("response", (response) => {
+			response.on("error", () => {});
+			response.on("data", (chunk: Buffer) => {
 				for (const [, kind = ""] of chunk.toString().matchAll(/"Action":"(start|die)"/g)) {
 					seen.push({ kind, at: performance.now() });
 				}

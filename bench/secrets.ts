@@ -28,7 +28,7 @@ const programs = [[process.execPath, "dist/disco-template.js"], [programPath("co
 const network = await privateNetwork();
 try {
 	const vault = await startVault(network);
-	const [source, destination] = [join(network.folder, "in"), join(network.folder, "out")];
+	const [source, destination] = [join(network.dir, "in"), join(network.dir, "out")];
 	const names = Array.from({ length: 200 }, (_, at) => `s${at}`);
 	for (const name of names) await vault.call(`secret/data/${name}`, { data: { name } });
 	const args = ["-once", "-vault-renew-token=false", "-template", `${source}:${destination}`];

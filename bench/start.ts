@@ -10,7 +10,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
-import { type Agent, exchange, startAgent, toolsFolder } from "./agents.ts";
+import { type Agent, exchange, startAgent, toolsDir } from "./agents.ts";
 import { cpuMs } from "./process-figures.ts";
 import { formatSpread, spread } from "./statistics.ts";
 
@@ -34,8 +34,8 @@ function runMs(program: string, args: readonly string[]): number {
 }
 
 async function coldStart(): Promise<void> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-start-"));
-	const bare = join(folder, "bare.mjs");
+	const dir = mkdtempSync(join(tmpdir(), "bench-start-"));
+	const bare = join(dir, "bare.mjs");
 	writeFileSync(bare, bareScript);
 	const agent = await startAgent("disco", host);
 	try {
@@ -43,7 +43,7 @@ async function coldStart(): Promise<void> {
 		const commands: Readonly<Record<string, () => number>> = {
 			"node:http alone": () => runMs(process.execPath, [bare]),
 			"disco kv get x": () => runMs(process.execPath, ["dist/disco.js", "kv", "get", "x"]),
-			"consul kv get x": () => runMs(join(toolsFolder, "consul"), ["kv", "get", "x"]),
+			"consul kv get x": () => runMs(join(toolsDir, "consul"), ["kv", "get", "x"]),
 		};
 		const figures = new Map<string, number[]>(Object.keys(commands).map((name) => [name, []]));
 		for (let round = 0; round < rounds; round++) {
@@ -55,7 +55,7 @@ async function coldStart(): Promise<void> {
 		console.log(`disco above node:http, pair by pair: ${formatSpread(spread(above), " ms")}`);
 	} finally {
 		await agent.close();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }
 

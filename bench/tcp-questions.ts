@@ -11,7 +11,7 @@ const lengthBytes = 2;
  */
 export async function tcpAnswersPerSecond(host: string, question: string, durationS: number): Promise<number> {
 	const frame = questionFrame(question);
-	let answers = 0;
+	let responses = 0;
 	const ask = async () => {
 		const socket = connect(8600, host);
 		await once(socket, "connect");
@@ -27,7 +27,7 @@ export async function tcpAnswersPerSecond(host: string, question: string, durati
 				if (received.readUInt16BE(lengthBytes + 6) === 0)
 					failure ??= new Error(`${host} ${question}: an answer without records`);
 				received = received.subarray(lengthBytes + length);
-				answers++;
+				responses++;
 				socket.write(frame);
 			}
 		});
@@ -40,7 +40,7 @@ export async function tcpAnswersPerSecond(host: string, question: string, durati
 	};
 	const ends = await Promise.all(Array.from({ length: connections }, ask));
 	await new Promise((resolve) => setTimeout(resolve, durationS * 1000));
-	const counted = answers;
+	const counted = responses;
 	for (const end of ends) end();
 	return counted / durationS;
 }

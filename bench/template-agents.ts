@@ -2,7 +2,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { type Client, createClient } from "../client/index.ts";
-import { toolsFolder } from "./agents.ts";
+import { toolsDir } from "./agents.ts";
 
 const longestMs = 120_000;
 
@@ -43,7 +43,7 @@ export const dist = process.env["BENCH_DIST"] ?? "dist";
 
 /** Returns the path of a peer's program, from `scripts/test-tools.sh` or from the PATH. */
 export function tool(name: string): string {
-	const installed = join(toolsFolder, name);
+	const installed = join(toolsDir, name);
 	return existsSync(installed) ? installed : name;
 }
 

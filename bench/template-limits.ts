@@ -25,7 +25,7 @@ import {
 	until,
 } from "./template-agents.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "bench-template-"));
+const dir = mkdtempSync(join(tmpdir(), "bench-template-"));
 const all: Readonly<Record<string, (agent: SourceAgent) => Promise<void>>> = { loop, files, once };
 const wanted = process.argv.slice(2);
 
@@ -34,7 +34,7 @@ try {
 	for (const [name, run] of Object.entries(all)) if (wanted.length === 0 || wanted.includes(name)) await run(agent);
 } finally {
 	agent.close();
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 }
 
 function start(args: readonly string[], node: readonly string[] = []): ChildProcess {
@@ -52,7 +52,7 @@ function start(args: readonly string[], node: readonly string[] = []): ChildProc
 
 /** Measures the event loop every millisecond with a probe that is loaded before the program. */
 async function loop({ client }: SourceAgent): Promise<void> {
-	const probe = join(folder, "probe.mjs");
+	const probe = join(dir, "probe.mjs");
 	writeFileSync(
 		probe,
 		`import { appendFileSync } from "node:fs";
@@ -72,7 +72,7 @@ process.on("SIGUSR2", () => {
 	busyMs = 0;
 });`,
 	);
-	process.env["PROBE"] = join(folder, "report");
+	process.env["PROBE"] = join(dir, "report");
 	for (const [name, write] of Object.entries(largeFiles())) await holds(client, name, write, ["--import", probe]);
 }
 
@@ -93,7 +93,7 @@ function largeFiles(): Readonly<Record<string, (out: string) => string>> {
 }
 
 function block(out: string, name: string, text: string, more = ""): string {
-	const source = join(folder, name);
+	const source = join(dir, name);
 	writeFileSync(source, text);
 	return `template { source = "${source}" destination = "${out}" ${more} }`;
 }
@@ -104,9 +104,9 @@ async function holds(
 	write: (out: string) => string,
 	node: readonly string[],
 ): Promise<void> {
-	const out = join(folder, `large-${name}`);
+	const out = join(dir, `large-${name}`);
 	const report = process.env["PROBE"] as string;
-	const config = join(folder, `${name}.hcl`);
+	const config = join(dir, `${name}.hcl`);
 	rmSync(report, { force: true });
 	writeFileSync(config, write(out));
 	await client.kv.put("turn", "0");
@@ -141,27 +141,24 @@ async function files({ client }: SourceAgent): Promise<void> {
 	const count = 10_000;
 	const names = Array.from({ length: count }, (_, each) => `site-${each}`);
 	await client.kv.put("sites", JSON.stringify(names));
-	const config = join(folder, "files.hcl");
-	const source = join(folder, "site.ctmpl");
+	const config = join(dir, "files.hcl");
+	const source = join(dir, "site.ctmpl");
 	writeFileSync(source, 'server_name {{ . }}; # {{ key "turn" }}\n');
 	writeFileSync(
 		config,
-		`template { source = "${source}" destination = "${folder}/sites/{{ . }}.conf" for_each = "key \\"sites\\" | parseJSON" prune = true }`,
+		`template { source = "${source}" destination = "${dir}/sites/{{ . }}.conf" for_each = "key \\"sites\\" | parseJSON" prune = true }`,
 	);
 	await client.kv.put("turn", "first");
 	const beganMs = performance.now();
 	const child = start(["-config", config]);
 	const written = () =>
-		(existsSync(`${folder}/sites`) ? readdirSync(`${folder}/sites`) : []).filter((name) => name.endsWith(".conf"));
+		(existsSync(`${dir}/sites`) ? readdirSync(`${dir}/sites`) : []).filter((name) => name.endsWith(".conf"));
 	await until("all files", () => written().length === count);
 	const firstMs = performance.now() - beganMs;
 	const cpuBefore = cpuMs(child);
 	const changeMs = performance.now();
 	await client.kv.put("sites", JSON.stringify([...names.slice(1), "site-new"]));
-	await until(
-		"the change",
-		() => existsSync(`${folder}/sites/site-new.conf`) && !existsSync(`${folder}/sites/site-0.conf`),
-	);
+	await until("the change", () => existsSync(`${dir}/sites/site-new.conf`) && !existsSync(`${dir}/sites/site-0.conf`));
 	process.stdout.write(
 		`files: ${count} files in one process: all after ${(firstMs / 1000).toFixed(1)} s, one added and one removed after ` +
 			`${Math.round(performance.now() - changeMs)} ms (CPU ${Math.round(cpuMs(child) - cpuBefore)} ms), resident ${Math.round(residentMb(child))} MB\n`,
@@ -187,7 +184,7 @@ async function once({ client }: SourceAgent): Promise<void> {
 		["one key", '{{ key "turn" }}'],
 		["200 services", "{{ range services }}{{ range service .Name }}{{ .ID }}\n{{ end }}{{ end }}"],
 	] as const) {
-		const source = join(folder, "once.ctmpl");
+		const source = join(dir, "once.ctmpl");
 		writeFileSync(source, text);
 		const times = new Map<string, number[]>(programs.map(([name]) => [name, []]));
 		for (let turn = 0; turn < 11; turn++) {
@@ -198,9 +195,9 @@ async function once({ client }: SourceAgent): Promise<void> {
 					"-consul-addr",
 					`${agent.host}:8500`,
 					"-template",
-					`${source}:${join(folder, "once")}`,
+					`${source}:${join(dir, "once")}`,
 				];
-				rmSync(join(folder, "once"), { force: true });
+				rmSync(join(dir, "once"), { force: true });
 				const beganMs = performance.now();
 				const child = spawn(program, args, { stdio: "ignore" });
 				await new Promise((resolve) => child.once("close", resolve));

@@ -27,7 +27,7 @@ async function register(service: number, status: "passing" | "critical"): Promis
 		Status: status,
 		Output: "HTTP GET /: 200 OK",
 	};
-	const answer = await fetch(`${base}/v1/catalog/register`, {
+	const response = await fetch(`${base}/v1/catalog/register`, {
 		method: "PUT",
 		body: JSON.stringify({
 			...{ Node: `node-${service % nodes}`, Address: "10.0.0.1", SkipNodeUpdate: true },
@@ -35,7 +35,7 @@ async function register(service: number, status: "passing" | "critical"): Promis
 			Checks: [check],
 		}),
 	});
-	if (!answer.ok) throw new Error(await answer.text());
+	if (!response.ok) throw new Error(await response.text());
 }
 
 async function fill(): Promise<void> {

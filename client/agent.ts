@@ -12,7 +12,7 @@ import type {
 import type { AgentMetrics } from "./agent-metrics.ts";
 import { statusError } from "./errors.ts";
 import { linesOf } from "./http/lines.ts";
-import { callOptions, parseJson, type ReadOptions, read, readAnswer, readOptional } from "./http/read.ts";
+import { callOptions, parseJson, type ReadOptions, read, readOptional, readResponse } from "./http/read.ts";
 import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
 import { streamOf } from "./http/stream.ts";
 import { write, writeJson } from "./http/write.ts";
@@ -192,9 +192,9 @@ export function createAgentClient(requester: Requester): AgentClient {
 		(await read<T>(requester, path, options, query)).value;
 	/** Returns the body of the answer for every health status; undefined if the service or instance does not exist. */
 	async function health<T>(path: string, options: CallOptions = {}): Promise<T | undefined> {
-		const answer = await requester.request({ path, ...callOptions(options) });
-		if (![200, 404, 429, 503].includes(answer.status)) throw statusError(requester.address, "GET", path, answer);
-		return answer.status === 404 ? undefined : parseJson<T>(answer.body.toString("utf8"), path);
+		const response = await requester.request({ path, ...callOptions(options) });
+		if (![200, 404, 429, 503].includes(response.status)) throw statusError(requester.address, "GET", path, response);
+		return response.status === 404 ? undefined : parseJson<T>(response.body.toString("utf8"), path);
 	}
 	return {
 		self: (options) => get(v1("agent", "self"), options),
@@ -259,8 +259,8 @@ export function createAgentClient(requester: Requester): AgentClient {
 		host: (options) => get(v1("agent", "host"), options),
 		metrics: (options) => get(v1("agent", "metrics"), options),
 		async metricsText(options = {}) {
-			const answer = await readAnswer(requester, v1("agent", "metrics"), options, { format: "prometheus" });
-			return answer.body.toString("utf8");
+			const response = await readResponse(requester, v1("agent", "metrics"), options, { format: "prometheus" });
+			return response.body.toString("utf8");
 		},
 		monitor: (options) =>
 			linesOf(() =>

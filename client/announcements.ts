@@ -56,9 +56,11 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		...options,
 		headers: { "x-disco-client": header, ...options.headers },
 	});
-	const noticed = <Answer extends { readonly headers: Readonly<Record<string, unknown>> }>(answer: Answer): Answer => {
-		if (timer === undefined && answer.headers["x-disco-announce"] !== undefined) next(0);
-		return answer;
+	const noticed = <Response extends { readonly headers: Readonly<Record<string, unknown>> }>(
+		response: Response,
+	): Response => {
+		if (timer === undefined && response.headers["x-disco-announce"] !== undefined) next(0);
+		return response;
 	};
 
 	function next(pauseMs: number): void {

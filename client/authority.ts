@@ -45,7 +45,7 @@ export interface AuthorityClient {
 	serviceCertificate(service: string, options?: ReadOptions): Promise<ReadResult<ServiceCertificate>>;
 }
 
-export function createAuthorityClient(requester: Requester): AuthorityClient {
+export function createCaClient(requester: Requester): AuthorityClient {
 	return {
 		roots: (options) => read(requester, v1("connect", "ca", "roots"), options),
 		serviceCertificate: (service, options) => read(requester, v1("agent", "connect", "ca", "leaf", service), options),

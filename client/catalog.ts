@@ -54,8 +54,8 @@ export function createCatalogClient(requester: Requester): CatalogClient {
 		serviceChanges: (options = {}) => read(requester, v1("disco", "service-changes"), options, { all: options.all }),
 		service: (name, options = {}) => read(requester, v1("catalog", "service", name), options, { tag: options.tags }),
 		async node(name, options) {
-			const answer = await read<CatalogNode | null>(requester, v1("catalog", "node", name), options);
-			return { ...answer, value: answer.value ?? undefined };
+			const response = await read<CatalogNode | null>(requester, v1("catalog", "node", name), options);
+			return { ...response, value: response.value ?? undefined };
 		},
 		nodeServices: (name, options) => read(requester, v1("catalog", "node-services", name), options),
 		register: (json, options) => write(requester, v1("catalog", "register"), options, { json }),

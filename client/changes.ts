@@ -13,7 +13,7 @@ import { nodeClock } from "../lib/node/clock.ts";
 import { quietMsMin } from "./cut-off.ts";
 import type { EventClient } from "./event.ts";
 import { parseWithFlags } from "./flags-json.ts";
-import { callOptions, parseJson, readAnswer, result } from "./http/read.ts";
+import { callOptions, parseJson, readResponse, result } from "./http/read.ts";
 import { type QueryValue, type Requester, v1 } from "./http/request.ts";
 import { eventsOf } from "./http/server-sent-events.ts";
 import { streamError } from "./http/stream.ts";
@@ -83,11 +83,11 @@ export function createChanges(requester: Requester, event: EventClient): Changes
 		state: (state, options) => follow(v1("health", "state", state), options),
 		async *events(options = {}) {
 			const { clock = nodeClock, random = { next: Math.random }, name } = options;
-			const answers = watch(
+			const responses = watch(
 				(wait) => event.list({ ...callOptions(options), ...(name === undefined ? {} : { name }), ...wait }),
 				{ ...options, clock, random },
 			);
-			for await (const { value, index } of answers) yield { value, index };
+			for await (const { value, index } of responses) yield { value, index };
 		},
 		services: (options) => follow(v1("catalog", "services"), options),
 		instances: (service, options) => follow(v1("catalog", "service", service), options),
@@ -155,7 +155,7 @@ async function* streamed<T>(
 	if (options.signal?.aborted === true) abort();
 	let silence = options.clock.after(silenceMsMax, abort);
 	try {
-		const answer = await requester.stream({
+		const response = await requester.stream({
 			path,
 			query: { ...query, stream: true },
 			headers: { accept: "text/event-stream", ...(state.index === "" ? {} : { "last-event-id": state.index }) },
@@ -164,9 +164,9 @@ async function* streamed<T>(
 		});
 		const openedAtMs = options.clock.monotonicMs();
 		try {
-			if (answer.status >= 400 && answer.status !== 404) throw await streamError(requester, path, answer);
-			if (!/^text\/event-stream\b/.test(answer.headers["content-type"] ?? "")) return "no stream";
-			for await (const { event, id, data } of eventsOf(answer.body)) {
+			if (response.status >= 400 && response.status !== 404) throw await streamError(requester, path, response);
+			if (!/^text\/event-stream\b/.test(response.headers["content-type"] ?? "")) return "no stream";
+			for await (const { event, id, data } of eventsOf(response.body)) {
 				silence.cancel();
 				silence = options.clock.after(silenceMsMax, abort);
 				if (event === "error")
@@ -181,11 +181,11 @@ async function* streamed<T>(
 				yield { value, index: Number(id) };
 			}
 		} finally {
-			answer.cancel();
+			response.cancel();
 
 			// A proxy that cuts off quiet streams must not cause a growing pause.
 			const hasLasted = options.clock.monotonicMs() - openedAtMs >= quietMsMin;
-			if (answer.status === 200 && hasLasted) state.failures = 0;
+			if (response.status === 200 && hasLasted) state.failures = 0;
 		}
 		throw new DiscoError("STREAM_ENDED", `the stream of ${path} has ended`, { retryable: true });
 	} catch (thrown) {
@@ -204,12 +204,12 @@ async function* polled<T>(
 	{ path, query, parse }: Followed<T>,
 	options: WatchOptions & ChangesOptions,
 ): AsyncGenerator<Change<T>, void, undefined> {
-	const answers = watch(async (wait) => {
-		const answer = await readAnswer(requester, path, { ...callOptions(options), ...wait }, query, 404);
-		return result(answer, answer.status === 404 ? "[]" : answer.body.toString("utf8"));
+	const responses = watch(async (wait) => {
+		const response = await readResponse(requester, path, { ...callOptions(options), ...wait }, query, 404);
+		return result(response, response.status === 404 ? "[]" : response.body.toString("utf8"));
 	}, options);
 	let last: string | undefined;
-	for await (const { value: text, index } of answers) {
+	for await (const { value: text, index } of responses) {
 		if (text === last) continue;
 		last = text;
 		yield { value: parse(text, path), index };

@@ -42,10 +42,10 @@ function listening(server: Server, where: string | number = 0): Promise<void> {
 /** Returns the one request that a call sends. */
 async function requestOf(
 	call: (client: Client) => Promise<unknown>,
-	answer: unknown = null,
+	reply: unknown = null,
 	options: ClientOptions = {},
 ) {
-	const { client, seen } = await serve((_, response) => response.end(JSON.stringify(answer)), options);
+	const { client, seen } = await serve((_, response) => response.end(JSON.stringify(reply)), options);
 	await call(client);
 	const { method, url, body } = seen[0] ?? { method: "", url: "", body: "" };
 	return `${method} ${url}${body === "" ? "" : ` ${body}`}`;
@@ -140,8 +140,8 @@ test.each<[string, (client: Client) => Promise<unknown>, unknown?]>([
 	["PUT /v1/snapshot x", (c) => c.snapshot.restore(Buffer.from("x"))],
 	["GET /v1/status/leader", (c) => c.status.leader()],
 	["GET /v1/status/peers", (c) => c.status.peers()],
-])("%s", async (expected, call, answer) => {
-	expect(await requestOf(call, answer)).toBe(expected);
+])("%s", async (expected, call, response) => {
+	expect(await requestOf(call, response)).toBe(expected);
 });
 
 test("uses the client's datacenter unless a call names another one", async () => {
@@ -331,12 +331,12 @@ test("connects to a Unix socket", async () => {
 
 test("returns a body in pieces, and the caller can stop reading", async () => {
 	const { client, server } = await serve((_, response) => response.write("line\n"));
-	const answer = await client.stream({ path: "/v1/agent/monitor" });
-	for await (const chunk of answer.body) {
+	const response = await client.stream({ path: "/v1/agent/monitor" });
+	for await (const chunk of response.body) {
 		expect(chunk.toString()).toBe("line\n");
 		break;
 	}
-	answer.cancel();
+	response.cancel();
 	await new Promise((resolve) => server.close(resolve));
 });
 

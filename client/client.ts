@@ -2,7 +2,7 @@ import { type AclClient, createAclClient } from "./acl.ts";
 import { type AgentClient, createAgentClient } from "./agent.ts";
 import { type AgentsClient, createAgentsClient } from "./agents.ts";
 import { withAnnouncements } from "./announcements.ts";
-import { type AuthorityClient, createAuthorityClient } from "./authority.ts";
+import { type AuthorityClient, createCaClient } from "./authority.ts";
 import { type CatalogClient, createCatalogClient } from "./catalog.ts";
 import { type Changes, createChanges } from "./changes.ts";
 import { type ConsumersClient, createConsumersClient } from "./consumers.ts";
@@ -72,7 +72,7 @@ export function createClient(options: ClientOptions = {}): Client {
 		acl: createAclClient(requester),
 		agent: createAgentClient(requester),
 		agents: createAgentsClient(requester),
-		authority: createAuthorityClient(requester),
+		authority: createCaClient(requester),
 		catalog: createCatalogClient(requester),
 		health: createHealthClient(requester),
 		kv: { ...withValues(kv), ...createKvChangesClient(requester) },

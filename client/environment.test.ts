@@ -33,13 +33,13 @@ test.each<[string, Record<string, string>, object]>([
 });
 
 test("a token file has priority over a token", () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-client-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-client-"));
 	try {
-		writeFileSync(join(folder, "token"), " from-file\n");
-		const env = { CONSUL_HTTP_TOKEN: "t", CONSUL_HTTP_TOKEN_FILE: join(folder, "token") };
+		writeFileSync(join(dir, "token"), " from-file\n");
+		const env = { CONSUL_HTTP_TOKEN: "t", CONSUL_HTTP_TOKEN_FILE: join(dir, "token") };
 		expect(clientOptionsFromEnvironment(env).token).toBe("from-file");
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	}
 });
 

@@ -28,13 +28,13 @@ export function statusError(
 	address: string,
 	method: string,
 	path: string,
-	answer: { readonly status: number; readonly body: Buffer },
+	response: { readonly status: number; readonly body: Buffer },
 ): HttpStatusError {
-	const text = answer.body.subarray(0, 4000).toString("utf8");
+	const text = response.body.subarray(0, 4000).toString("utf8");
 	return new HttpStatusError(
-		answer.status,
+		response.status,
 		text,
-		`the agent at ${address} answered ${answer.status} to ${method} ${path}`,
+		`the agent at ${address} answered ${response.status} to ${method} ${path}`,
 	);
 }
 

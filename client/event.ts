@@ -1,6 +1,6 @@
 import type { UserEvent } from "../lib/api/index.ts";
 import { BoundedMap } from "../lib/collections/bounded-map.ts";
-import { callOptions, parseJson, type ReadOptions, type ReadResult, readAnswer, result } from "./http/read.ts";
+import { callOptions, parseJson, type ReadOptions, type ReadResult, readResponse, result } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
 export interface EventFireOptions extends CallOptions {
@@ -32,12 +32,12 @@ export function createEventClient(requester: Requester): EventClient {
 	async function list({ name, ...options }: EventListOptions = {}): Promise<ReadResult<readonly UserEvent[]>> {
 		const path = v1("event", "list");
 		const exact = options.index === undefined ? undefined : exactIndexes.get(options.index);
-		const answer = await readAnswer(requester, path, options, {
+		const response = await readResponse(requester, path, options, {
 			name,
 			...(exact === undefined ? {} : { index: exact }),
 		});
-		const found = result(answer, parseJson<readonly UserEvent[]>(answer.body.toString("utf8"), path));
-		const index = answer.headers["x-consul-index"];
+		const found = result(response, parseJson<readonly UserEvent[]>(response.body.toString("utf8"), path));
+		const index = response.headers["x-consul-index"];
 		if (typeof index === "string" && !Number.isSafeInteger(found.index)) {
 			exactIndexes.set(found.index, index);
 		}
@@ -48,14 +48,14 @@ export function createEventClient(requester: Requester): EventClient {
 		list,
 		async fire(name, options = {}) {
 			const path = v1("event", "fire", name);
-			const answer = await requester.call({
+			const response = await requester.call({
 				method: "PUT",
 				path,
 				query: { node: options.node, service: options.service, tag: options.tag },
 				...callOptions(options),
 				body: options.payload,
 			});
-			return parseJson<UserEvent>(answer.body.toString("utf8"), path);
+			return parseJson<UserEvent>(response.body.toString("utf8"), path);
 		},
 	};
 }

@@ -251,7 +251,7 @@ const others: readonly Case[] = [
 	["GET /v1/status/peers", (c) => c.status.peers()],
 ];
 
-let answer: unknown;
+let reply: unknown;
 let status = 200;
 let seen = "";
 const server = createServer((request, response) => {
@@ -261,7 +261,7 @@ const server = createServer((request, response) => {
 	});
 	request.on("end", () => {
 		seen = `${request.method} ${request.url}${body === "" ? "" : ` ${body}`}`;
-		response.writeHead(status).end(JSON.stringify(answer));
+		response.writeHead(status).end(JSON.stringify(reply));
 	});
 });
 let client: Client;
@@ -277,7 +277,7 @@ afterAll(() => {
 test.each([...cases, ...others].map(([request, call, given = null, code = 200]) => ({ request, call, given, code })))(
 	"$request",
 	async ({ request, call, given, code }) => {
-		answer = given;
+		reply = given;
 		status = code;
 		await call(client);
 		expect(seen).toBe(request);

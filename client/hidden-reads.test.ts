@@ -11,13 +11,13 @@ const empty = { value: [], deniesByDefault: true };
 const hidden = { ...empty, filteredByAcls: true };
 
 /** Returns a read that gets these answers, one after the other, from an agent whose verdict the test sets. */
-function scripted(hasToken: boolean, ...answers: object[]) {
+function scripted(hasToken: boolean, ...responses: object[]) {
 	const world = { verdict: true as boolean | Error, nowMs: 0 };
 	const authorize = async (questions: readonly AclAuthorizationRequest[]) => {
 		if (world.verdict instanceof Error) throw world.verdict;
 		return questions.map((question) => ({ ...question, Allow: world.verdict }));
 	};
-	const client = { health: {}, catalog: {}, acl: { authorize }, kv: { list: async () => answers.shift() } };
+	const client = { health: {}, catalog: {}, acl: { authorize }, kv: { list: async () => responses.shift() } };
 	const { kv } = refuseHiddenReads(client as unknown as Client, {
 		hasToken,
 		clock: { monotonicMs: () => world.nowMs },
@@ -52,8 +52,8 @@ it.each([
 	[false, { value: [] }, 500, "", true],
 ])(
 	"token %j, answer %j, question fails with %i %j: accepted is %j",
-	async (hasToken, answer, status, text, accepted) => {
-		const { world, read } = scripted(hasToken, answer);
+	async (hasToken, response, status, text, accepted) => {
+		const { world, read } = scripted(hasToken, response);
 		world.verdict = new HttpStatusError(status, text, "the agent");
 		const [{ status: result }] = await Promise.allSettled([read()]);
 		expect(result).toBe(accepted ? "fulfilled" : "rejected");

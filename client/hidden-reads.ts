@@ -7,7 +7,7 @@ import { isHttpStatus } from "./errors.ts";
 import { callOptions, type ReadOptions, type ReadResult } from "./http/read.ts";
 
 /** Client agents use the rights of a token for 30 s by default, while servers already hide entries by its new rights. */
-const cachedRightsMs = 35_000;
+const cachedPermissionsMs = 35_000;
 /** Maximum number of reads whose past is kept. */
 const readsMax = 20_000;
 
@@ -57,16 +57,16 @@ export function refuseHiddenReads(
 		// Agents say that they have left out entries, but only to callers that send a token.
 		const isComplete = hasToken && !isFiltered;
 		const { named, entries } = needs;
-		const rights: Right[] = named === undefined ? [] : [named];
+		const permissions: Right[] = named === undefined ? [] : [named];
 		if (entries !== undefined && !(isComplete && needs.isIncidental)) {
-			rights.push({ ...entries, names: past.seen === undefined ? entries.names : [...entries.names, past.seen] });
+			permissions.push({ ...entries, names: past.seen === undefined ? entries.names : [...entries.names, past.seen] });
 		}
-		const missing = await missingRights(client, rights, isComplete, options);
+		const missing = await missingPermissions(client, permissions, isComplete, options);
 		if (missing.length > 0) return denialText(missing, hasToken);
 		if (!isFiltered || past.seen === undefined) return undefined;
 		past.hiddenSinceMs ??= clock.monotonicMs();
-		if (clock.monotonicMs() - past.hiddenSinceMs >= cachedRightsMs) return undefined;
-		return `all entries are now hidden from the token, which may have lost the permission ${rights.map(rightText).join(" or ")}`;
+		if (clock.monotonicMs() - past.hiddenSinceMs >= cachedPermissionsMs) return undefined;
+		return `all entries are now hidden from the token, which may have lost the permission ${permissions.map(rightText).join(" or ")}`;
 	}
 
 	/** Sends a read. `firstOf` returns the name of an entry of the answer, or undefined if it is empty. */
@@ -77,20 +77,20 @@ export function refuseHiddenReads(
 		read: (options: Options) => Promise<ReadResult<Value>>,
 		firstOf: (value: Value) => string | undefined,
 	): Promise<ReadResult<Value>> {
-		const answer = await read(options);
-		if (answer.deniesByDefault !== true) return answer;
+		const response = await read(options);
+		if (response.deniesByDefault !== true) return response;
 		const past = pastOf(`${id} ${options.datacenter ?? ""}`);
-		const first = firstOf(answer.value);
+		const first = firstOf(response.value);
 		if (first !== undefined) {
 			Object.assign(past, { seen: first, hiddenSinceMs: undefined, wasRefused: false });
-			return answer;
+			return response;
 		}
-		const why = await objection(needs, past, answer.filteredByAcls === true, options);
+		const why = await objection(needs, past, response.filteredByAcls === true, options);
 		const { wasRefused = false } = past;
 		past.wasRefused = why !== undefined;
 		if (why !== undefined) throw new DiscoError("READ_DENIED", why);
 		// The token may have got the right between the read and the question.
-		return wasRefused ? checked(id, needs, { ...options, index: 0 }, read, firstOf) : answer;
+		return wasRefused ? checked(id, needs, { ...options, index: 0 }, read, firstOf) : response;
 	}
 
 	const { health, catalog, kv } = client;
@@ -115,13 +115,13 @@ export function refuseHiddenReads(
 			service: instances("health", health.service, (value) => value[0]?.Node.Node),
 			// Empty lists in this answer are not checked. Callers read these services again with `service`, which needs their past.
 			async services(names, options = {}) {
-				const answer = await health.services(names, options);
-				for (const { Service, Instances } of answer.deniesByDefault === true ? answer.value : []) {
+				const response = await health.services(names, options);
+				for (const { Service, Instances } of response.deniesByDefault === true ? response.value : []) {
 					const seen = Instances[0]?.Node.Node;
 					if (seen !== undefined)
 						pasts.set(`${instancesId("health", Service, options)} ${options.datacenter ?? ""}`, { seen });
 				}
-				return answer;
+				return response;
 			},
 			connect: instances("connect", health.connect, (value) => value?.[0]?.Node.Node),
 		},
@@ -170,18 +170,20 @@ function keysBelow(prefix: string): Right {
 }
 
 /** Asks the agent which of the rights the token lacks. `isComplete`: the empty answer is known to hide nothing. */
-async function missingRights(
+async function missingPermissions(
 	client: Client,
-	rights: readonly Right[],
+	permissions: readonly Right[],
 	isComplete: boolean,
 	options: ReadOptions,
 ): Promise<readonly Right[]> {
-	const questions = rights.flatMap(({ resource, names }) =>
+	const questions = permissions.flatMap(({ resource, names }) =>
 		names.map((name): AclAuthorizationRequest => ({ Resource: resource, Access: "read", Segment: name })),
 	);
 	try {
-		const answers = await client.acl.authorize(questions, callOptions(options));
-		return rights.filter(({ resource }) => !answers.some(({ Resource, Allow }) => Resource === resource && Allow));
+		const responses = await client.acl.authorize(questions, callOptions(options));
+		return permissions.filter(
+			({ resource }) => !responses.some(({ Resource, Allow }) => Resource === resource && Allow),
+		);
 	} catch (error) {
 		// Agents report their default policy even while access control is off.
 		if (isHttpStatus(error, 401) && error.body.includes("ACL support disabled")) return [];
@@ -190,7 +192,7 @@ async function missingRights(
 		if (isComplete) return [];
 		throw new DiscoError(
 			"READ_DENIED",
-			`the answer is empty, and it is unknown whether the token has the permission ${rights.map(rightText).join(" and ")}: ${errorMessage(error)}`,
+			`the answer is empty, and it is unknown whether the token has the permission ${permissions.map(rightText).join(" and ")}: ${errorMessage(error)}`,
 			{ cause: error },
 		);
 	}
@@ -201,8 +203,8 @@ function rightText({ resource, names: [name = ""] }: Right): string {
 }
 
 function denialText(missing: readonly Right[], hasToken: boolean): string {
-	const rights = missing.map(rightText).join(" and ");
+	const permissions = missing.map(rightText).join(" and ");
 	return hasToken
-		? `the token lacks permission ${rights}; add it to the token's policies, or use another token`
-		: `requests without a token lack permission ${rights}; set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker`;
+		? `the token lacks permission ${permissions}; add it to the token's policies, or use another token`
+		: `requests without a token lack permission ${permissions}; set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker`;
 }

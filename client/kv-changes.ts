@@ -1,6 +1,6 @@
 import type { KvChanges, KvCheck, KvPage, KvPair, KvSyntaxError } from "../lib/api/index.ts";
 import { parseWithFlags } from "./flags-json.ts";
-import { callOptions, type ReadOptions, type ReadResult, readAnswer, result } from "./http/read.ts";
+import { callOptions, type ReadOptions, type ReadResult, readResponse, result } from "./http/read.ts";
 import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { type KvOriginOptions, originQuery } from "./kv.ts";
 import { kvPath } from "./kv-path.ts";
@@ -65,15 +65,15 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 		request: { readonly body?: string; readonly query?: Readonly<Record<string, QueryValue>> },
 	): Promise<KvChanges> {
 		const query = { ...request.query, dry: options.dry, ...originQuery(options) };
-		const answer = await requester.call({ method: "PUT", path, ...callOptions(options), ...request, query });
-		return JSON.parse(answer.body.toString("utf8")) as KvChanges;
+		const response = await requester.call({ method: "PUT", path, ...callOptions(options), ...request, query });
+		return JSON.parse(response.body.toString("utf8")) as KvChanges;
 	}
 	return {
 		async page(prefix, options = {}) {
 			const { search, values, after, limit } = options;
 			const path = kvPath(prefix, "disco/keys");
-			const answer = await readAnswer(requester, path, options, { search, values, after, limit });
-			return result(answer, parseWithFlags<KvPage>(answer.body.toString("utf8"), path));
+			const response = await readResponse(requester, path, options, { search, values, after, limit });
+			return result(response, parseWithFlags<KvPage>(response.body.toString("utf8"), path));
 		},
 		copy: (from, to, options = {}) =>
 			change(kvPath(from, "disco/kv-copy"), options, {
@@ -87,8 +87,8 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 		deleteAll: (names, options = {}) => change("/v1/disco/kv-delete", options, { body: JSON.stringify(names) }),
 		async check(value, as, options = {}) {
 			const request = { method: "PUT", path: "/v1/disco/kv-check", query: { as }, body: value };
-			const answer = await requester.call({ ...request, ...callOptions(options) });
-			return (JSON.parse(answer.body.toString("utf8")) as KvCheck).Errors;
+			const response = await requester.call({ ...request, ...callOptions(options) });
+			return (JSON.parse(response.body.toString("utf8")) as KvCheck).Errors;
 		},
 		undo: (index, options = {}) => change("/v1/disco/kv-undo", options, { query: { index } }),
 	};

@@ -28,8 +28,8 @@ export function withValues(kv: KvClient): KvValuesClient {
 	return {
 		...kv,
 		async getJson<T>(key: string, options?: ReadOptions) {
-			const answer = await kv.get(key, options);
-			return { ...answer, value: answer.value && (parse(key, kvText(answer.value)) as T) };
+			const response = await kv.get(key, options);
+			return { ...response, value: response.value && (parse(key, kvText(response.value)) as T) };
 		},
 		async update(key, change, options = {}) {
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {

@@ -1,7 +1,7 @@
 import type { KvPair, KvRevision } from "../lib/api/index.ts";
 import { DiscoError } from "../lib/errors.ts";
 import { parseWithFlags } from "./flags-json.ts";
-import { callOptions, type ReadOptions, type ReadResult, readAnswer, readOptional, result } from "./http/read.ts";
+import { callOptions, type ReadOptions, type ReadResult, readOptional, readResponse, result } from "./http/read.ts";
 import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { cleanKey, kvPath } from "./kv-path.ts";
 
@@ -54,28 +54,28 @@ export function createKvClient(requester: Requester): KvClient {
 		);
 	return {
 		async get(key, options) {
-			const answer = await pairs(required(key), {}, options);
-			return { ...answer, value: answer.value?.[0] };
+			const response = await pairs(required(key), {}, options);
+			return { ...response, value: response.value?.[0] };
 		},
 		async raw(key, options = {}) {
-			const answer = await readAnswer(requester, kvPath(required(key)), options, { raw: true }, 404);
-			return result(answer, answer.status === 404 ? undefined : answer.body);
+			const response = await readResponse(requester, kvPath(required(key)), options, { raw: true }, 404);
+			return result(response, response.status === 404 ? undefined : response.body);
 		},
 		async list(prefix, options) {
-			const answer = await pairs(prefix, { recurse: true }, options);
-			return { ...answer, value: answer.value ?? [] };
+			const response = await pairs(prefix, { recurse: true }, options);
+			return { ...response, value: response.value ?? [] };
 		},
 		async keys(prefix, options = {}) {
-			const answer = await readOptional<readonly string[] | null>(requester, kvPath(prefix), options, {
+			const response = await readOptional<readonly string[] | null>(requester, kvPath(prefix), options, {
 				keys: true,
 				separator: options.separator,
 			});
-			return { ...answer, value: answer.value ?? [] };
+			return { ...response, value: response.value ?? [] };
 		},
 		async history(key, options = {}) {
 			const path = kvPath(required(key), "kv-history");
-			const answer = await readAnswer(requester, path, options);
-			return result(answer, parseWithFlags<readonly KvRevision[]>(answer.body.toString("utf8"), path));
+			const response = await readResponse(requester, path, options);
+			return result(response, parseWithFlags<readonly KvRevision[]>(response.body.toString("utf8"), path));
 		},
 		put: async (key, value, options = {}) =>
 			change(requester, "PUT", required(key), options, {
@@ -116,8 +116,8 @@ async function change(
 	options: CallOptions,
 	request: { readonly body?: string | Uint8Array; readonly query: Readonly<Record<string, QueryValue>> },
 ): Promise<boolean> {
-	const answer = await requester.call({ method, path: kvPath(key), ...callOptions(options), ...request });
-	return answer.body.toString("utf8").trim() === "true";
+	const response = await requester.call({ method, path: kvPath(key), ...callOptions(options), ...request });
+	return response.body.toString("utf8").trim() === "true";
 }
 
 function required(key: string): string {

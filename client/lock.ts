@@ -246,10 +246,10 @@ async function monitor(taking: Taking, signal: AbortSignal, lost: AbortControlle
 	let failures = 0;
 	while (!signal.aborted && !lost.signal.aborted) {
 		try {
-			const answer = await client.kv.get(watched, { signal, index, waitMs, consistency: "consistent" });
+			const response = await client.kv.get(watched, { signal, index, waitMs, consistency: "consistent" });
 			failures = 0;
-			index = answer.index >= index ? answer.index : 0;
-			if (answer.value?.Session !== session) lost.abort();
+			index = response.index >= index ? response.index : 0;
+			if (response.value?.Session !== session) lost.abort();
 		} catch {
 			failures++;
 			index = 0;

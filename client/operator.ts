@@ -6,7 +6,7 @@ import type {
 	Keyring,
 	RaftConfiguration,
 } from "../lib/api/index.ts";
-import { parseJson, read, readAnswer } from "./http/read.ts";
+import { parseJson, read, readResponse } from "./http/read.ts";
 import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";
 
@@ -74,7 +74,7 @@ export function createOperatorClient(requester: Requester): OperatorClient {
 		async autopilotHealth(options = {}) {
 			const path = operator("autopilot", "health");
 			// An unhealthy cluster is reported with status 429; the body is the same.
-			const { body } = await readAnswer(requester, path, options, {}, 429);
+			const { body } = await readResponse(requester, path, options, {}, 429);
 			return parseJson<AutopilotHealth>(body.toString("utf8"), path);
 		},
 		autopilotState: (options) => get(operator("autopilot", "state"), options),

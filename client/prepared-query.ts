@@ -27,8 +27,8 @@ export function createPreparedQueryClient(requester: Requester): PreparedQueryCl
 		delete: (id, options) => write(requester, v1("query", id), options, { method: "DELETE" }),
 		list: (options) => read(requester, v1("query"), options),
 		async get(id, options) {
-			const answer = await read<readonly PreparedQuery[]>(requester, v1("query", id), options);
-			return { ...answer, value: answer.value[0] };
+			const response = await read<readonly PreparedQuery[]>(requester, v1("query", id), options);
+			return { ...response, value: response.value[0] };
 		},
 		explain: (name, options) => read(requester, v1("query", name, "explain"), options),
 		execute: (idOrName, options = {}) =>

@@ -5,13 +5,13 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { testAuthority } from "../lib/x509/testing/test-authority.ts";
+import { testCa } from "../lib/x509/testing/test-authority.ts";
 import { clientOptionsFromEnvironment, createClient, profilePath } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-profile-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const env = { XDG_CONFIG_HOME: folder };
-const [cluster, other] = [testAuthority("cluster"), testAuthority("other")];
+const dir = mkdtempSync(join(tmpdir(), "disco-profile-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+const env = { XDG_CONFIG_HOME: dir };
+const [cluster, other] = [testCa("cluster"), testCa("other")];
 
 function writeProfile(text: string): void {
 	mkdirSync(dirname(profilePath(env)), { recursive: true });

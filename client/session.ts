@@ -59,8 +59,8 @@ export function createSessionClient(requester: Requester): SessionClient {
 			}
 		},
 		async info(id, options) {
-			const answer = await read<readonly Session[]>(requester, v1("session", "info", id), options);
-			return { ...answer, value: answer.value[0] };
+			const response = await read<readonly Session[]>(requester, v1("session", "info", id), options);
+			return { ...response, value: response.value[0] };
 		},
 		node: (name, options) => read(requester, v1("session", "node", name), options),
 		list: (options) => read(requester, v1("session", "list"), options),

@@ -5,9 +5,9 @@ import { afterAll, expect, test } from "vitest";
 import { clientOptionsFromEnvironment, readTokenFile } from "./index.ts";
 import { followTokenFile } from "./token.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "token-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const file = join(folder, "token.txt");
+const dir = mkdtempSync(join(tmpdir(), "token-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+const file = join(dir, "token.txt");
 const token = "6f1c1f5e-5f6e-4c7b-9d1f-1f2e3d4c5b6a";
 
 test.each([

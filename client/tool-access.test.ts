@@ -4,14 +4,14 @@ import { delimiter, join } from "node:path";
 import { afterAll, beforeEach, expect, it } from "vitest";
 import { withToolAccess } from "./tool-access.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-tool-access-"));
-const [profilePath, tokenFile] = [join(folder, "disco", "profile.json"), join(folder, "token")];
+const dir = mkdtempSync(join(tmpdir(), "disco-tool-access-"));
+const [profilePath, tokenFile] = [join(dir, "disco", "profile.json"), join(dir, "token")];
 const profile = { address: "127.0.0.1:8500", token: "secret" };
-const env = { XDG_CONFIG_HOME: folder };
-mkdirSync(join(folder, "disco"));
+const env = { XDG_CONFIG_HOME: dir };
+mkdirSync(join(dir, "disco"));
 writeFileSync(tokenFile, "own");
 beforeEach(() => writeFileSync(profilePath, JSON.stringify(profile)));
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 it("uses the profile for its own address in any spelling", () => {
 	expect(withToolAccess({}, env)).toEqual(profile);
@@ -32,7 +32,7 @@ it.each([
 });
 
 it("uses the first local token file that exists, only on this machine, and never the profile instead", () => {
-	const missing = join(folder, "missing");
+	const missing = join(dir, "missing");
 	const local = { ...env, DISCO_LOCAL_TOKEN_FILE: [missing, tokenFile].join(delimiter) };
 	expect(withToolAccess({}, local)).toEqual({ tokenFile });
 	expect(withToolAccess({ token: "mine" }, local)).toEqual({ token: "mine" });

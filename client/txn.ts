@@ -93,15 +93,15 @@ export interface TxnClient {
 export function createTxnClient(requester: Requester): TxnClient {
 	const path = v1("txn");
 	async function send(operations: readonly TxnOperation[], options: Partial<RequestOptions>): Promise<Answer> {
-		const answer = await requester.request({
+		const response = await requester.request({
 			method: "PUT",
 			path,
 			body: `[${operations.map(operationJson).join(",")}]`,
 			headers: { "content-type": "application/json" },
 			...options,
 		});
-		if (answer.status !== 200 && answer.status !== 409) throw statusError(requester.address, "PUT", path, answer);
-		return answer;
+		if (response.status !== 200 && response.status !== 409) throw statusError(requester.address, "PUT", path, response);
+		return response;
 	}
 	function outcome({ status, body }: Answer): TxnMixedResult {
 		const text = body.toString("utf8");
@@ -119,7 +119,7 @@ export function createTxnClient(requester: Requester): TxnClient {
 		},
 		async get(keys, options = {}) {
 			const { consistency } = options;
-			const answer = await send(
+			const response = await send(
 				keys.map((key) => ({ kv: { verb: "get", key } })),
 				{
 					...callOptions(options),
@@ -127,7 +127,7 @@ export function createTxnClient(requester: Requester): TxnClient {
 					isRead: true,
 				},
 			);
-			return result(answer, withPairs(outcome(answer)));
+			return result(response, withPairs(outcome(response)));
 		},
 	};
 }

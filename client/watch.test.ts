@@ -58,13 +58,13 @@ async function follow(script: readonly Step[], options: Partial<WatchOptions> = 
 	};
 	let failure: unknown;
 	try {
-		for await (const answer of watch(read, {
+		for await (const response of watch(read, {
 			clock,
 			random: { next: () => 0.5 },
 			signal: controller.signal,
 			...options,
 		})) {
-			given.push(answer.value === "" ? answer.index : answer.value);
+			given.push(response.value === "" ? response.index : response.value);
 		}
 	} catch (error) {
 		failure = error;
@@ -155,7 +155,7 @@ test("onError can end the loop with the error", async () => {
 test("the signal ends a pause immediately", async () => {
 	const controller = new AbortController();
 	const never: Clock = { nowMs: () => 0, monotonicMs: () => 0, after: () => ({ cancel: () => {} }) };
-	const answers = watch(() => Promise.reject(down), {
+	const responses = watch(() => Promise.reject(down), {
 		clock: never,
 		random: { next: () => 0 },
 		signal: controller.signal,
@@ -164,7 +164,7 @@ test("the signal ends a pause immediately", async () => {
 			return "retry";
 		},
 	});
-	expect(await answers.next()).toEqual({ done: true, value: undefined });
+	expect(await responses.next()).toEqual({ done: true, value: undefined });
 });
 
 test.each([

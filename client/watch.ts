@@ -47,7 +47,7 @@ const backoffMaxMsDefault = 60_000;
 /** An answer that arrives within this time did not block. */
 const quickMs = 50;
 /** Number of consecutive answers without blocking that are treated as a burst of changes. Each further one is followed by a pause. */
-const quickAnswersMax = 20;
+const quickResponsesMax = 20;
 const quickPauseMs = 200;
 /** Pause after an answer without an index, because such data cannot be watched with blocking queries. */
 const pollPauseMs = 2_000;
@@ -70,7 +70,7 @@ export async function* watch<T>(
 	let index = 0;
 	let given = -1;
 	let failures = 0;
-	let quickAnswers = 0;
+	let quickResponses = 0;
 	let filtered = false;
 	/** The agent was unreachable and may have lost its data. Its indexes would then take a long time to reach ours. */
 	let wasGone = false;
@@ -79,9 +79,9 @@ export async function* watch<T>(
 		const askedAtMs = options.clock.monotonicMs();
 		const askedIndex: number = wasGone || wasCutOff ? 0 : index;
 		wasCutOff = false;
-		let answer: ReadResult<T>;
+		let response: ReadResult<T>;
 		try {
-			answer = await read({
+			response = await read({
 				index: askedIndex,
 				waitMs: filtered ? Math.min(waitMs, filteredWaitMs) : waitMs,
 				signal,
@@ -103,21 +103,22 @@ export async function* watch<T>(
 			continue;
 		}
 		const quick = options.clock.monotonicMs() - askedAtMs < quickMs;
-		quickAnswers = quick ? quickAnswers + 1 : 0;
-		const backwards = answer.index < index;
+		quickResponses = quick ? quickResponses + 1 : 0;
+		const backwards = response.index < index;
 		// If the agent has lost its data, the same index can mean another state.
 		if (wasGone) given = -1;
 		wasGone = false;
 		const wasFiltered = filtered;
-		filtered = answer.filteredByAcls === true;
-		if (!backwards && (answer.index !== given || answer.index === 0 || wasFiltered || filtered)) {
-			given = answer.index;
-			yield answer;
+		filtered = response.filteredByAcls === true;
+		if (!backwards && (response.index !== given || response.index === 0 || wasFiltered || filtered)) {
+			given = response.index;
+			yield response;
 		}
-		index = backwards ? 0 : answer.index;
+		index = backwards ? 0 : response.index;
 		if (backwards) given = -1;
-		if (answer.index === 0) await pause(pollPauseMs, options.clock, signal);
-		else if (quickAnswers > quickAnswersMax) await pause(options.burstPauseMs ?? quickPauseMs, options.clock, signal);
+		if (response.index === 0) await pause(pollPauseMs, options.clock, signal);
+		else if (quickResponses > quickResponsesMax)
+			await pause(options.burstPauseMs ?? quickPauseMs, options.clock, signal);
 	}
 }
 

@@ -67,9 +67,9 @@ test("reads mappings, services, on-change and probes", () => {
 test("ready means an answer of 2xx or an open port, before the time-out and the end of the child", async () => {
 	let status = 500;
 	let asked = 0;
-	const server = createServer((_, answer) => {
+	const server = createServer((_, response) => {
 		if (++asked > 2) status = 204;
-		answer.writeHead(status).end();
+		response.writeHead(status).end();
 	});
 	await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
 	const { port } = server.address() as AddressInfo;

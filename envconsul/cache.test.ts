@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import { readCache, writeCache } from "./cache.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-env-cache-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const path = join(folder, "cache");
+const dir = mkdtempSync(join(tmpdir(), "disco-env-cache-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+const path = join(dir, "cache");
 
 test("the cache returns what was written, including bytes, and only the owner can read it", async () => {
 	const variables = new Map<string, string | Uint8Array>([
@@ -21,7 +21,7 @@ test("the cache returns what was written, including bytes, and only the owner ca
 });
 
 test("returns nothing without a file, and refuses other files", () => {
-	expect(readCache(join(folder, "none"), [])).toBeUndefined();
+	expect(readCache(join(dir, "none"), [])).toBeUndefined();
 	for (const text of ["", "null", "{}", '{"version":1,"sources":[],"variables":[["A",1]]}']) {
 		writeFileSync(path, text);
 		expect(() => readCache(path, [])).toThrow(`cache ${path}`);

@@ -6,11 +6,11 @@ import { configFrom, mergeLayers } from "./config.ts";
 import { readConfigFiles } from "./config-files.ts";
 import type { Layer } from "./config-schema.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-env-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-env-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function file(name: string, text: string): string {
-	const path = join(folder, name);
+	const path = join(dir, name);
 	mkdirSync(join(path, ".."), { recursive: true });
 	writeFileSync(path, text);
 	return path;
@@ -88,7 +88,7 @@ test("later files override keys of earlier ones, lists of sources grow, and fold
 	file("d/20.hcl", 'prefix { path = "b" }\nexec { kill_timeout = "1s" }');
 	file("d/10.json", '{"prefix": [{"path": "a"}], "exec": {"command": "env", "kill_timeout": "9s"}, "upcase": true}');
 	file("d/sub/x", "upcase = false");
-	expect(mergeLayers(readConfigFiles([join(folder, "d")]))).toEqual({
+	expect(mergeLayers(readConfigFiles([join(dir, "d")]))).toEqual({
 		prefix: [{ path: "a" }, { path: "b" }],
 		exec: { command: ["env"], kill_timeout: 1000 },
 		upcase: false,

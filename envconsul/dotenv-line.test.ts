@@ -35,14 +35,14 @@ test('a shell reads back every value without an apostrophe, and others without $
 	const pieces = ["a", " ", "#", "\\", "$HOME", "$(id)", "`id`", '"', "\n", "~", "!", "*", ";", "&", "ü"];
 	const values = pieces.flatMap((one) => pieces.flatMap((two) => [one + two, `x${one}y${two}`]));
 	values.push("it's", "'", "a'b;c'd & e", "'#'\n");
-	const folder = mkdtempSync(join(tmpdir(), "dotenv-line-"));
+	const dir = mkdtempSync(join(tmpdir(), "dotenv-line-"));
 	try {
-		const file = join(folder, "a.env");
+		const file = join(dir, "a.env");
 		writeFileSync(file, values.map((value, at) => `${dotenvLine(`V${at}`, value)}\n`).join(""));
 		const print = `. ${file}; ${values.map((_, at) => `printf '%s\\0' "$V${at}"`).join("; ")}`;
 		const read = execFileSync("/bin/sh", ["-c", print], { env: {} }).toString().split("\0").slice(0, -1);
 		expect(read).toEqual(values);
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	}
 });

@@ -5,7 +5,7 @@ import {
 	changedNames,
 	environmentFrom,
 	type NameOptions,
-	type SourceAnswer,
+	type SourceResponse,
 	sameVariables,
 	textOrBytes,
 } from "./environment.ts";
@@ -14,7 +14,7 @@ import { parsePrefix, parseServiceQuery } from "./source.ts";
 const plain: NameOptions = { sanitize: false, upcase: false };
 type PrefixOptions = Partial<Parameters<typeof parsePrefix>[1]>;
 
-function keys(path: string, pairs: Readonly<Record<string, string>>, options: PrefixOptions = {}): SourceAnswer {
+function keys(path: string, pairs: Readonly<Record<string, string>>, options: PrefixOptions = {}): SourceResponse {
 	return {
 		kind: "prefix",
 		source: parsePrefix(path, { env: {}, stringPrefix: false, withPath: false, ...options }),
@@ -22,10 +22,10 @@ function keys(path: string, pairs: Readonly<Record<string, string>>, options: Pr
 	};
 }
 
-const made = (answers: readonly SourceAnswer[], options: Partial<NameOptions> = {}) =>
-	Object.fromEntries(environmentFrom(answers, { ...plain, ...options }));
+const made = (responses: readonly SourceResponse[], options: Partial<NameOptions> = {}) =>
+	Object.fromEntries(environmentFrom(responses, { ...plain, ...options }));
 
-test.each<[string, SourceAnswer[], Partial<NameOptions>, Record<string, string>]>([
+test.each<[string, SourceResponse[], Partial<NameOptions>, Record<string, string>]>([
 	["keys without their path", [keys("app", { "app/a": "1", "app/b/c": "2" })], {}, { a: "1", "b/c": "2" }],
 	["slashes before the name go", [keys("app", { "app//a": "1" })], {}, { a: "1" }],
 	[
@@ -73,13 +73,13 @@ test.each<[string, SourceAnswer[], Partial<NameOptions>, Record<string, string>]
 		{},
 		{ K_NEW: "1", l: "2" },
 	],
-])("%s", (_, answers, options, expected) => {
-	expect(made(answers, options)).toEqual(expected);
+])("%s", (_, responses, options, expected) => {
+	expect(made(responses, options)).toEqual(expected);
 });
 
 test("with -compat a prefix is a text, which also matches longer names", () => {
-	const answer = keys("app", { "app/k": "1", "app2/x": "2", apple: "3" }, { stringPrefix: true });
-	expect(made([answer])).toEqual({ k: "1", "2/x": "2", le: "3" });
+	const response = keys("app", { "app/k": "1", "app2/x": "2", apple: "3" }, { stringPrefix: true });
+	expect(made([response])).toEqual({ k: "1", "2/x": "2", le: "3" });
 });
 
 test("services: the last instance counts, and formats name the variables", () => {
@@ -91,12 +91,12 @@ test("services: the last instance counts, and formats name the variables", () =>
 			ServiceTags: ["a", "b"],
 			ServicePort: 80,
 		}) as unknown as CatalogServiceEntry;
-	const answer = (formats: object): SourceAnswer => ({
+	const response = (formats: object): SourceResponse => ({
 		kind: "service",
 		source: parseServiceQuery("web", formats),
 		instances: [instance("web1"), instance("web2")],
 	});
-	expect(made([answer({})])).toEqual({
+	expect(made([response({})])).toEqual({
 		"web/id": "web2",
 		"web/name": "web",
 		"web/address": "10.0.0.1",
@@ -104,7 +104,7 @@ test("services: the last instance counts, and formats name the variables", () =>
 		"web/port": "80",
 	});
 	expect(
-		made([answer({ id: "ID", name: "ID", address: "ID", tag: "ID", port: "{{service}}-{{key}}" })], {
+		made([response({ id: "ID", name: "ID", address: "ID", tag: "ID", port: "{{service}}-{{key}}" })], {
 			sanitize: true,
 			upcase: true,
 		}),

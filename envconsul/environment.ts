@@ -19,14 +19,14 @@ export interface Pair {
 }
 
 /** The last answer of a source. */
-export type SourceAnswer =
+export type SourceResponse =
 	| { readonly kind: "prefix"; readonly source: PrefixSource; readonly pairs: readonly Pair[] }
 	| { readonly kind: "service"; readonly source: ServiceSource; readonly instances: readonly CatalogServiceEntry[] }
 	| { readonly kind: "key"; readonly source: KeySource; readonly pair: Pair | undefined }
 	| { readonly kind: "links"; readonly source: LinksSource; readonly instance: Instance }
-	| SecretAnswer;
+	| SecretResponse;
 
-export interface SecretAnswer {
+export interface SecretResponse {
 	readonly kind: "secret";
 	readonly source: SecretSource;
 	/** Null if an optional secret does not exist. */
@@ -53,26 +53,26 @@ export interface NameOptions {
  *
  * Error: `TEMPLATE_INVALID`, if a format cannot be applied.
  */
-export function environmentFrom(answers: readonly SourceAnswer[], options: NameOptions): Variables {
+export function environmentFrom(responses: readonly SourceResponse[], options: NameOptions): Variables {
 	const variables = new Map<string, Value>();
-	for (const answer of answers) {
-		if (answer.kind === "prefix") {
-			for (const pair of answer.pairs) {
-				const name = prefixName(answer.source, pair.key, options);
+	for (const response of responses) {
+		if (response.kind === "prefix") {
+			for (const pair of response.pairs) {
+				const name = prefixName(response.source, pair.key, options);
 				if (name !== undefined) variables.set(name, textOrBytes(pair.value));
 			}
-		} else if (answer.kind === "service") {
-			for (const instance of answer.instances) {
+		} else if (response.kind === "service") {
+			for (const instance of response.instances) {
 				for (const [field, value] of serviceFields(instance)) {
-					variables.set(serviceName(answer.source, instance, field, options), value);
+					variables.set(serviceName(response.source, instance, field, options), value);
 				}
 			}
-		} else if (answer.kind === "links") {
-			for (const [name, value] of serviceLinks(answer.source.name, answer.instance)) variables.set(name, value);
-		} else if (answer.kind === "secret") {
-			for (const [name, value] of secretVariables(answer, options)) variables.set(name, value);
-		} else if (answer.pair !== undefined) {
-			variables.set(answer.source.name, textOrBytes(answer.pair.value));
+		} else if (response.kind === "links") {
+			for (const [name, value] of serviceLinks(response.source.name, response.instance)) variables.set(name, value);
+		} else if (response.kind === "secret") {
+			for (const [name, value] of secretVariables(response, options)) variables.set(name, value);
+		} else if (response.pair !== undefined) {
+			variables.set(response.source.name, textOrBytes(response.pair.value));
 		}
 	}
 	return variables;
@@ -82,22 +82,22 @@ export function environmentFrom(answers: readonly SourceAnswer[], options: NameO
  * Returns a text that identifies the answers without containing any value. It is equal for all programs that have the same
  * sources and got the same answers, and differs after every change. Pure.
  */
-export function versionOf(answers: readonly SourceAnswer[]): string {
-	return answers.map((answer) => [answer.source.id, ...partsOf(answer)].join("\n")).join("\n\n");
+export function versionOf(responses: readonly SourceResponse[]): string {
+	return responses.map((response) => [response.source.id, ...partsOf(response)].join("\n")).join("\n\n");
 }
 
-function partsOf(answer: SourceAnswer): readonly string[] {
-	switch (answer.kind) {
+function partsOf(response: SourceResponse): readonly string[] {
+	switch (response.kind) {
 		case "prefix":
-			return answer.pairs.map(({ key, modifyIndex }) => `${key} ${modifyIndex}`);
+			return response.pairs.map(({ key, modifyIndex }) => `${key} ${modifyIndex}`);
 		case "service":
-			return answer.instances.map(({ ServiceID, ModifyIndex }) => `${ServiceID} ${ModifyIndex}`);
+			return response.instances.map(({ ServiceID, ModifyIndex }) => `${ServiceID} ${ModifyIndex}`);
 		case "key":
-			return [`${answer.source.key} ${answer.pair?.modifyIndex ?? 0}`];
+			return [`${response.source.key} ${response.pair?.modifyIndex ?? 0}`];
 		case "secret":
-			return [answer.version];
+			return [response.version];
 		case "links":
-			return [`${answer.instance.host} ${answer.instance.port}`];
+			return [`${response.instance.host} ${response.instance.port}`];
 	}
 }
 
@@ -113,7 +113,7 @@ function prefixName(source: PrefixSource, key: string, options: NameOptions): st
 
 /** Returns the variables of a secret. Values that are not strings become their JSON text. */
 function secretVariables(
-	{ source, secret }: SecretAnswer,
+	{ source, secret }: SecretResponse,
 	options: NameOptions,
 ): readonly (readonly [string, string])[] {
 	const data = secret === null ? {} : (versionedData(secret)?.data ?? secret.Data ?? {});
@@ -223,7 +223,7 @@ function sameValue(a: Value, b: Value): boolean {
 /** Returns the answers in the order of the sources, without those that have not answered yet. */
 export function answeredSources(
 	sources: readonly Source[],
-	answers: ReadonlyMap<string, SourceAnswer>,
-): readonly SourceAnswer[] {
-	return sources.flatMap((source) => answers.get(source.id) ?? []);
+	responses: ReadonlyMap<string, SourceResponse>,
+): readonly SourceResponse[] {
+	return sources.flatMap((source) => responses.get(source.id) ?? []);
 }

@@ -14,8 +14,8 @@ export function findExecutable(name: string, path: string | undefined, platform 
 		if (!existsSync(name)) throw new DiscoError("COMMAND_NOT_FOUND", `command ${name}: no such file`);
 		throw new DiscoError("COMMAND_NOT_EXECUTABLE", `command ${name}: it is not executable${startAdvice(name, path)}`);
 	}
-	for (const folder of (path ?? "").split(delimiter)) {
-		const file = join(folder === "" ? "." : folder, name);
+	for (const dir of (path ?? "").split(delimiter)) {
+		const file = join(dir === "" ? "." : dir, name);
 		if (isExecutable(file)) return file.includes("/") ? file : `./${file}`;
 	}
 	throw new DiscoError("COMMAND_NOT_FOUND", `command ${name}: not found in PATH${startAdvice(name, path)}`);
@@ -24,10 +24,10 @@ export function findExecutable(name: string, path: string | undefined, platform 
 /** Finds a command on Windows, which also tries the extensions in PATHEXT, and searches the current folder first. */
 function findOnWindows(name: string, path: string | undefined): string {
 	const endings = ["", ...(process.env["PATHEXT"] ?? ".COM;.EXE;.BAT;.CMD").split(";")];
-	const folders = /[\\/]/.test(name) ? [""] : [".", ...(path ?? "").split(delimiter)];
-	for (const folder of folders) {
+	const dirs = /[\\/]/.test(name) ? [""] : [".", ...(path ?? "").split(delimiter)];
+	for (const dir of dirs) {
 		for (const ending of endings) {
-			const file = folder === "" ? name + ending : join(folder, name + ending);
+			const file = dir === "" ? name + ending : join(dir, name + ending);
 			if (/\.[^\\/.]+$/.test(file) && existsSync(file)) return file;
 		}
 	}

@@ -10,8 +10,8 @@ import { outcome } from "../test/support/programs.ts";
 import type { Variables } from "./environment.ts";
 import { formatVariables, type VariableFormat, variableFormats } from "./format.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-env-format-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-env-format-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 /** Values that are known to cause problems in some program. */
 const nasty = [
@@ -48,7 +48,7 @@ function writable(values: readonly string[], format: VariableFormat): Map<string
 }
 
 function viaShell(shell: string, variables: Variables): Record<string, string> {
-	const file = join(folder, "sh.env");
+	const file = join(dir, "sh.env");
 	writeFileSync(file, formatVariables(variables, "shell"));
 	const dump = "process.stdout.write(JSON.stringify(process.env))";
 	const out = execFileSync(shell, ["-c", `. ${file}; exec ${process.execPath} -e '${dump}'`], { env: { SHLVL: "2" } });
@@ -67,8 +67,8 @@ test.each(["/bin/sh", "/bin/bash"])("%s reads every value back", (shell) => {
 
 test("a shell can get bytes that are not UTF-8", () => {
 	const bytes = Uint8Array.of(0xff, 0x27, 0xfe, 0x0a, 0x80);
-	writeFileSync(join(folder, "bytes.env"), formatVariables(new Map([["B", bytes]]), "shell"));
-	const script = `. ${join(folder, "bytes.env")}; printf %s "$B"`;
+	writeFileSync(join(dir, "bytes.env"), formatVariables(new Map([["B", bytes]]), "shell"));
+	const script = `. ${join(dir, "bytes.env")}; printf %s "$B"`;
 	expect(spawnSync("/bin/sh", ["-c", script]).stdout).toEqual(Buffer.from(bytes));
 });
 
@@ -93,7 +93,7 @@ test("docker's --env-file reads back every value that is not refused", async () 
 	const values = [...nasty, ...fc.sample(text, { numRuns: 200, seed: 7 })];
 	const variables = writable(values, "docker");
 	expect(values.filter((value) => !value.includes("\n")).length).toBe(variables.size);
-	const file = join(folder, "docker.env");
+	const file = join(dir, "docker.env");
 	writeFileSync(file, formatVariables(variables, "docker"));
 	// The real command line of docker reads the file. This server records what it would send to an engine.
 	let sent: { Env: readonly string[] } | undefined;
@@ -109,10 +109,10 @@ test("docker's --env-file reads back every value that is not refused", async () 
 				response.end(created ? '{"Id":"0123456789ab","Warnings":[]}' : "OK");
 			});
 	});
-	const socket = join(folder, "engine.sock");
+	const socket = join(dir, "engine.sock");
 	await new Promise<void>((resolve) => void engine.listen(socket, resolve));
 	try {
-		const env = { DOCKER_HOST: `unix://${socket}`, DOCKER_CONFIG: folder };
+		const env = { DOCKER_HOST: `unix://${socket}`, DOCKER_CONFIG: dir };
 		const result = await outcome("docker", ["create", "--env-file", file, "image"], { env });
 		expect(result).toMatchObject({ exitCode: 0 });
 	} finally {
@@ -131,9 +131,9 @@ describe("systemd", () => {
 		const values = [...nasty, ...fc.sample(text, { numRuns: 200, seed: 7 })];
 		// The code that replaces variables also treats an empty value as an error.
 		const variables = named(values.filter((value) => !value.includes("$") && value !== ""));
-		mkdirSync(join(folder, "environment.d"));
-		writeFileSync(join(folder, "environment.d/x.conf"), formatVariables(variables, "systemd"));
-		const out = execFileSync(generator, { env: { XDG_CONFIG_HOME: folder, HOME: folder } }).toString("utf8");
+		mkdirSync(join(dir, "environment.d"));
+		writeFileSync(join(dir, "environment.d/x.conf"), formatVariables(variables, "systemd"));
+		const out = execFileSync(generator, { env: { XDG_CONFIG_HOME: dir, HOME: dir } }).toString("utf8");
 		// The program prints NAME=VALUE, or NAME="..." with escapes as in C.
 		const read = [...out.matchAll(/^(V\d+)=(?:"((?:[^"\\]|\\.)*)"|(.*))$/gm)].map(
 			([, name = "", quoted, bare = ""]) => [name, quoted === undefined ? bare : unescaped(quoted)] as const,

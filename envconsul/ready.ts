@@ -53,7 +53,7 @@ export async function untilReady(
 	while (!signal.aborted) {
 		const restMs = deadlineMs - clock.monotonicMs();
 		if (restMs <= 0) return false;
-		if (await (probe.kind === "tcp" ? connects : answers)(probe, Math.min(restMs, attemptMs))) return !signal.aborted;
+		if (await (probe.kind === "tcp" ? connects : responses)(probe, Math.min(restMs, attemptMs))) return !signal.aborted;
 		await backoff.wait(clock, signal);
 	}
 	return false;
@@ -71,7 +71,7 @@ function connects(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
 	});
 }
 
-async function answers(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
+async function responses(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
 	// The module is loaded only when it is needed, because that takes about 15 ms. The certificate is not checked, because the
 	// probe only tests whether the child answers.
 	const request = probe.url.startsWith("https:")

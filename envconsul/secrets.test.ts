@@ -8,8 +8,8 @@ import { parseSecret } from "./source.ts";
 
 function variables(block: Parameters<typeof parseSecret>[0], json: string, textsOnly = false) {
 	const secret = { Data: parseExactJson(json) } as Secret;
-	const answer = { kind: "secret", source: parseSecret(block, { STAGE: "prod" }), secret, version: "" } as const;
-	return Object.fromEntries(environmentFrom([answer], { sanitize: false, upcase: false, textsOnly }));
+	const response = { kind: "secret", source: parseSecret(block, { STAGE: "prod" }), secret, version: "" } as const;
+	return Object.fromEntries(environmentFrom([response], { sanitize: false, upcase: false, textsOnly }));
 }
 
 test("values that are not strings become their JSON text, except with -compat", () => {

@@ -5,7 +5,7 @@ import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { hiddenEntriesLog } from "../lib/tools/hidden-entries.ts";
 import { announcedState, nameOf } from "./announcement.ts";
 import type { Config } from "./config.ts";
-import { answeredSources, type SourceAnswer } from "./environment.ts";
+import { answeredSources, type SourceResponse } from "./environment.ts";
 import { watchSecrets } from "./watch-secrets.ts";
 import { type SourceWatcher, watchSources } from "./watch-sources.ts";
 
@@ -15,14 +15,14 @@ export interface Session {
 	 * Returns the answers; undefined until every source has answered. Without sources it always returns undefined (as recorded
 	 * from envconsul).
 	 */
-	answers(): readonly SourceAnswer[] | undefined;
+	answers(): readonly SourceResponse[] | undefined;
 	/**
 	 * Returns whether a source could not be read and not all sources have answered yet, so that the cache or the defaults can be
 	 * used.
 	 */
 	troubled(): boolean;
 	/** Returns the answers of Vault; undefined until it has answered for every secret. */
-	secretAnswers(): readonly SourceAnswer[] | undefined;
+	secretAnswers(): readonly SourceResponse[] | undefined;
 	close(): void;
 }
 
@@ -37,7 +37,7 @@ export function openSession(options: {
 	readonly logger: Logger;
 	readonly secrets: ProcessSecrets;
 	/** Called when a secret was replaced, with the monotonic time at which the previous one stops working. */
-	readonly onReplaced: (formerEndMs: number) => void;
+	readonly onReplaced: (previousEndMs: number) => void;
 	readonly matters: () => boolean;
 	/** Returns why the current variables are not applied, if that has failed. */
 	readonly problem: () => string | undefined;
@@ -55,12 +55,12 @@ export function openSession(options: {
 		}
 		options.onFailure(error);
 	};
-	const answers = new Map<string, SourceAnswer>();
+	const responses = new Map<string, SourceResponse>();
 	let latest: { readonly atMs: number; readonly cause: string } | undefined;
 	const tool = {
 		name: "disco-env",
 		version: async () => (await import("../lib/version.ts")).version,
-		state: () => announcedState(config, answers, latest, options.problem()),
+		state: () => announcedState(config, responses, latest, options.problem()),
 	};
 	const client: Client = createClient({
 		...config.client,
@@ -70,7 +70,7 @@ export function openSession(options: {
 	});
 	let trouble = false;
 	const answered = () => {
-		const all = answeredSources(config.sources, answers);
+		const all = answeredSources(config.sources, responses);
 		return all.length > 0 && all.length === config.sources.length ? all : undefined;
 	};
 	const touchIfItMatters = () => {
@@ -82,9 +82,9 @@ export function openSession(options: {
 	};
 	const quiescence = createQuiescence(config.once ? undefined : config.wait, options.clock, options.onChange);
 	const hasToken = Boolean(config.client.token ?? config.client.tokenFile);
-	const onAnswer = (id: string, answer: SourceAnswer) => {
-		answers.set(id, answer);
-		latest = { atMs: options.clock.nowMs(), cause: nameOf(answer.source) };
+	const onAnswer = (id: string, response: SourceResponse) => {
+		responses.set(id, response);
+		latest = { atMs: options.clock.nowMs(), cause: nameOf(response.source) };
 		touchIfItMatters();
 	};
 	const onTrouble = () => {
@@ -96,9 +96,9 @@ export function openSession(options: {
 	const secretWatcher = watchSecrets({
 		config,
 		secrets: options.secrets,
-		onAnswer(answer, formerEndMs) {
-			if (formerEndMs !== undefined) options.onReplaced(formerEndMs);
-			onAnswer(answer.source.id, answer);
+		onAnswer(response, previousEndMs) {
+			if (previousEndMs !== undefined) options.onReplaced(previousEndMs);
+			onAnswer(response.source.id, response);
 		},
 		onTrouble,
 		onFailure,
@@ -117,7 +117,7 @@ export function openSession(options: {
 		answers: answered,
 		troubled: () => trouble && answered() === undefined,
 		secretAnswers() {
-			const all = answeredSources(secretSources, answers);
+			const all = answeredSources(secretSources, responses);
 			return all.length === secretSources.length ? all : undefined;
 		},
 		close() {

@@ -3,7 +3,7 @@ import { createLogger } from "../lib/log/index.ts";
 import { nodeClock } from "../lib/node/clock.ts";
 import { parseCommandLine } from "./command-line.ts";
 import { configFrom } from "./config.ts";
-import type { SourceAnswer } from "./environment.ts";
+import type { SourceResponse } from "./environment.ts";
 import type { Session } from "./session.ts";
 import { wantedFrom } from "./wanted.ts";
 
@@ -15,8 +15,8 @@ function sessionWith(keys: readonly string[], compat: boolean): Session {
 	const source = configWith(compat).sources[0];
 	if (source?.kind !== "prefix") throw new Error("no prefix");
 	const pairs = keys.map((key) => ({ key: `app/${key}`, value: Buffer.from("v"), modifyIndex: 1 }));
-	const answers: readonly SourceAnswer[] = [{ kind: "prefix", source, pairs }];
-	return { answers: () => answers, secretAnswers: () => [], troubled: () => false, close() {} };
+	const responses: readonly SourceResponse[] = [{ kind: "prefix", source, pairs }];
+	return { answers: () => responses, secretAnswers: () => [], troubled: () => false, close() {} };
 }
 
 test("a key with an equals sign does not become another variable, and is logged once", () => {

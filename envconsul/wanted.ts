@@ -54,8 +54,8 @@ export function wantedFrom(own: Variables, logger: Logger): WantedSource {
 		return wrong.length === 0 ? variables : new Map([...variables].filter(([name]) => !name.includes("=")));
 	};
 	return (session, config) => {
-		const answers = session?.answers();
-		const sources = answers && environmentFrom(answers, config.names);
+		const responses = session?.answers();
+		const sources = responses && environmentFrom(responses, config.names);
 		const read = sources ?? (session?.troubled() === true ? fallback(session, config) : undefined);
 		if (read === undefined) return undefined;
 		const { pristine, filter } = config;
@@ -68,13 +68,13 @@ export function wantedFrom(own: Variables, logger: Logger): WantedSource {
 			child: config.compat ? child : withoutEquals(child),
 			given: withDefaults(config.defaults),
 			sources:
-				answers && config.cachePath !== undefined
+				responses && config.cachePath !== undefined
 					? environmentFrom(
-							answers.filter(({ source }) => isCached(source, config)),
+							responses.filter(({ source }) => isCached(source, config)),
 							config.names,
 						)
 					: sources,
-			version: answers === undefined ? "" : versionOf(answers),
+			version: responses === undefined ? "" : versionOf(responses),
 		};
 	};
 }

@@ -3,15 +3,15 @@ import type { DiscoError } from "../lib/errors.ts";
 import type { ProcessSecrets } from "../lib/secrets/process-secrets.ts";
 import { type Secret, versionedData } from "../lib/secrets/request.ts";
 import type { Config } from "./config.ts";
-import type { SecretAnswer } from "./environment.ts";
+import type { SecretResponse } from "./environment.ts";
 import type { SecretSource } from "./source.ts";
 import type { SourceWatcher } from "./watch-sources.ts";
 
 interface Options {
 	readonly config: Pick<Config, "sources" | "cachesSecrets">;
 	readonly secrets: Pick<ProcessSecrets, "follow">;
-	/** `formerEndMs` is the monotonic time at which the previous secret stops working, if it does. */
-	readonly onAnswer: (answer: SecretAnswer, formerEndMs: number | undefined) => void;
+	/** `previousEndMs` is the monotonic time at which the previous secret stops working, if it does. */
+	readonly onAnswer: (response: SecretResponse, previousEndMs: number | undefined) => void;
 	/** Called when Vault does not answer and the cache may have the secrets. */
 	readonly onTrouble: () => void;
 	readonly onFailure: (error: DiscoError) => void;
@@ -35,13 +35,13 @@ function follow(source: SecretSource, { config, secrets, onAnswer, onTrouble, on
 	const troubled = (error: DiscoError) => {
 		if (config.cachesSecrets && error.retryable) onTrouble();
 	};
-	const onValue = (value: unknown, formerEndMs: number | undefined) => {
+	const onValue = (value: unknown, previousEndMs: number | undefined) => {
 		const secret = value as Secret | null;
 		// Each program has its own leases, so only the changes of static secrets are the same for all of them.
-		if (last !== undefined && formerEndMs === undefined && !isDeepStrictEqual(last?.Data, secret?.Data)) changes++;
+		if (last !== undefined && previousEndMs === undefined && !isDeepStrictEqual(last?.Data, secret?.Data)) changes++;
 		last = secret;
 		const version = (secret && versionedData(secret)?.version) ?? changes;
-		onAnswer({ kind: "secret", source, secret, version: JSON.stringify(version) }, formerEndMs);
+		onAnswer({ kind: "secret", source, secret, version: JSON.stringify(version) }, previousEndMs);
 	};
 	const failed = (error: DiscoError) => {
 		troubled(error);

@@ -5,7 +5,7 @@ import type { DiscoError } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import { createRefusals } from "../lib/tools/refusals.ts";
 import type { Config } from "./config.ts";
-import type { Pair, SourceAnswer } from "./environment.ts";
+import type { Pair, SourceResponse } from "./environment.ts";
 import { chooseInstance, type Instance } from "./service-links.ts";
 import type { AgentSource, KeySource, LinksSource, PrefixSource, ServiceSource } from "./source.ts";
 
@@ -27,7 +27,7 @@ export function watchSources(options: {
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
-	readonly onAnswer: (id: string, answer: SourceAnswer) => void;
+	readonly onAnswer: (id: string, response: SourceResponse) => void;
 	/** Called after each failed read that will be repeated. */
 	readonly onTrouble: () => void;
 	readonly onFailure: (error: DiscoError) => void;
@@ -39,7 +39,7 @@ export function watchSources(options: {
 		let answered = false;
 		let wasEmpty = false;
 		let instance: Instance | undefined;
-		const answers = watch((query) => readSource(options.client, source, query, config.maxStaleMs), {
+		const responses = watch((query) => readSource(options.client, source, query, config.maxStaleMs), {
 			clock,
 			random,
 			signal: closing.signal,
@@ -64,9 +64,9 @@ export function watchSources(options: {
 				return "retry";
 			},
 		});
-		for await (const { value } of answers) {
+		for await (const { value } of responses) {
 			refusals.answered(source.id);
-			let answer: SourceAnswer;
+			let response: SourceResponse;
 			if (value.kind === "entries") {
 				const chosen = chooseInstance(value.entries, instance);
 				if (chosen === undefined) {
@@ -74,16 +74,16 @@ export function watchSources(options: {
 					continue;
 				}
 				instance = chosen;
-				answer = { kind: "links", source: value.source, instance };
-			} else answer = value;
-			if (answer.kind === "prefix" && !isOptional(source) && !config.compat) {
+				response = { kind: "links", source: value.source, instance };
+			} else response = value;
+			if (response.kind === "prefix" && !isOptional(source) && !config.compat) {
 				// Keys that end in a slash are folders, which do not become variables.
-				const isEmpty = answer.pairs.every(({ key }) => key.endsWith("/"));
-				if (isEmpty && !wasEmpty) logger.warn(emptyPrefixText(answer.source));
+				const isEmpty = response.pairs.every(({ key }) => key.endsWith("/"));
+				if (isEmpty && !wasEmpty) logger.warn(emptyPrefixText(response.source));
 				wasEmpty = isEmpty;
 			}
 			answered = true;
-			options.onAnswer(source.id, answer);
+			options.onAnswer(source.id, response);
 			if (config.once) return;
 		}
 	};
@@ -115,8 +115,8 @@ async function readSource(
 	source: AgentSource,
 	query: { readonly index: number; readonly waitMs: number; readonly signal: AbortSignal },
 	maxStaleMs: number,
-): Promise<ReadResult<SourceAnswer | Entries>> {
-	const read = async (consistency: "stale" | "default"): Promise<ReadResult<SourceAnswer | Entries>> => {
+): Promise<ReadResult<SourceResponse | Entries>> {
+	const read = async (consistency: "stale" | "default"): Promise<ReadResult<SourceResponse | Entries>> => {
 		const options = {
 			...query,
 			consistency,
@@ -134,24 +134,24 @@ async function readSource(
 		}
 	};
 	if (maxStaleMs <= 0) return read("default");
-	const answer = await read("stale");
-	return answer.lastContactMs > maxStaleMs ? read("default") : answer;
+	const response = await read("stale");
+	return response.lastContactMs > maxStaleMs ? read("default") : response;
 }
 
 type Query = Parameters<Client["kv"]["list"]>[1];
 
-async function readPrefix(client: Client, source: PrefixSource, query: Query): Promise<ReadResult<SourceAnswer>> {
-	const answer = await client.kv.list(source.prefix, query);
-	return { ...answer, value: { kind: "prefix", source, pairs: answer.value.map(pairOf) } };
+async function readPrefix(client: Client, source: PrefixSource, query: Query): Promise<ReadResult<SourceResponse>> {
+	const response = await client.kv.list(source.prefix, query);
+	return { ...response, value: { kind: "prefix", source, pairs: response.value.map(pairOf) } };
 }
 
 function pairOf(pair: KvPair): Pair {
 	return { key: pair.Key, value: kvBytes(pair), modifyIndex: pair.ModifyIndex };
 }
 
-async function readKey(client: Client, source: KeySource, query: Query): Promise<ReadResult<SourceAnswer>> {
-	const answer = await client.kv.get(source.key, query);
-	return { ...answer, value: { kind: "key", source, pair: answer.value && pairOf(answer.value) } };
+async function readKey(client: Client, source: KeySource, query: Query): Promise<ReadResult<SourceResponse>> {
+	const response = await client.kv.get(source.key, query);
+	return { ...response, value: { kind: "key", source, pair: response.value && pairOf(response.value) } };
 }
 
 /** The healthy instances of a service, from which one is chosen. */
@@ -162,19 +162,19 @@ interface Entries {
 }
 
 async function readInstances(client: Client, source: LinksSource, query: Query): Promise<ReadResult<Entries>> {
-	const answer = await client.health.service(source.name, {
+	const response = await client.health.service(source.name, {
 		...query,
 		passing: true,
 		...(source.tag === undefined ? {} : { tags: [source.tag] }),
 	});
-	return { ...answer, value: { kind: "entries", source, entries: answer.value } };
+	return { ...response, value: { kind: "entries", source, entries: response.value } };
 }
 
-async function readService(client: Client, source: ServiceSource, query: Query): Promise<ReadResult<SourceAnswer>> {
-	const answer = await client.catalog.service(source.name, {
+async function readService(client: Client, source: ServiceSource, query: Query): Promise<ReadResult<SourceResponse>> {
+	const response = await client.catalog.service(source.name, {
 		...query,
 		...(source.tag === undefined ? {} : { tags: [source.tag] }),
 		...(source.near === undefined ? {} : { near: source.near }),
 	});
-	return { ...answer, value: { kind: "service", source, instances: answer.value } };
+	return { ...response, value: { kind: "service", source, instances: response.value } };
 }

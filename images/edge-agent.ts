@@ -3,9 +3,9 @@ import { type Client, createClient, isClientError } from "../client/index.ts";
 import { balancersOf, mergeRoutes } from "../lib/routes/index.ts";
 import { agentAddress } from "./child.ts";
 
-export const agentFolder = "/data/agent";
+export const agentDir = "/data/agent";
 /** The files that `disco cluster init` and `join` write (docs/operate/secure-a-cluster.md). The identity is written last. */
-export const clusterFile = (name: string) => `${agentFolder}/cluster/${name}`;
+export const clusterFile = (name: string) => `${agentDir}/cluster/${name}`;
 const identityFile = clusterFile("identity.json");
 
 const timeoutMs = 3_000;
@@ -36,10 +36,10 @@ export async function internalNames(): Promise<ReadonlySet<string>> {
 	return new Set(routes.flatMap(({ Address }) => /[\w.-]+\.internal(?![\w.-])/.exec(Address) ?? []));
 }
 
-async function ask<Answer>(
-	call: (client: Client, signal: AbortSignal) => Promise<Answer>,
+async function ask<Response>(
+	call: (client: Client, signal: AbortSignal) => Promise<Response>,
 	tokenName = "template.token",
-): Promise<Answer | undefined> {
+): Promise<Response | undefined> {
 	if (!hasIdentity()) return undefined;
 	const client = createClient({ address: agentAddress, tokenFile: clusterFile(tokenName) });
 	try {

@@ -19,7 +19,7 @@ import type { Fence } from "./haproxy/fence.ts";
 import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { handoverReason, type Program } from "./supervisor.ts";
 
-export const balancerFolder = "/data/balancer";
+export const balancerDir = "/data/balancer";
 
 interface Settings {
 	readonly env: Environment;
@@ -34,7 +34,7 @@ interface Settings {
 }
 
 /** Error: `EDGE_NOT_ADMITTED`. */
-export function balancerCommand(folder: string): readonly string[] {
+export function balancerCommand(dir: string): readonly string[] {
 	const [token, key] = [clusterFile("balancer.token"), clusterFile("routes.key")];
 	if (!existsSync(token) || !existsSync(key)) {
 		throw new DiscoError(
@@ -42,7 +42,7 @@ export function balancerCommand(folder: string): readonly string[] {
 			"this machine got no token for its balancer; join a cluster of disco-edge init whose servers are all newer than 0.2.0, with an empty volume and a token without -no-balancer",
 		);
 	}
-	return ["disco-template", "balancer", `-data-dir=${folder}`, `-key-file=${key}`, `-consul-token-file=${token}`];
+	return ["disco-template", "balancer", `-data-dir=${dir}`, `-key-file=${key}`, `-consul-token-file=${token}`];
 }
 
 /** Returns the balancer of disco-edge. Its HAProxy is a child of this process, and keeps serving however the balancer ends. */
@@ -102,7 +102,7 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 
 /** It runs as root, because it tries ports 80 and 443. Its options cannot change, so it has no reload signal. */
 function startBalancer({ env, level }: Settings, start: EdgeStart): ChildProcess {
-	return startChild([...balancerCommand(balancerFolder), "-reload-signal="], {
+	return startChild([...balancerCommand(balancerDir), "-reload-signal="], {
 		env: {
 			CONSUL_TEMPLATE_LOG_LEVEL: level,
 			...env,

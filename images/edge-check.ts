@@ -5,7 +5,7 @@ import { dockerAddress } from "../registrator/docker/address.ts";
 import { connectDocker } from "../registrator/docker/events.ts";
 import { type ChildOptions, childEnded, startChild, userOf } from "./child.ts";
 import { hasIdentity } from "./edge-agent.ts";
-import { balancerCommand, balancerFolder } from "./edge-balancer.ts";
+import { balancerCommand, balancerDir } from "./edge-balancer.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
 import { checkDroppedVariables } from "./handover/dropped-variables.ts";
 
@@ -33,7 +33,7 @@ export async function checkEdge(
 	if (!hasIdentity()) return;
 	mkdirSync(scratch, { recursive: true, mode: 0o700 });
 	try {
-		const saved = `${balancerFolder}/routes.json`;
+		const saved = `${balancerDir}/routes.json`;
 		const hasRoutes = existsSync(saved);
 		if (hasRoutes) copyFileSync(saved, `${scratch}/routes.json`);
 		const rendering = ["-dry", hasRoutes ? "-once" : "-parse-only", "-log-level=error"];

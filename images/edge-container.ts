@@ -8,7 +8,7 @@ import { tryFlock } from "../lib/process/flock.ts";
 import { version } from "../lib/version.ts";
 import { accepts, agentListens, type Environment } from "./child.ts";
 import { edgePrograms } from "./edge.ts";
-import { agentFolder } from "./edge-agent.ts";
+import { agentDir } from "./edge-agent.ts";
 import { checkEdge } from "./edge-check.ts";
 import { edgeSettings, storeMode } from "./edge-settings.ts";
 import { containerId } from "./handover/history.ts";
@@ -19,7 +19,7 @@ import { nodeHaproxySystem } from "./haproxy/system.ts";
 import { agentProblem, endedProbe, haproxyProblem, serveHealth } from "./health.ts";
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
-const folder = "/data/handover";
+const dir = "/data/handover";
 /** The Dockerfile gives the same path to the health check. Each container has its own /dev, which is writable even with --read-only. */
 const healthSocket = "/dev/disco-health.sock";
 /** A new container gives up if its HAProxy does not listen after this time. */
@@ -36,7 +36,7 @@ export class EdgeContainer {
 	readonly #env: Environment;
 	readonly #log: (line: string) => void;
 	readonly #id = containerId(readFileSync("/proc/self/mountinfo", "utf8"));
-	readonly #haproxies = new HaproxyProcesses(`${folder}/master-${this.#id}`, {
+	readonly #haproxies = new HaproxyProcesses(`${dir}/master-${this.#id}`, {
 		client: nodeHaproxyClient,
 		system: nodeHaproxySystem,
 		log: (line) => this.#log(line),
@@ -55,7 +55,7 @@ export class EdgeContainer {
 		const turns = new Turns({
 			id: this.#id,
 			network: readlinkSync("/proc/self/ns/net"),
-			folder,
+			dir,
 			haproxies: this.#haproxies,
 			check: (previous) => this.#check(previous),
 			serve: (turn) => this.#serve(turn),
@@ -68,7 +68,7 @@ export class EdgeContainer {
 	}
 
 	async #check(previous?: string): Promise<void> {
-		await checkEdge(edgeSettings(this.#args, this.#env), `${folder}/check-${this.#id}`, previous, this.#log);
+		await checkEdge(edgeSettings(this.#args, this.#env), `${dir}/check-${this.#id}`, previous, this.#log);
 	}
 
 	async #serve(turn: Turn): Promise<void> {
@@ -97,7 +97,7 @@ export class EdgeContainer {
 		};
 		if ((await start()) !== "upgrade") await takeCharge();
 		// After a reboot, no agent may use the statuses from before it.
-		if ((await start()) === "fresh") rmSync(`${agentFolder}/${handedChecksFile}`, { force: true });
+		if ((await start()) === "fresh") rmSync(`${agentDir}/${handedChecksFile}`, { force: true });
 
 		const fence = new Fence({
 			clock: nodeClock,
@@ -136,11 +136,11 @@ export class EdgeContainer {
 
 	/** Releases up to 0.3.0 do not take turns, but their agent locks its folder. */
 	async #awaitOlderRelease(stop: AbortSignal): Promise<void> {
-		for (let attempt = 0; existsSync(agentFolder) && !stop.aborted; attempt++) {
-			const lock = await tryFlock(agentFolder);
+		for (let attempt = 0; existsSync(agentDir) && !stop.aborted; attempt++) {
+			const lock = await tryFlock(agentDir);
 			if (typeof lock === "number") closeSync(lock);
 			// Without the system's locks, the agent's own file and its port show that it runs.
-			const runs = lock === undefined && existsSync(`${agentFolder}/lock`) && (await agentListens());
+			const runs = lock === undefined && existsSync(`${agentDir}/lock`) && (await agentListens());
 			if (lock !== "taken" && !runs) return;
 			// The agent of a killed container may outlive its process 1 for a moment.
 			if (attempt === 3) {

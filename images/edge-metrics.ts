@@ -47,18 +47,18 @@ export async function serveMetrics({ host, port, prefix, log }: Settings, stop: 
 }
 
 async function readAll(prefix: string): Promise<readonly MetricFamily[]> {
-	const answers = await Promise.allSettled(
+	const responses = await Promise.allSettled(
 		Object.values(programs).map((name) => readMetrics(metricsSocket(prefix, name))),
 	);
 	const merged = new Map<string, MetricFamily>();
 	const up = Object.keys(programs).map((program, at) => {
-		const answer = answers[at];
-		for (const family of answer?.status === "fulfilled" ? answer.value : []) {
+		const response = responses[at];
+		for (const family of response?.status === "fulfilled" ? response.value : []) {
 			const own = Object.hasOwn(processMetrics, family.name) && { program };
 			const points = family.points.map(({ labels, value }) => ({ labels: { ...labels, ...own }, value }));
 			merged.set(family.name, { ...family, points: [...(merged.get(family.name)?.points ?? []), ...points] });
 		}
-		return { labels: { program }, value: Number(answer?.status === "fulfilled") };
+		return { labels: { program }, value: Number(response?.status === "fulfilled") };
 	});
 	return [...merged.values(), ...familiesOf(edgeMetrics, { disco_edge_program_up: up })];
 }

@@ -29,8 +29,8 @@ it("gives the URLs only to the agent, and treats empty variables as missing", ()
 });
 
 it("reads a program's metrics until it stops", async () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-metrics-"));
-	const path = join(folder, "a.sock");
+	const dir = mkdtempSync(join(tmpdir(), "disco-metrics-"));
+	const path = join(dir, "a.sock");
 	const families = [
 		{ name: "a", type: "gauge", help: "", points: [{ labels: { a: "ü" }, value: Number.NaN }] },
 	] as const;
@@ -38,5 +38,5 @@ it("reads a program's metrics until it stops", async () => {
 	expect(await readMetrics(path)).toEqual(families);
 	stop();
 	await expect(readMetrics(path)).rejects.toThrow("ENOENT");
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });

@@ -11,7 +11,7 @@ import { type Environment, userOf } from "./child.ts";
 import type { Program } from "./supervisor.ts";
 
 const uiFile = "/data/edge-ui";
-const socketsFolder = "/data/metrics";
+const socketsDir = "/data/metrics";
 const metaLengthMax = 512;
 const clusterPorts = [8300, 8301, 8302, 8303, 8500, 8600];
 
@@ -38,7 +38,7 @@ export function edgeMonitoring(given: Environment): Monitoring {
 		[`route_request_header_${outsideHeader.replaceAll("-", "_")}`]: "1",
 	};
 	// During an upgrade, two containers use the volume.
-	const prefix = `${socketsFolder}/${Date.now()}-`;
+	const prefix = `${socketsDir}/${Date.now()}-`;
 	return {
 		env: { ...env, ...(metrics && { DISCO_METRICS_SOCKETS: prefix }) },
 		agentEnv: { DISCO_NOTIFY },
@@ -52,7 +52,7 @@ export function edgeMonitoring(given: Environment): Monitoring {
 				});
 			}
 			if (metrics !== undefined) {
-				createSocketsFolder();
+				createSocketsDir();
 				tools.push({
 					name: "metrics page",
 					run: async (stop) => (await import("./edge-metrics.ts")).serveMetrics({ ...metrics, prefix, log }, stop),
@@ -64,10 +64,10 @@ export function edgeMonitoring(given: Environment): Monitoring {
 }
 
 /** The agent can create its socket there, but cannot replace those of root. */
-function createSocketsFolder(): void {
-	mkdirSync(socketsFolder, { recursive: true, mode: 0o700 });
-	chownSync(socketsFolder, -1, userOf("disco").gid);
-	chmodSync(socketsFolder, 0o1770);
+function createSocketsDir(): void {
+	mkdirSync(socketsDir, { recursive: true, mode: 0o700 });
+	chownSync(socketsDir, -1, userOf("disco").gid);
+	chmodSync(socketsDir, 0o1770);
 }
 
 function allowedClients(text = ""): string {

@@ -7,7 +7,7 @@ const docker = {
 	eth0: [{ address: "203.0.113.9" }],
 };
 const interfaces = { ...docker, eth1: [{ address: "10.0.0.1" }] };
-const plan = (line: string, former?: EdgeMode) => edgePlan(line.split(" ").filter(Boolean), former, interfaces);
+const plan = (line: string, previous?: EdgeMode) => edgePlan(line.split(" ").filter(Boolean), previous, interfaces);
 
 test.each<[string, EdgeMode | undefined, string]>([
 	["", undefined, "cluster init -balancers -bind=127.0.0.1"],
@@ -16,8 +16,8 @@ test.each<[string, EdgeMode | undefined, string]>([
 	["init", "join", "cluster join -bind=10.0.0.1"],
 	["join disco-join-1-x -advertise 10.0.0.9", undefined, "cluster join -advertise 10.0.0.9"],
 	["disco cluster join disco-join-1-x", undefined, "cluster join -bind=10.0.0.1"],
-])("disco-edge %s with the data of %s", (line, former, wanted) => {
-	const { agentArgs, joinToken } = plan(line, former);
+])("disco-edge %s with the data of %s", (line, previous, wanted) => {
+	const { agentArgs, joinToken } = plan(line, previous);
 	expect(agentArgs.join(" ")).toBe(wanted);
 	expect(joinToken).toBe(/disco-join\S+/.exec(line)?.[0]);
 });

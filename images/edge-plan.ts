@@ -25,10 +25,10 @@ These lines install disco, disco-template, disco-env and disco-registrator on th
   disco login -docker
 `;
 
-/** Decides how the agent runs. `former` is the mode of the data in the volume, and `lastAddress` its address in the cluster. Error: `USAGE`. */
+/** Decides how the agent runs. `previous` is the mode of the data in the volume, and `lastAddress` its address in the cluster. Error: `USAGE`. */
 export function edgePlan(
 	given: readonly string[],
-	former: EdgeMode | undefined,
+	previous: EdgeMode | undefined,
 	interfaces: Interfaces,
 	lastAddress?: string,
 ): EdgePlan {
@@ -41,13 +41,13 @@ export function edgePlan(
 		);
 	}
 	const command = first === "init" || first === "join" ? first : undefined;
-	if (command === "join" && former !== undefined && former !== "join") {
+	if (command === "join" && previous !== undefined && previous !== "join") {
 		throw usage(
 			"the volume has the data of its own disco-edge; join with an empty volume, or use init on this machine",
 		);
 	}
 	// A member stays one without the word, because it would otherwise be cut off from its cluster.
-	const mode = former === "join" ? former : (command ?? former ?? "single");
+	const mode = previous === "join" ? previous : (command ?? previous ?? "single");
 	const joinToken = words.find((word) => word.startsWith("disco-join-"));
 	const options = words.slice(command === undefined ? 0 : 1).filter((word) => word !== joinToken);
 	const hasAddress = options.some((word) => /^--?(bind|advertise)(=|$)/.test(word));

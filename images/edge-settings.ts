@@ -5,7 +5,7 @@ import { writeFileAtomic } from "../lib/node/index.ts";
 import { edgeQuietVariable } from "../lib/process/edge-start.ts";
 import { parseDialects } from "../registrator/mapping/labels/index.ts";
 import type { Environment } from "./child.ts";
-import { agentFolder, hasIdentity } from "./edge-agent.ts";
+import { agentDir, hasIdentity } from "./edge-agent.ts";
 import { withLinkPort } from "./edge-link.ts";
 import { edgeLogLevel, isQuiet } from "./edge-log.ts";
 import { edgeMonitoring } from "./edge-monitoring.ts";
@@ -34,7 +34,7 @@ export function edgeSettings(args: readonly string[], given: Environment) {
 	// The option would override a level in the user's files.
 	const mayHaveLevel = agentArgs.some((arg) => /^--?(log-level|config-file|config-dir)/.test(arg));
 	const agentCommand = [
-		...["disco", ...agentArgs, ...monitoring.agentArgs, `-data-dir=${agentFolder}`],
+		...["disco", ...agentArgs, ...monitoring.agentArgs, `-data-dir=${agentDir}`],
 		...(mayHaveLevel ? [] : [`-log-level=${level}`]),
 		// A handover stops the agent with SIGINT, and also a client must then stay a member.
 		"-hcl=skip_leave_on_interrupt=true",

@@ -6,8 +6,8 @@ import type { SelfRestart } from "../registrator/outage/index.ts";
 import { agentListens, childProgram, smallNode, userOf } from "./child.ts";
 import { ContainerFeed } from "./container-feed.ts";
 import { containersFile } from "./containers-file.ts";
-import { agentFolder, hasIdentity, hasLeader, nodeName, ownAddress } from "./edge-agent.ts";
-import { balancerFolder, edgeBalancer } from "./edge-balancer.ts";
+import { agentDir, hasIdentity, hasLeader, nodeName, ownAddress } from "./edge-agent.ts";
+import { balancerDir, edgeBalancer } from "./edge-balancer.ts";
 import { edgeRegistrator } from "./edge-registrator.ts";
 import type { EdgeSettings } from "./edge-settings.ts";
 import type { Fence } from "./haproxy/fence.ts";
@@ -17,7 +17,7 @@ import { type Program, type Programs, whenReady } from "./supervisor.ts";
 /** While the previous HAProxy serves, the balancer waits this long for a leader. It then starts with the saved routes. */
 const leaderMs = 10_000;
 
-interface Surroundings {
+interface Dependencies {
 	/** Returns how a program has to start now. */
 	readonly start: () => Promise<EdgeStart>;
 	readonly haproxies: HaproxyProcesses;
@@ -28,21 +28,21 @@ interface Surroundings {
 }
 
 /** Returns the programs of the image disco-edge. Every user of the machine can reach the agent's port, so even a single agent is a secure cluster. */
-export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings): Programs {
+export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Programs {
 	const { env, labels, level, isNew, mode, agentCommand, agentEnv } = settings;
-	const { start, fence, selfRestart, log } = surroundings;
+	const { start, fence, selfRestart, log } = deps;
 	const user = userOf("disco");
-	mkdirSync(agentFolder, { recursive: true, mode: 0o700 });
-	chownSync(agentFolder, user.uid, user.gid);
+	mkdirSync(agentDir, { recursive: true, mode: 0o700 });
+	chownSync(agentDir, user.uid, user.gid);
 	if (isNew && existsSync("/data/raft"))
 		log("the volume has the data of another disco image, which disco-edge does not use");
 
-	mkdirSync(balancerFolder, { recursive: true, mode: 0o700 });
+	mkdirSync(balancerDir, { recursive: true, mode: 0o700 });
 	// A new agent has no name yet, but no containers either.
 	const owner = isNew ? "" : nodeName();
 	const containers = new ContainerFeed(owner)
 		.on("change", ({ services }) => fence.containersChanged(services))
-		.on("change", containersFile(`${balancerFolder}/${localContainersFile}`, log))
+		.on("change", containersFile(`${balancerDir}/${localContainersFile}`, log))
 		.on("confirmed", () => fence.confirmed());
 
 	const agent: Program = {
@@ -83,7 +83,7 @@ export function edgePrograms(settings: EdgeSettings, surroundings: Surroundings)
 				onListed,
 				log,
 			}),
-			whenReady(edgeBalancer({ ...surroundings, containers, env, level }), isBalancerDue, nodeClock),
+			whenReady(edgeBalancer({ ...deps, containers, env, level }), isBalancerDue, nodeClock),
 			...settings.monitoring.tools(log),
 		],
 	};

@@ -28,7 +28,7 @@ export interface Image extends Programs {
 	readonly probes: readonly Probe[];
 }
 
-interface Surroundings {
+interface Dependencies {
 	readonly clock: Clock;
 	readonly log: (line: string) => void;
 	readonly stop: AbortSignal;
@@ -46,7 +46,7 @@ const restartDelay = { firstMs: 500, maxMs: 15_000 };
  */
 export async function supervise(
 	{ agent, tools }: Programs,
-	{ clock, log, stop, failures }: Surroundings,
+	{ clock, log, stop, failures }: Dependencies,
 ): Promise<void> {
 	const keep = (program: Program, end: AbortSignal) => {
 		const backoff = new Backoff(restartDelay);
@@ -89,8 +89,8 @@ export async function waitFor<Value>(
 	stop: AbortSignal,
 ): Promise<Value | undefined> {
 	for (let pauseMs = 50; !stop.aborted; pauseMs = Math.min(pauseMs * 1.1, 1_000)) {
-		const answer = await ask();
-		if (answer && !stop.aborted) return answer;
+		const response = await ask();
+		if (response && !stop.aborted) return response;
 		await pause(pauseMs, clock, stop);
 	}
 	return undefined;

@@ -33,9 +33,9 @@ function examplesOf(text: string): Example[] {
 
 /** Returns a case of `disco-template test` with the page's sample data. */
 async function sampleCase(): Promise<SpecCase> {
-	const folder = mkdtempSync(join(tmpdir(), "disco-reference-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-reference-"));
 	try {
-		const file = join(folder, "sample.yaml");
+		const file = join(dir, "sample.yaml");
 		writeFileSync(
 			file,
 			`${/^```yaml\n([^`]*)/m.exec(page)?.[1]}template: { contents: x }\ncases: [{ name: sample }]\n`,
@@ -44,7 +44,7 @@ async function sampleCase(): Promise<SpecCase> {
 		if (sample === undefined) throw new Error("the sample data has no case");
 		return sample;
 	} finally {
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	}
 }
 

@@ -93,8 +93,8 @@ function runSeeds(program: string): Promise<void> {
 	});
 }
 
-const folder = mkdtempSync(join(tmpdir(), "disco-sim-"));
-const program = join(folder, "worker.mjs");
+const dir = mkdtempSync(join(tmpdir(), "disco-sim-"));
+const program = join(dir, "worker.mjs");
 // One file with plain functions is faster than the modules that tsx makes.
 await build({
 	entryPoints: [join(import.meta.dirname, "sim-seeds-worker.ts")],
@@ -113,7 +113,7 @@ try {
 	await Promise.all(Array.from({ length: jobs }, () => runSeeds(program)));
 } finally {
 	clearInterval(progress);
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 }
 console.log(`seeds            ${count} (${first} to ${first + count - 1})`);
 console.log(`violations       ${violations}`);

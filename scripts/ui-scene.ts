@@ -51,10 +51,10 @@ export interface Scene {
 
 /** Starts the servers at `NETWORK.1` to `.3`, and plays the changes. */
 export async function startScene(network: string): Promise<Scene> {
-	const folder = mkdtempSync(join(tmpdir(), "disco-scene-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-scene-"));
 	const servers = [1, 2, 3].map((number) => {
 		const role = number === 1 ? "-bootstrap" : `-retry-join=${network}.1`;
-		const args = ["-server", "-ui", role, "-retry-interval=500ms", `-data-dir=${join(folder, `${number}`)}`];
+		const args = ["-server", "-ui", role, "-retry-interval=500ms", `-data-dir=${join(dir, `${number}`)}`];
 		return new ClusterAgent(`fra-${number}`, `${network}.${number}`, [...args, "-hcl", settings]);
 	});
 	const { client, host } = servers[0] as ClusterAgent;
@@ -65,7 +65,7 @@ export async function startScene(network: string): Promise<Scene> {
 		await announcing;
 		for (const server of servers) server.client.close();
 		await Promise.all(servers.map((server) => server.end("SIGKILL")));
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	};
 	try {
 		for (const server of servers) server.start();
@@ -105,7 +105,7 @@ async function register(servers: readonly ClusterAgent[]): Promise<void> {
 /** The pauses spread the changes over the bars of a service. */
 async function play(servers: readonly ClusterAgent[]): Promise<void> {
 	const { client } = servers[0] as ClusterAgent;
-	const answer = async (id: string, status: "passing" | "warning" | "critical", text: string) => {
+	const response = async (id: string, status: "passing" | "warning" | "critical", text: string) => {
 		const { server = 1, address, port } = instances.find((each) => each.id === id) ?? {};
 		const output = `HTTP GET http://${address}:${port}/health: ${text}`;
 		await servers[server - 1]?.client.agent.updateCheck(id, { status, output });
@@ -117,17 +117,17 @@ async function play(servers: readonly ClusterAgent[]): Promise<void> {
 	await client.kv.put("app/web.json", '{\n  "port": 8080,\n  "workers": 8,\n  "log": "info"\n}\n', {
 		...{ author: "anna", note: "more workers for the sale" },
 	});
-	await answer("cart-2", "warning", "429 Too Many Requests Output: ");
-	await answer("api-4", "warning", "429 Too Many Requests Output: ");
+	await response("cart-2", "warning", "429 Too Many Requests Output: ");
+	await response("api-4", "warning", "429 Too Many Requests Output: ");
 	await sleep(500);
-	await answer("api-4", "passing", "200 OK Output: ok");
+	await response("api-4", "passing", "200 OK Output: ok");
 	await servers[2]?.end("SIGKILL");
 	await eventually("the removal", async () => (await client.catalog.service("scheduler")).value.length === 0, 90_000);
-	await answer("api-6", "critical", '503 Service Unavailable Output: {"status":"down","error":"cache is not ready"}');
+	await response("api-6", "critical", '503 Service Unavailable Output: {"status":"down","error":"cache is not ready"}');
 	await client.kv.put("service/payments/prod/DB_HOST", "10.0.0.6");
 	const exhausted =
 		"500 Internal Server Error Output: connection pool exhausted: postgres 10.0.0.6:5432 timeout after 5000ms";
-	for (const id of ["payments-1", "payments-2"]) await answer(id, "critical", exhausted);
+	for (const id of ["payments-1", "payments-2"]) await response(id, "critical", exhausted);
 	await sleep(500);
 	await client.kv.put("service/api/prod/DB_PASSWORD", "second-example");
 }

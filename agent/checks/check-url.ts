@@ -16,20 +16,20 @@ export function parseCheckUrl(given: string): URL {
 	const [, scheme] = /^([a-z][a-z0-9+.-]*):/i.exec(text) ?? [];
 	const isHttp = scheme !== undefined && /^https?$/i.test(scheme);
 	if (!isHttp) {
-		const hasAuthority = text.includes("://");
-		const advice = hasAuthority
+		const hasCa = text.includes("://");
+		const advice = hasCa
 			? "use http:// or https://"
 			: `write the scheme, too: http://${hideAddressSecrets(text).replace(/^\/+/, "")}`;
 		// `localhost:8080` would parse as the scheme "localhost". Naming that scheme would confuse users.
-		throw new CheckUrlError(`unsupported protocol scheme "${hasAuthority ? (scheme ?? "") : ""}"; ${advice}`);
+		throw new CheckUrlError(`unsupported protocol scheme "${hasCa ? (scheme ?? "") : ""}"; ${advice}`);
 	}
 	const rest = text.slice(scheme.length + 1);
 	if (!/^\/\/[^/?#\\]/.test(rest)) throw new CheckUrlError(`no Host in request URL; write ${scheme}://HOST:PORT/PATH`);
-	const authority = /^\/\/([^/?#]*)/.exec(rest)?.[1] ?? "";
-	const address = authority.slice(authority.lastIndexOf("@") + 1);
+	const ca = /^\/\/([^/?#]*)/.exec(rest)?.[1] ?? "";
+	const address = ca.slice(ca.lastIndexOf("@") + 1);
 	const whole = address.startsWith(":") ? text.replace(address, `localhost${address}`) : text;
 	if (URL.canParse(whole)) return new URL(whole);
-	throw new CheckUrlError(hostProblem(address, authority !== address));
+	throw new CheckUrlError(hostProblem(address, ca !== address));
 }
 
 function hostProblem(address: string, hasUser: boolean): string {

@@ -71,10 +71,10 @@ async function ask(
 				decodeResponse,
 				service,
 				{ deadline: Date.now() + (plan.timeoutMs || timeoutMsDefault) },
-				(error, answer) => {
+				(error, response) => {
 					signal.removeEventListener("abort", abort);
 					if (error !== null) reject(error);
-					else resolve(answer ?? "UNKNOWN");
+					else resolve(response ?? "UNKNOWN");
 				},
 			);
 			const abort = () => call.cancel();

@@ -37,7 +37,7 @@ interface Hop {
 	readonly body: string;
 }
 
-interface Answer {
+interface Response {
 	readonly response: IncomingMessage;
 	readonly body: AsyncIterable<unknown> | Iterable<unknown>;
 }
@@ -54,10 +54,10 @@ export const httpCheck: TlsProbe = async (plan, signal, own) => {
 		let hop: Hop = { url: parseCheckUrl(http.url), method, body: http.body };
 		for (let redirects = 0; ; redirects++) {
 			asked = hop.url;
-			const answer = await send(hop, http, { signal: limit, ...connectOptions(plan) }, own);
-			const next = http.disableRedirects ? undefined : redirected(hop, answer.response);
-			if (next === undefined) return await outcome(plan, method, answer);
-			answer.response.resume();
+			const response = await send(hop, http, { signal: limit, ...connectOptions(plan) }, own);
+			const next = http.disableRedirects ? undefined : redirected(hop, response.response);
+			if (next === undefined) return await outcome(plan, method, response);
+			response.response.resume();
 			if (redirects >= redirectsMax) throw new Error(`stopped after ${redirectsMax} redirects`);
 			hop = next;
 		}
@@ -87,7 +87,7 @@ function send(
 	http: NonNullable<ProbePlan["http"]>,
 	limits: { readonly signal: AbortSignal } & ReturnType<typeof connectOptions>,
 	own: OwnTls | undefined,
-): Promise<Answer> {
+): Promise<Response> {
 	const headers: Record<string, string | string[]> = {
 		"User-Agent": "Consul Health Check",
 		Accept: "text/plain, text/*, */*",
@@ -144,7 +144,7 @@ function redirected(hop: Hop, response: IncomingMessage): Hop | undefined {
 	return { url, method: hop.method === "HEAD" ? "HEAD" : "GET", body: "" };
 }
 
-async function outcome(plan: ProbePlan, method: string, { response, body }: Answer): Promise<Outcome> {
+async function outcome(plan: ProbePlan, method: string, { response, body }: Response): Promise<Outcome> {
 	const kept = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
 	try {
 		for await (const chunk of body) {

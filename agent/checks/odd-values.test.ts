@@ -112,10 +112,10 @@ describe("values that Node refuses are the result of the check", () => {
 });
 
 describe("an HTTP check whose server behaves oddly", () => {
-	async function serving(answer: string, check: (url: string) => Promise<void>): Promise<void> {
+	async function serving(response: string, check: (url: string) => Promise<void>): Promise<void> {
 		const server = createTcpServer((socket) => {
 			socket.on("error", () => {});
-			socket.once("data", () => socket.end(answer));
+			socket.once("data", () => socket.end(response));
 		}).listen(0, "127.13.0.1");
 		await once(server, "listening");
 		await check(`http://127.13.0.1:${(server.address() as AddressInfo).port}/`);
@@ -128,8 +128,8 @@ describe("an HTTP check whose server behaves oddly", () => {
 		["nonsense\r\n\r\n", "Parse Error"],
 		["HTTP/1.1 302 Found\r\nLocation: ftp://u:secret@h/\r\n\r\n", 'unsupported protocol scheme "ftp"'],
 		["HTTP/1.1 302 Found\r\nLocation: http://h:x/\r\n\r\n", "an invalid URL"],
-	])("%j", async (answer, reason) => {
-		await serving(answer, async (url) => expect(await outputOf("http", http(url))).toContain(reason));
+	])("%j", async (response, reason) => {
+		await serving(response, async (url) => expect(await outputOf("http", http(url))).toContain(reason));
 	});
 
 	it("counts the status of an answer whose body is cut off", async () => {

@@ -16,8 +16,8 @@ export const osServiceCheck: Probe = async (plan, signal) => {
 	const systemd = await ask("systemctl", ["is-active", name], timeoutMs, signal);
 	// Exit code 3 means that the service is not running, 4 that it is unknown. Other failures come from systemctl itself.
 	if (systemd.exitCode === 0) return { status: "passing", output: `service ${name}: ${systemd.text}` };
-	const isAnswer = /^(?:in)?active|^failed|^(?:de)?activating|^reloading|^maintenance|^unknown/.test(systemd.text);
-	if (isAnswer && systemd.exitCode !== undefined) {
+	const isResponse = /^(?:in)?active|^failed|^(?:de)?activating|^reloading|^maintenance|^unknown/.test(systemd.text);
+	if (isResponse && systemd.exitCode !== undefined) {
 		return { status: "critical", output: `service ${name}: ${systemd.text}` };
 	}
 	const sysv = await ask("service", [name, "status"], timeoutMs, signal);
@@ -26,15 +26,20 @@ export const osServiceCheck: Probe = async (plan, signal) => {
 	return critical(`service ${name}: ${reason || `exit code ${sysv.exitCode}`}`);
 };
 
-interface Answer {
+interface Response {
 	/** Undefined if the program was not found, was killed, or took too long. */
 	readonly exitCode: number | undefined;
 	readonly text: string;
 }
 
-async function ask(program: string, args: readonly string[], timeoutMs: number, signal: AbortSignal): Promise<Answer> {
+async function ask(
+	program: string,
+	args: readonly string[],
+	timeoutMs: number,
+	signal: AbortSignal,
+): Promise<Response> {
 	const release = await processTurns.next();
-	return new Promise<Answer>((resolve) => {
+	return new Promise<Response>((resolve) => {
 		execFile(
 			program,
 			args,

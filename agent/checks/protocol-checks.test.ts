@@ -71,10 +71,10 @@ describe("gRPC check", () => {
 			responseSerialize: same,
 			responseDeserialize: same,
 		} as const;
-		const check: grpc.handleUnaryCall<Buffer, Buffer> = (call, answer) => {
+		const check: grpc.handleUnaryCall<Buffer, Buffer> = (call, response) => {
 			const status = statuses[call.request.subarray(2).toString()];
-			if (status === undefined) answer({ code: grpc.status.NOT_FOUND, details: "unknown service" });
-			else answer(null, Buffer.from(status === 0 ? [] : [8, status]));
+			if (status === undefined) response({ code: grpc.status.NOT_FOUND, details: "unknown service" });
+			else response(null, Buffer.from(status === 0 ? [] : [8, status]));
 		};
 		server.addService({ Check: method }, { Check: check });
 		servers.push(server);

@@ -7,7 +7,7 @@ const server = ["-server", "-data-dir=/data"];
 
 it("turns backups on with any setting, and only on servers", () => {
 	expect(load("backup { retain = 3 }", ...server)).toEqual({
-		folder: "/data/backups",
+		dir: "/data/backups",
 		intervalMs: 3_600_000,
 		retain: 3,
 		command: "",

@@ -9,7 +9,7 @@ const retainMax = 10_000;
 
 /** The backups that a server saves while it leads (`backup`). */
 export interface BackupConfig {
-	readonly folder: string;
+	readonly dir: string;
 	readonly intervalMs: number;
 	/** Number of files that this server keeps. */
 	readonly retain: number;
@@ -19,7 +19,7 @@ export interface BackupConfig {
 
 /** Returns undefined if backups are off. Any setting in the block turns them on, unless `enabled` is false. Fails with `CONFIG_INVALID`. */
 export function backupConfig(
-	{ backup = {}, data_dir: dataFolder = "" }: Fragment,
+	{ backup = {}, data_dir: dataDir = "" }: Fragment,
 	isServer: boolean,
 ): BackupConfig | undefined {
 	const { interval: intervalMs = intervalMsDefault, retain = retainDefault, path = "", command = "" } = backup;
@@ -28,9 +28,9 @@ export function backupConfig(
 	if (retain < 1 || retain > retainMax)
 		throw invalid(`backup.retain: ${retain} is not from 1 to ${retainMax}; write the number of files to keep`);
 	if (!enabled || !isServer) return undefined;
-	if (path === "" && dataFolder === "")
+	if (path === "" && dataDir === "")
 		throw invalid("backup.path is missing, and this server has no data_dir; set a directory for the backups");
-	return { folder: resolve(path || join(dataFolder, "backups")), intervalMs, retain, command };
+	return { dir: resolve(path || join(dataDir, "backups")), intervalMs, retain, command };
 }
 
 function invalid(text: string): DiscoError {

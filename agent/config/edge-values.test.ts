@@ -11,8 +11,8 @@ import {
 	validateFragments,
 } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-edge-values-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-edge-values-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function load(hcl: string, hostName = "machine"): RuntimeConfig {
 	const config = loadAgentConfig(["-dev", "-hcl", hcl], { hostName, env: {}, addresses: ["10.1.2.3"] });
@@ -21,7 +21,7 @@ function load(hcl: string, hostName = "machine"): RuntimeConfig {
 }
 
 function validate(content: string | Uint8Array): RuntimeConfig {
-	const path = join(folder, "a.hcl");
+	const path = join(dir, "a.hcl");
 	writeFileSync(path, content);
 	const fragments = readFragments(path, undefined, () => {});
 	return validateFragments(fragments, { hostName: "machine", env: {}, addresses: [], interfaceAddresses: [] });

@@ -17,7 +17,7 @@ describe("the engine in the configuration", () => {
 
 	it("is etcd at several addresses, and needs no data folder", () => {
 		expect(load(...server)).toMatchObject({
-			dataFolder: "",
+			dataDir: "",
 			engine: {
 				endpoints: [
 					{ host: "10.0.0.1", port: 2379 },

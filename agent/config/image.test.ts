@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { loadAgentConfig } from "./load-config.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-image-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-writeFileSync(join(folder, "a.json"), '{"node_name": "a", "datacenter": "a", "retry_join": ["a"]}');
-writeFileSync(join(folder, "local.json"), '{"retry_join": ["old"]}');
-writeFileSync(join(folder, "z.hcl"), 'datacenter = "z"');
+const dir = mkdtempSync(join(tmpdir(), "disco-image-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+writeFileSync(join(dir, "a.json"), '{"node_name": "a", "datacenter": "a", "retry_join": ["a"]}');
+writeFileSync(join(dir, "local.json"), '{"retry_join": ["old"]}');
+writeFileSync(join(dir, "z.hcl"), 'datacenter = "z"');
 
 const eth1 = {
 	name: "eth1",
@@ -22,10 +22,10 @@ const eth1 = {
 function load(args: readonly string[], env: Readonly<Record<string, string>> = {}) {
 	const config = loadAgentConfig(args, {
 		hostName: "h",
-		env: { DISCO_IMAGE_COMMAND: "agent", CONSUL_CONFIG_DIR: folder, ...env },
+		env: { DISCO_IMAGE_COMMAND: "agent", CONSUL_CONFIG_DIR: dir, ...env },
 		addresses: ["10.0.0.5"],
 		interfaceAddresses: [eth1],
-		folderFacts: (path) => ({ isWritable: !path.startsWith("/opt"), isInVolume: !path.startsWith("/tmp") }),
+		dirFacts: (path) => ({ isWritable: !path.startsWith("/opt"), isInVolume: !path.startsWith("/tmp") }),
 	});
 	return config ?? expect.unreachable();
 }
@@ -33,17 +33,17 @@ const local = (config: object) => ({ CONSUL_LOCAL_CONFIG: JSON.stringify(config)
 
 it("reads CONSUL_LOCAL_CONFIG in the place of local.json, and the folder only once", () => {
 	const env = local({ node_name: "local", datacenter: "local", retry_join: ["local"] });
-	for (const args of [[], ["-config-dir", `${folder}/`]])
+	for (const args of [[], ["-config-dir", `${dir}/`]])
 		expect(load(args, env)).toMatchObject({ nodeName: "local", datacenter: "z", join: { retry: ["a", "local"] } });
-	expect(load([], { ...env, CONSUL_CONFIG_DIR: join(folder, "none") }).datacenter).toBe("local");
+	expect(load([], { ...env, CONSUL_CONFIG_DIR: join(dir, "none") }).datacenter).toBe("local");
 	expect(() => load([], { CONSUL_LOCAL_CONFIG: "{" })).toThrow("CONSUL_LOCAL_CONFIG");
 });
 
 it("reads only the named files of a command that begins with consul", () => {
 	const env = { DISCO_IMAGE_COMMAND: "consul", ...local({ datacenter: "local" }) };
 	expect(load([], env).datacenter).toBe("z");
-	expect(load(["-config-file", join(folder, "a.json")], env).datacenter).toBe("a");
-	expect(load(["-config-file", join(folder, "local.json")], env).datacenter).toBe("local");
+	expect(load(["-config-file", join(dir, "a.json")], env).datacenter).toBe("a");
+	expect(load(["-config-file", join(dir, "local.json")], env).datacenter).toBe("local");
 });
 
 it.each([
@@ -55,7 +55,7 @@ it.each([
 	[["-data-dir=/tmp/flag"], { CONSUL_DATA_DIR: "/other" }, "/tmp/flag"],
 	[["-dev"], {}, ""],
 ])("chooses the data folder for %j and %j", (args, env, expected) => {
-	expect(load(args, env).dataFolder).toBe(expected);
+	expect(load(args, env).dataDir).toBe(expected);
 });
 
 it("uses the addresses of interfaces, unless flags name others", () => {

@@ -20,12 +20,12 @@ interface ConfigSources {
 export function configSources(named: readonly string[], env: Variables): ConfigSources {
 	const command = env["DISCO_IMAGE_COMMAND"];
 	if (!command) return { paths: named };
-	const folder = resolve(env["CONSUL_CONFIG_DIR"] || "/consul/config");
+	const dir = resolve(env["CONSUL_CONFIG_DIR"] || "/consul/config");
 	const text = env["CONSUL_LOCAL_CONFIG"];
-	const local = text ? { local: { path: join(folder, "local.json"), text } } : {};
+	const local = text ? { local: { path: join(dir, "local.json"), text } } : {};
 	// Consul's image does not read the folder for `consul agent`, so such a command may choose one of several files in it.
 	if (command === "consul" && named.length > 0) return { paths: named, ...local };
-	const own = existsSync(folder) ? folder : local.local?.path;
+	const own = existsSync(dir) ? dir : local.local?.path;
 	return { paths: own === undefined ? named : [own, ...named.filter((path) => resolve(path) !== own)], ...local };
 }
 
@@ -34,7 +34,7 @@ export interface ImageHost {
 	readonly env: Variables;
 	readonly interfaceAddresses?: readonly InterfaceAddress[];
 	/** Returns whether the agent can create its files in a folder, and whether they outlast the container. */
-	readonly folderFacts?: (path: string) => { readonly isWritable: boolean; readonly isInVolume: boolean };
+	readonly dirFacts?: (path: string) => { readonly isWritable: boolean; readonly isInVolume: boolean };
 }
 
 /**
@@ -53,12 +53,12 @@ export function imageFragment(
 	if (!host.env["DISCO_IMAGE_COMMAND"]) return {};
 	const bind = interfaceAddress("CONSUL_BIND_INTERFACE", host);
 	const client = interfaceAddress("CONSUL_CLIENT_INTERFACE", host);
-	const needsFolder = !dev && !flags.some((fragment) => fragment.data_dir);
+	const needsDir = !dev && !flags.some((fragment) => fragment.data_dir);
 	const configured = files.findLast((fragment) => fragment.data_dir)?.data_dir;
 	return {
 		...(bind === undefined ? {} : { bind_addr: bind }),
 		...(client === undefined ? {} : { client_addr: client }),
-		...(needsFolder ? { data_dir: dataFolder(configured, host, warn) } : {}),
+		...(needsDir ? { data_dir: dataDir(configured, host, warn) } : {}),
 	};
 }
 
@@ -76,26 +76,24 @@ function interfaceAddress(variable: string, host: ImageHost): string | undefined
 }
 
 /** Consul's image ignores `data_dir` in files, so they often name a folder that cannot work. One in a volume may have disco's state. */
-function dataFolder(
+function dataDir(
 	configured: string | undefined,
-	{ env, folderFacts = factsOf }: ImageHost,
+	{ env, dirFacts = factsOf }: ImageHost,
 	warn: (text: string) => void,
 ): string {
 	const chosen = env["CONSUL_DATA_DIR"];
 	if (!chosen && configured !== undefined) {
-		const { isWritable, isInVolume } = folderFacts(configured);
+		const { isWritable, isInVolume } = dirFacts(configured);
 		if (isWritable && isInVolume) return configured;
 	}
-	const folder = chosen || "/consul/data";
-	if (!folderFacts(folder).isWritable) {
+	const dir = chosen || "/consul/data";
+	if (!dirFacts(dir).isWritable) {
 		const advice = `give the mounted directory to the container's user with chown -R ${process.getuid?.()}, or use a named volume`;
-		throw new DiscoError("CONFIG_INVALID", `cannot write to the data directory ${folder}; ${advice}`);
+		throw new DiscoError("CONFIG_INVALID", `cannot write to the data directory ${dir}; ${advice}`);
 	}
-	if (configured !== undefined && resolve(configured) !== resolve(folder))
-		warn(
-			`data_dir: ${folder} is used instead of ${configured}, as in Consul's image; choose another one with -data-dir`,
-		);
-	return folder;
+	if (configured !== undefined && resolve(configured) !== resolve(dir))
+		warn(`data_dir: ${dir} is used instead of ${configured}, as in Consul's image; choose another one with -data-dir`);
+	return dir;
 }
 
 function factsOf(path: string) {

@@ -33,7 +33,7 @@ function withoutNull(value: unknown): unknown {
 }
 
 /** Refuses `ports.rpc` (8400 in Consul before 0.8) with advice, because old files may still have it. */
-const formerRpcPort: Field<number> = {
+const previousRpcPort: Field<number> = {
 	decode(entries, path) {
 		const { value } = entries.at(-1) as ConfigEntry;
 		throw invalidValue(value, path, "supported any more; remove it, because the command line uses ports.http");
@@ -419,7 +419,7 @@ export const keys = {
 		https: int,
 		proxy_max_port: int,
 		proxy_min_port: int,
-		rpc: formerRpcPort,
+		rpc: previousRpcPort,
 		serf_lan: int,
 		serf_wan: int,
 		server: int,

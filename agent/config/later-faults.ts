@@ -14,9 +14,9 @@ const socketPathBytesMax = 107;
  * `warn` gets the faults that do not stop the agent from working.
  */
 export function checkLaterFaults(given: Fragment, warn: (text: string) => void): void {
-	const { data_dir: dataFolder = "", pid_file: pidFile = "" } = given;
-	if (dataFolder !== "" && kindOf(dataFolder) === "file")
-		throw invalid(`data_dir: ${dataFolder} is a file; write the path of a folder`);
+	const { data_dir: dataDir = "", pid_file: pidFile = "" } = given;
+	if (dataDir !== "" && kindOf(dataDir) === "file")
+		throw invalid(`data_dir: ${dataDir} is a file; write the path of a folder`);
 	if (pidFile !== "" && kindOf(pidFile) === "folder")
 		throw invalid(`pid_file: ${pidFile} is a folder; write the path of a file`);
 	if (pidFile !== "" && kindOf(dirname(resolve(pidFile))) !== "folder") {

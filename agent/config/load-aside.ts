@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { answerOfThread, threadProgram } from "../../lib/node/one-answer-thread.ts";
 import { deepFreeze, type HostFacts, loadAgentConfig } from "./load-config.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
-import type { LoadAnswer, LoadQuestion } from "./thread.ts";
+import type { LoadQuestion, LoadResponse } from "./thread.ts";
 
 /** Larger configurations are read in a thread of their own, so that they do not delay requests. */
 const smallBytesMax = 16 * 1024;
@@ -16,7 +16,7 @@ export async function loadAgentConfigAside(
 	const program = bytes > smallBytesMax ? threadProgram("disco.config-thread.mjs") : undefined;
 	if (program === undefined) return loadAgentConfig(args, host);
 	const workerData: LoadQuestion = { args, host: { ...host, env: { ...host.env } } };
-	const answer = await answerOfThread<LoadAnswer>(program, { workerData });
-	if ("code" in answer) throw new DiscoError(answer.code, answer.message);
-	return deepFreeze(answer.config);
+	const response = await answerOfThread<LoadResponse>(program, { workerData });
+	if ("code" in response) throw new DiscoError(response.code, response.message);
+	return deepFreeze(response.config);
 }

@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { checkFieldsOf, loadAgentConfig, type RuntimeConfig, serviceFieldsOf } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-config-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-config-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function file(name: string, text: string): string {
-	const path = join(folder, name);
+	const path = join(dir, name);
 	mkdirSync(join(path, ".."), { recursive: true });
 	writeFileSync(path, text);
 	return path;
@@ -23,11 +23,11 @@ function load(args: readonly string[], env: Record<string, string> = {}): Runtim
 describe("agent configuration", () => {
 	it("has the reference's defaults", () => {
 		// A data folder of this machine could contain an identity, which changes the defaults.
-		const dataFolder = join(folder, "data");
-		expect(load(["-server", "-bootstrap", "-data-dir", dataFolder])).toMatchObject({
+		const dataDir = join(dir, "data");
+		expect(load(["-server", "-bootstrap", "-data-dir", dataDir])).toMatchObject({
 			dev: false,
 			server: true,
-			dataFolder,
+			dataDir,
 			nodeName: "machine",
 			datacenter: "dc1",
 			bindAddress: "0.0.0.0",
@@ -46,17 +46,17 @@ describe("agent configuration", () => {
 	});
 
 	it("serves a web UI of the user's", () => {
-		expect(load(["-dev", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiFolder: "/srv/ui" });
-		expect(load(["-dev"])).toMatchObject({ ui: true, uiFolder: "" });
+		expect(load(["-dev", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiDir: "/srv/ui" });
+		expect(load(["-dev"])).toMatchObject({ ui: true, uiDir: "" });
 		// The packages and images enable our own.
-		expect(load(["-dev", "-ui", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiFolder: "/srv/ui" });
+		expect(load(["-dev", "-ui", "-ui-dir", "/srv/ui"])).toMatchObject({ ui: true, uiDir: "/srv/ui" });
 	});
 
 	it("is one server in memory with -dev", () => {
 		expect(load(["-dev"])).toMatchObject({
 			dev: true,
 			server: true,
-			dataFolder: "",
+			dataDir: "",
 			bindAddress: "127.0.0.1",
 			advertiseAddress: "127.0.0.1",
 			ui: true,

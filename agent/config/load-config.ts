@@ -37,11 +37,11 @@ import { createConfigReader } from "./sources.ts";
 import { telemetryConfig } from "./telemetry.ts";
 import { tlsConfig } from "./tls.ts";
 import { uiMetricsConfig } from "./ui-metrics.ts";
-import { socketRights } from "./unix-sockets.ts";
+import { socketPermissions } from "./unix-sockets.ts";
 import { unusedKeyWarnings } from "./unused-keys.ts";
 
 /** Facts about the machine. They are arguments, so that tests do not depend on the machine. */
-export interface HostFacts extends Pick<ImageHost, "folderFacts"> {
+export interface HostFacts extends Pick<ImageHost, "dirFacts"> {
 	readonly hostName: string;
 	readonly env: Readonly<Record<string, string | undefined>>;
 	/** IPv4 addresses of the machine's interfaces, private ones first. */
@@ -170,7 +170,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		compat,
 		...role,
 		engine,
-		dataFolder: given.data_dir === undefined || given.data_dir === "" ? "" : resolve(given.data_dir),
+		dataDir: given.data_dir === undefined || given.data_dir === "" ? "" : resolve(given.data_dir),
 		nodeName: nodeName(given.node_name, host.hostName, warn),
 		nodeId: nodeId(given.node_id),
 		nodeMeta: given.node_meta ?? {},
@@ -182,7 +182,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		clientAddresses: client,
 		...listening,
 		...apiWithIdentity(listening, identity, given),
-		socketRights: socketRights(given),
+		socketPermissions: socketPermissions(given),
 		httpSettings: httpSettings(given, warn),
 		tls: tlsWithIdentity(tlsConfig(given, warn), identity),
 		autoEncrypt: identity === undefined ? autoEncryptConfig(given, warn) : undefined,
@@ -202,7 +202,7 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		autoReload: given.auto_reload_config ?? false,
 		pidFile: given.pid_file ?? "",
 		ui: (given.ui_config?.enabled ?? false) || (given.ui_config?.dir ?? "") !== "",
-		uiFolder: (given.ui_config?.dir ?? "") === "" ? "" : resolve(given.ui_config?.dir ?? ""),
+		uiDir: (given.ui_config?.dir ?? "") === "" ? "" : resolve(given.ui_config?.dir ?? ""),
 		uiDashboards: given.ui_config?.dashboard_url_templates ?? {},
 		uiReadOnly: given.ui_config?.read_only ?? false,
 		uiPath: withSlashes(given.ui_config?.content_path || "/ui/"),
@@ -228,8 +228,8 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 function autoEncryptConfig(given: Fragment, warn: (text: string) => void): RuntimeConfig["autoEncrypt"] {
 	const { auto_encrypt: auto, tls } = given;
 	if (auto?.tls !== true) return undefined;
-	const { ca_file: file = "", ca_path: folder = "" } = { ...tls?.defaults, ...tls?.internal_rpc };
-	if (file !== "" || folder !== "") return { dnsNames: auto.dns_san ?? [], ipAddresses: auto.ip_san ?? [] };
+	const { ca_file: file = "", ca_path: dir = "" } = { ...tls?.defaults, ...tls?.internal_rpc };
+	if (file !== "" || dir !== "") return { dnsNames: auto.dns_san ?? [], ipAddresses: auto.ip_san ?? [] };
 	warn(
 		"auto_encrypt.tls: has no effect, because the agent cannot recognise the servers without an authority; set tls.internal_rpc.ca_file",
 	);

@@ -77,12 +77,12 @@ describe("limits of the server port", () => {
 
 describe("unix_sockets", () => {
 	it("takes names and numbers", () => {
-		expect(load('unix_sockets { user = "root" group = "0" mode = "0660" }').socketRights).toEqual({
+		expect(load('unix_sockets { user = "root" group = "0" mode = "0660" }').socketPermissions).toEqual({
 			userId: 0,
 			groupId: 0,
 			mode: 0o660,
 		});
-		expect(load("").socketRights).toEqual({});
+		expect(load("").socketPermissions).toEqual({});
 	});
 
 	it.each([

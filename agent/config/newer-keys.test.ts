@@ -4,11 +4,11 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { checkFieldsOf, loadAgentConfig, type RuntimeConfig, serviceFieldsOf } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-newer-keys-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-newer-keys-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function file(name: string, text: string): string {
-	const path = join(folder, name);
+	const path = join(dir, name);
 	mkdirSync(join(path, ".."), { recursive: true });
 	writeFileSync(path, text);
 	return path;
@@ -66,13 +66,13 @@ describe("keys of newer and older versions", () => {
 	});
 
 	it("applies tls.defaults.verify_server_hostname to the connections between agents", () => {
-		const authority = 'ca_file = "/ca.pem"';
-		const { tls } = load(["-dev", "-hcl", `tls { defaults { ${authority} verify_server_hostname = true } }`]);
+		const ca = 'ca_file = "/ca.pem"';
+		const { tls } = load(["-dev", "-hcl", `tls { defaults { ${ca} verify_server_hostname = true } }`]);
 		expect(tls.internalRpc).toMatchObject({ verifyServerHostname: true, verifyOutgoing: true });
 		const own = load([
 			"-dev",
 			"-hcl",
-			`tls { defaults { ${authority} verify_server_hostname = true } internal_rpc { verify_server_hostname = false } }`,
+			`tls { defaults { ${ca} verify_server_hostname = true } internal_rpc { verify_server_hostname = false } }`,
 		]);
 		expect(own.tls.internalRpc.verifyServerHostname).toBe(false);
 	});
@@ -182,10 +182,10 @@ describe("configuration files", () => {
 		file("map/..2026/server.json", '{"node_name": "mapped"}');
 		file("map/.hidden.hcl", 'datacenter = "hidden"');
 		file("map/._server.json", "\0\0");
-		symlinkSync("..2026", join(folder, "map/..data"));
-		symlinkSync("..data/server.json", join(folder, "map/server.json"));
-		symlinkSync("me@machine.123", join(folder, "map/.#server.json"));
-		expect(load(["-dev", "-config-dir", join(folder, "map")])).toMatchObject({
+		symlinkSync("..2026", join(dir, "map/..data"));
+		symlinkSync("..data/server.json", join(dir, "map/server.json"));
+		symlinkSync("me@machine.123", join(dir, "map/.#server.json"));
+		expect(load(["-dev", "-config-dir", join(dir, "map")])).toMatchObject({
 			nodeName: "mapped",
 			datacenter: "hidden",
 			warnings: [expect.stringContaining("._server.json is skipped")],
@@ -193,8 +193,8 @@ describe("configuration files", () => {
 	});
 
 	it("names a link without a target", () => {
-		mkdirSync(join(folder, "gone"));
-		symlinkSync("/nowhere/server.json", join(folder, "gone/server.json"));
-		expect(() => load(["-dev", "-config-dir", join(folder, "gone")])).toThrow(/link to \/nowhere\/server\.json/);
+		mkdirSync(join(dir, "gone"));
+		symlinkSync("/nowhere/server.json", join(dir, "gone/server.json"));
+		expect(() => load(["-dev", "-config-dir", join(dir, "gone")])).toThrow(/link to \/nowhere\/server\.json/);
 	});
 });

@@ -1,5 +1,5 @@
 import type { LogFormat, LogLevel, ModuleLevels } from "../../lib/log/index.ts";
-import type { SocketRights } from "../../lib/node/index.ts";
+import type { SocketPermissions } from "../../lib/node/index.ts";
 import type { Receiver } from "../../lib/notify/receivers.ts";
 import type { Destination } from "../../lib/telemetry/destinations.ts";
 import type { Identity } from "../security/identity/index.ts";
@@ -78,7 +78,7 @@ export interface RuntimeConfig {
 	/** Undefined if the servers replicate their log themselves. */
 	readonly engine: EtcdEngineConfig | undefined;
 	/** Absolute path. Empty if no folder is configured, which only `-dev` and servers with another engine allow. */
-	readonly dataFolder: string;
+	readonly dataDir: string;
 	readonly nodeName: string;
 	/** Empty if the ID has to be read from the data folder, or created. */
 	readonly nodeId: string;
@@ -97,7 +97,7 @@ export interface RuntimeConfig {
 	readonly http: ListenConfig;
 	readonly https: ListenConfig;
 	/** Owner and mode of the Unix sockets among `http` and `https`. */
-	readonly socketRights: SocketRights;
+	readonly socketPermissions: SocketPermissions;
 	readonly httpSettings: HttpSettings;
 	/** Set if the data folder belongs to a cluster that `disco cluster init` created. It has secrets: never show it. */
 	readonly identity: Identity | undefined;
@@ -152,7 +152,7 @@ export interface RuntimeConfig {
 	readonly pidFile: string;
 	readonly ui: boolean;
 	/** Folder to serve instead of disco's web UI. Empty if none is configured. */
-	readonly uiFolder: string;
+	readonly uiDir: string;
 	/** Path of the web UI, with a slash at both ends (`ui_config.content_path`). */
 	readonly uiPath: string;
 	/** Templates of links to dashboards, by what they are for: `service`, `instance`, `node` (`ui_config.dashboard_url_templates`). */

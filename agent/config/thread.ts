@@ -10,11 +10,11 @@ export interface LoadQuestion {
 }
 
 /** An error is sent as its fields, because a copy of it would lose its code. */
-export type LoadAnswer =
+export type LoadResponse =
 	| { readonly config: RuntimeConfig | undefined }
 	| { readonly code: string; readonly message: string };
 
-function answer({ args, host }: LoadQuestion): LoadAnswer {
+function response({ args, host }: LoadQuestion): LoadResponse {
 	try {
 		return { config: loadAgentConfig(args, host) };
 	} catch (error) {
@@ -23,4 +23,4 @@ function answer({ args, host }: LoadQuestion): LoadAnswer {
 	}
 }
 
-parentPort?.postMessage(answer(workerData as LoadQuestion));
+parentPort?.postMessage(response(workerData as LoadQuestion));

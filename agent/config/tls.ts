@@ -139,12 +139,12 @@ function curveOf(given: string): string | undefined {
 }
 
 function requireFiles(name: string, tls: InterfaceTls, getsCertificate: boolean): InterfaceTls {
-	const hasAuthority = tls.caFile !== "" || tls.caFolder !== "";
+	const hasCa = tls.caFile !== "" || tls.caFolder !== "";
 	for (const [key, isOn] of [
 		["verify_incoming", tls.verifyIncoming],
 		["verify_outgoing", tls.verifyOutgoing],
 	] as const) {
-		if (isOn && !hasAuthority) {
+		if (isOn && !hasCa) {
 			throw invalid(`tls.${name}.${key}: certificates cannot be verified without an authority; set ca_file or ca_path`);
 		}
 	}

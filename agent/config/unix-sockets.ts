@@ -1,9 +1,9 @@
 import { DiscoError } from "../../lib/errors.ts";
-import { findGroupId, findUserId, type SocketRights } from "../../lib/node/index.ts";
+import { findGroupId, findUserId, type SocketPermissions } from "../../lib/node/index.ts";
 import type { Fragment } from "./keys.ts";
 
 /** Reads `unix_sockets`: user and group as names or numbers, the mode in octal. Fails with `CONFIG_INVALID`. */
-export function socketRights({ unix_sockets: given = {} }: Fragment): SocketRights {
+export function socketPermissions({ unix_sockets: given = {} }: Fragment): SocketPermissions {
 	const { user = "", group = "", mode = "" } = given;
 	return {
 		...(mode === "" ? {} : { mode: parseMode(mode) }),

@@ -70,7 +70,7 @@ export function createBlockingQueries(options: {
 	};
 }
 
-interface WaitParts<Value> {
+interface WaitDependencies<Value> {
 	readonly read: Read<Value>;
 	readonly minIndex: number;
 	readonly signal: EndSignal | undefined;
@@ -83,7 +83,7 @@ interface WaitParts<Value> {
 
 /** A blocking query after its first read. There may be thousands, so each is one object with few others around it. */
 class Wait<Value> implements Waiting {
-	readonly #parts: WaitParts<Value>;
+	readonly #deps: WaitDependencies<Value>;
 	#timer: Timer | undefined;
 	/** Stops watching for changes. */
 	#endWatch: (() => void) | undefined;
@@ -96,8 +96,8 @@ class Wait<Value> implements Waiting {
 	#isDue = false;
 	#isOver = false;
 
-	constructor(parts: WaitParts<Value>) {
-		this.#parts = parts;
+	constructor(deps: WaitDependencies<Value>) {
+		this.#deps = deps;
 	}
 
 	begin(
@@ -105,7 +105,7 @@ class Wait<Value> implements Waiting {
 		first: MaybeLater<QueryResult<Value>>,
 		limit: { readonly deadlines: Deadlines; readonly waitMs: number },
 	): void {
-		const { signal } = this.#parts;
+		const { signal } = this.#deps;
 		this.#timer = limit.deadlines.add(this, limit.waitMs);
 		signal?.addEventListener("abort", this.#onAbort, { once: true });
 		if (signal?.aborted === true) this.#onAbort();
@@ -123,13 +123,13 @@ class Wait<Value> implements Waiting {
 	};
 
 	readonly #onAbort = (): void => {
-		if (this.#over()) this.#parts.reject(new DiscoError("WAIT_ABORTED", "the wait was ended", { retryable: true }));
+		if (this.#over()) this.#deps.reject(new DiscoError("WAIT_ABORTED", "the wait was ended", { retryable: true }));
 	};
 
 	#readAgain(): void {
 		try {
 			const watchSet = new WatchSet();
-			this.#take(this.#parts.read(watchSet), watchSet);
+			this.#take(this.#deps.read(watchSet), watchSet);
 		} catch (error) {
 			this.#fail(error);
 		}
@@ -163,19 +163,19 @@ class Wait<Value> implements Waiting {
 		this.#last = result;
 		// The index went back because a snapshot was restored: the client has to start again from the current state.
 		const wentBack = before !== undefined && result.index < before.index;
-		if (result.index > this.#parts.minIndex || wentBack || this.#isDue) this.#end(result);
+		if (result.index > this.#deps.minIndex || wentBack || this.#isDue) this.#end(result);
 		else if (watchSet !== undefined) this.#endWatch = watchSet.wait(this.#onChange);
 		else if (this.#hasChanged) this.#readAgain();
 	}
 
 	#end(result: QueryResult<Value>): void {
 		if (!this.#over()) return;
-		if (this.#watchSet !== undefined) this.#parts.notes?.copy(this.#watchSet);
-		this.#parts.resolve(result);
+		if (this.#watchSet !== undefined) this.#deps.notes?.copy(this.#watchSet);
+		this.#deps.resolve(result);
 	}
 
 	#fail(error: unknown): void {
-		if (this.#over()) this.#parts.reject(error);
+		if (this.#over()) this.#deps.reject(error);
 	}
 
 	/** Ends the wait and releases everything it used. Returns false if it had ended before. */
@@ -184,8 +184,8 @@ class Wait<Value> implements Waiting {
 		this.#isOver = true;
 		this.#endWatch?.();
 		this.#timer?.cancel();
-		this.#parts.signal?.removeEventListener("abort", this.#onAbort);
-		this.#parts.onEnd();
+		this.#deps.signal?.removeEventListener("abort", this.#onAbort);
+		this.#deps.onEnd();
 		return true;
 	}
 }

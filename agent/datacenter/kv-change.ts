@@ -18,7 +18,7 @@ export async function changeKeys(
 	await server.admit(options);
 	for (let attempt = 0; attempt < attemptsMax; attempt++) {
 		if (change.kind === "undo") await server.store.settled();
-		const { operations, changed } = planChange(server.store, change, options.rights);
+		const { operations, changed } = planChange(server.store, change, options.permissions);
 		if (options.isDry) return { index: 0, ...changed };
 		if ("overwrites" in change && !change.overwrites) refuseOverwriting(changed.changed);
 		if (operations.length === 0) return { index: 0, ...changed };

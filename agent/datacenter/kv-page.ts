@@ -15,14 +15,14 @@ export function* pageOf(records: readonly KvRecord[], question: KvPageQuestion):
 	const words = search.toLowerCase().split(/\s+/).filter(Boolean);
 	return {
 		total,
-		...(words.length === 0 ? folderPage(records, question) : yield* foundPage(records, words, question)),
+		...(words.length === 0 ? dirPage(records, question) : yield* foundPage(records, words, question)),
 	};
 }
 
 type Found = Omit<KvPage, "total">;
 
 /** Lists what is directly below the prefix. The keys of a folder follow each other, so that its end is found without reading all of them. */
-function folderPage(records: readonly KvRecord[], { prefix, after, limit }: KvPageQuestion): Found {
+function dirPage(records: readonly KvRecord[], { prefix, after, limit }: KvPageQuestion): Found {
 	const entries: KvPageEntry[] = [];
 	const start = after === "" ? 0 : firstAfter(records, after);
 	let at = start === 0 && isMark(records[0], prefix) ? 1 : start;
@@ -107,8 +107,8 @@ function isMark(record: KvRecord | undefined, prefix: string): boolean {
 
 /** Returns the position behind an entry of a page: behind a key, or behind everything in a folder. */
 function firstAfter(records: readonly KvRecord[], name: string): number {
-	const isFolder = name.endsWith("/");
-	return firstIndex(records, 0, ({ key }) => compareUtf8(key, name) > 0 && !(isFolder && key.startsWith(name)));
+	const isDir = name.endsWith("/");
+	return firstIndex(records, 0, ({ key }) => compareUtf8(key, name) > 0 && !(isDir && key.startsWith(name)));
 }
 
 /** Returns the first position from `from` on at which `isBehind` holds. It must hold for all later ones, too. */

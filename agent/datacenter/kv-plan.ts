@@ -1,7 +1,7 @@
 import { withoutPause } from "../../lib/async/steps.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import { compareUtf8 } from "../../lib/json/index.ts";
-import type { KvChange, KvChanged, KvChangeRights, KvImported } from "../endpoints/index.ts";
+import type { KvChange, KvChanged, KvChangePermissions, KvImported } from "../endpoints/index.ts";
 import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/index.ts";
 import { sameBytes } from "../util/same-bytes.ts";
 
@@ -24,20 +24,20 @@ const noBytes = new Uint8Array();
 /** Collects the operations of a change and what they do. */
 class Plan {
 	readonly #store: StateStore;
-	readonly #rights: KvChangeRights | undefined;
+	readonly #permissions: KvChangePermissions | undefined;
 	readonly #operations: TxnOperation[] = [];
 	readonly created: string[] = [];
 	readonly changed: string[] = [];
 	readonly equal: string[] = [];
 	readonly deleted: string[] = [];
 
-	constructor(store: StateStore, rights: KvChangeRights | undefined) {
+	constructor(store: StateStore, permissions: KvChangePermissions | undefined) {
 		this.#store = store;
-		this.#rights = rights;
+		this.#permissions = permissions;
 	}
 
 	write(key: string, { value, flags }: Content): void {
-		this.#rights?.requireWrite(key);
+		this.#permissions?.requireWrite(key);
 		const before = this.#store.kvGet(key).value;
 		const index = before?.modifyIndex ?? 0;
 		if (before !== undefined && before.flags === flags && sameBytes(before.value, value)) {
@@ -50,7 +50,7 @@ class Plan {
 	}
 
 	remove(key: string): void {
-		this.#rights?.requireWrite(key);
+		this.#permissions?.requireWrite(key);
 		const record = this.#store.kvGet(key).value;
 		if (record === undefined) return;
 		this.deleted.push(key);
@@ -58,7 +58,7 @@ class Plan {
 	}
 
 	removeTree(prefix: string): void {
-		this.#rights?.requireTree(prefix);
+		this.#permissions?.requireTree(prefix);
 		const { value } = withoutPause(this.#store.kvList(prefix));
 		for (const { key } of value) this.deleted.push(key);
 		if (value.length > 0) this.#operation({ verb: "delete-tree", key: prefix });
@@ -83,11 +83,11 @@ class Plan {
  * Plans a change from the present state. Errors: `KV_CHANGE_INVALID`, `KV_NOT_FOUND`, `KV_CHANGE_TOO_LARGE`, `KV_UNDO_IMPOSSIBLE`,
  * `PERMISSION_DENIED`.
  */
-export function planChange(store: StateStore, change: KvChange, rights: KvChangeRights | undefined): KvPlan {
-	const plan = new Plan(store, rights);
+export function planChange(store: StateStore, change: KvChange, permissions: KvChangePermissions | undefined): KvPlan {
+	const plan = new Plan(store, permissions);
 	switch (change.kind) {
 		case "copy":
-			return planCopy(store, change, { plan, rights });
+			return planCopy(store, change, { plan, permissions });
 		case "import":
 			for (const entry of lastOfEach(change.entries)) plan.write(entry.key, entry);
 			return plan.done();
@@ -98,7 +98,7 @@ export function planChange(store: StateStore, change: KvChange, rights: KvChange
 			}
 			return plan.done();
 		case "undo":
-			for (const { key, before } of formerStates(store, change.index, rights)) {
+			for (const { key, before } of previousStates(store, change.index, permissions)) {
 				if (before?.value !== undefined) plan.write(key, { value: before.value, flags: before.flags });
 				else plan.remove(key);
 			}
@@ -109,13 +109,13 @@ export function planChange(store: StateStore, change: KvChange, rights: KvChange
 function planCopy(
 	store: StateStore,
 	{ from, to, isPrefix, isMove }: Change<"copy">,
-	{ plan, rights }: { readonly plan: Plan; readonly rights: KvChangeRights | undefined },
+	{ plan, permissions }: { readonly plan: Plan; readonly permissions: KvChangePermissions | undefined },
 ): KvPlan {
 	if (to === "" && !isPrefix) throw invalid("the new name is empty");
 	if (from === to) throw invalid(`the keys are already at ${from}`);
 	const one = isPrefix ? undefined : store.kvGet(from).value;
 	const sources = isPrefix ? withoutPause(store.kvList(from)).value : one === undefined ? [] : [one];
-	const readable = rights === undefined ? sources : sources.filter(({ key }) => rights.mayRead(key));
+	const readable = permissions === undefined ? sources : sources.filter(({ key }) => permissions.mayRead(key));
 	if (readable.length === 0) {
 		const what = isPrefix ? `no key begins with ${from}` : `no key ${from} exists`;
 		throw new DiscoError("KV_NOT_FOUND", `${what}; nothing was written`);
@@ -150,27 +150,31 @@ function lastOfEach(entries: readonly KvImported[]): Iterable<KvImported> {
 /** Leaves out names that are below another one of the list, and duplicates. */
 function withoutContained(names: readonly string[]): readonly string[] {
 	const sorted = [...new Set(names)].sort(compareUtf8);
-	let folder: string | undefined;
+	let dir: string | undefined;
 	return sorted.filter((name) => {
-		if (folder !== undefined && name.startsWith(folder)) return false;
-		if (name.endsWith("/")) folder = name;
+		if (dir !== undefined && name.startsWith(dir)) return false;
+		if (name.endsWith("/")) dir = name;
 		return true;
 	});
 }
 
-interface FormerState {
+interface PreviousState {
 	readonly key: string;
 	/** The state before the change. Undefined if the key did not exist. */
 	readonly before: KvRevision | undefined;
 }
 
 /** Returns the states before the write with this index. Fails if one of them is not known or if a key was written again. */
-function formerStates(store: StateStore, index: number, rights: KvChangeRights | undefined): readonly FormerState[] {
+function previousStates(
+	store: StateStore,
+	index: number,
+	permissions: KvChangePermissions | undefined,
+): readonly PreviousState[] {
 	const written = store.kvRevisionsAt(index);
 	if (written.length === 0) {
 		throw impossible(`no key is known that was written at index ${index}; the history may have forgotten it`);
 	}
-	if (rights !== undefined && !written.every(({ key }) => rights.mayRead(key))) {
+	if (permissions !== undefined && !written.every(({ key }) => permissions.mayRead(key))) {
 		throw impossible(`the write at index ${index} also changed keys that this token may not read`);
 	}
 	if (!hasAllKeys(store, index, written))

@@ -26,11 +26,11 @@ export function kvEndpoints(
 		keys: (prefix, separator, options) =>
 			server.read(options, (watchSet) => inSlices(store.kvKeys(prefix, separator, watchSet), server.clock)),
 		async page(question, options) {
-			const answer = await server.read(options, (watchSet) =>
+			const result = await server.read(options, (watchSet) =>
 				inSlices(store.kvList(question.prefix, watchSet), server.clock),
 			);
-			const records = (await options.readable?.(answer.value)) ?? answer.value;
-			return { ...answer, value: await inSlices(pageOf(records, question), server.clock) };
+			const records = (await options.readable?.(result.value)) ?? result.value;
+			return { ...result, value: await inSlices(pageOf(records, question), server.clock) };
 		},
 		change: (change, options) => changeKeys(server, change, { ...parts, options }),
 		history: (key, options) => server.read(options, (watchSet) => store.kvHistory(key, watchSet)),

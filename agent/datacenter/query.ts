@@ -23,7 +23,7 @@ const idLength = 36;
 export const hiddenToken = "<hidden>";
 const metaKeyForm = /^[a-zA-Z0-9_-]+$/;
 
-interface QueryParts {
+interface QueryDependencies {
 	readonly random: Random;
 	readonly datacenter: string;
 	readonly logger: Logger;
@@ -36,15 +36,15 @@ type ExecuteOptions = Parameters<QueryEndpoints["execute"]>[2];
 const everything: ReadableInstances = (instances) => instances;
 
 /** Answers `/v1/query/...` from this server's state. DNS executes prepared queries, too. */
-export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoints {
+export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEndpoints {
 	const { store } = server;
 	const instancesOf = async (query: QueryService) =>
 		inSlices(instancesOfQuery(query, (await shownInstances(server, query.service)).value), server.clock);
 
 	/** Answers from the current state without waiting; the index is always 1. */
 	async function once<Value>(options: ReadOptions, value: () => Value | Promise<Value>) {
-		const answer = await server.read({ ...options, minIndex: 0 }, () => ({ index: 1, value: undefined }));
-		return { ...answer, value: await value() };
+		const result = await server.read({ ...options, minIndex: 0 }, () => ({ index: 1, value: undefined }));
+		return { ...result, value: await value() };
 	}
 
 	/** Writes a query. Errors of the state get the prefix that Consul adds. */
@@ -81,12 +81,12 @@ export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoint
 			return { service: service.service, dnsTtl, ...elsewhere };
 		}
 		const ordered = orderInstances(here, {
-			random: parts.random,
+			random: deps.random,
 			near: nodeNear(service, source),
 			coordinatesOf: (node) => store.nodeCoordinates(node).value,
 		});
 		const instances = limited(ordered, limit);
-		return { service: service.service, dnsTtl, instances, datacenter: parts.datacenter, failovers: 0 };
+		return { service: service.service, dnsTtl, instances, datacenter: deps.datacenter, failovers: 0 };
 	}
 
 	/** Asks other datacenters until one has instances. If none has any, `datacenter` is the last one that answered. */
@@ -95,17 +95,17 @@ export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoint
 		limit: number,
 		token: string,
 	): Promise<Pick<QueryExecution, "instances" | "datacenter" | "failovers">> {
-		const others = parts.datacenters.names().filter((each) => each !== parts.datacenter);
-		let answered = parts.datacenter;
+		const others = deps.datacenters.names().filter((each) => each !== deps.datacenter);
+		let answered = deps.datacenter;
 		let failovers = 0;
 		for (const datacenter of failoverDatacenters(service, others)) {
 			failovers++;
 			try {
-				const instances = await parts.datacenters.instances(datacenter, service, { limit, token });
+				const instances = await deps.datacenters.instances(datacenter, service, { limit, token });
 				answered = datacenter;
 				if (instances.length > 0) return { instances, datacenter, failovers };
 			} catch (error) {
-				parts.logger.warn("a prepared query continues in the next datacenter", {
+				deps.logger.warn("a prepared query continues in the next datacenter", {
 					datacenter,
 					error: errorMessage(error),
 				});
@@ -125,7 +125,7 @@ export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoint
 	return {
 		async create(query, options) {
 			assertQuery(query);
-			const id = uuid(parts.random);
+			const id = uuid(deps.random);
 			await set({ ...query, id }, false, options);
 			return id;
 		},
@@ -153,7 +153,7 @@ export function queryEndpoints(server: Server, parts: QueryParts): QueryEndpoint
 			once(options, async () => {
 				const { readable = everything } = options;
 				const here = await readable(await instancesOf(service), "");
-				return limited(shuffle(here, parts.random), limit);
+				return limited(shuffle(here, deps.random), limit);
 			}),
 		explain: (idOrName, options) => once(options, () => resolve(idOrName)),
 	};

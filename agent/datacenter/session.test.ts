@@ -35,10 +35,10 @@ async function withSession(fields: Partial<SessionRequest> = {}) {
 	return { ...parts, id, lock, critical };
 }
 
-type Parts = Awaited<ReturnType<typeof withSession>>;
+type Dependencies = Awaited<ReturnType<typeof withSession>>;
 
 describe("a session ends", () => {
-	it.each<[string, Partial<SessionRequest>, (parts: Parts) => Promise<unknown>]>([
+	it.each<[string, Partial<SessionRequest>, (deps: Dependencies) => Promise<unknown>]>([
 		["with its node", {}, ({ endpoints }) => endpoints.catalog.deregister({ node: "A" }, write)],
 		["when a check of its node turns critical", {}, ({ critical }) => critical("Alive")],
 		[

@@ -3,7 +3,7 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { type Leadership, originOf, type Server, type ServerPool, type TimelineEndpoints } from "../endpoints/index.ts";
 
-interface TimelineParts {
+interface TimelineDependencies {
 	readonly clock: Clock;
 	readonly logger: Logger;
 	readonly leadership?: Leadership;
@@ -11,10 +11,10 @@ interface TimelineParts {
 }
 
 /** Answers `/v1/disco/timeline` from this server's state. */
-export function timelineEndpoints(server: Server, parts: TimelineParts): TimelineEndpoints {
+export function timelineEndpoints(server: Server, deps: TimelineDependencies): TimelineEndpoints {
 	const { store } = server;
-	parts.leadership?.observe((leads) => {
-		if (leads) void noteLeader(server, parts);
+	deps.leadership?.observe((leads) => {
+		if (leads) void noteLeader(server, deps);
 	});
 	return {
 		changes: (question, options) =>
@@ -23,7 +23,10 @@ export function timelineEndpoints(server: Server, parts: TimelineParts): Timelin
 }
 
 /** Writes the name of this server, which now leads, into the log. A server without others does not write its name. */
-async function noteLeader({ write, store }: Server, { clock, logger, serverPool }: TimelineParts): Promise<void> {
+async function noteLeader(
+	{ write, store }: Server,
+	{ clock, logger, serverPool }: TimelineDependencies,
+): Promise<void> {
 	const servers = serverPool?.servers() ?? [];
 	const node = servers.find(({ leader }) => leader)?.node ?? "";
 	if (node === "" || node === store.notedLeader() || servers.length < 2) return;

@@ -5,7 +5,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import type { Transport } from "./recursor.ts";
 import { createResponder, type Responder } from "./responder.ts";
-import type { ResponderParts } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-parts.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog, type TestCatalog } from "./testing/test-catalog.ts";
 import { createUdpSocket } from "./udp.ts";
@@ -16,7 +16,7 @@ let lines: string[];
 let clock: FakeClock;
 let respond: Responder;
 
-function responder(parts: Partial<ResponderParts> = {}): Responder {
+function responder(deps: Partial<ResponderDependencies> = {}): Responder {
 	return createResponder({
 		endpoints: catalog.endpoints,
 		options: () => defaultDnsConfig,
@@ -24,7 +24,7 @@ function responder(parts: Partial<ResponderParts> = {}): Responder {
 		clock,
 		random: fakeRandom(1),
 		logger: createLogger({ level: "info", write: (line) => lines.push(line), clock }),
-		...parts,
+		...deps,
 	});
 }
 

@@ -16,7 +16,7 @@ import { parseName, zoneNameOf } from "./name.ts";
 import { type PreparedAnswers, prepareAnswers } from "./prepared-answers.ts";
 import { recordType } from "./records.ts";
 import type { Transport } from "./recursor.ts";
-import type { ResponderParts } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-parts.ts";
 import { answersMaxOf, sizeLimitsOf, stepwiseBytesMax, udpAnswersMax } from "./truncate.ts";
 
 /**
@@ -61,14 +61,14 @@ interface ParsedQuestion {
 	readonly udpSizeBytes: number | undefined;
 }
 
-export function createFastPath(parts: ResponderParts): FastPath {
+export function createFastPath(deps: ResponderDependencies): FastPath {
 	const plans = new BoundedMap<string, Plan>({ entriesMax: plansMax, weightMax: recordsMax });
 
 	function planOf(packet: Buffer, { type, end }: ParsedQuestion, options: DnsConfig): Plan | undefined {
-		const token = parts.token?.() ?? "";
+		const token = deps.token?.() ?? "";
 		const cached = plans.peek(packet.toString("latin1", headerBytes, end));
 		if (cached !== undefined && cached.options === options && cached.token === token) return cached;
-		const plan = makePlan(packet.subarray(headerBytes, end), type, options, token, parts);
+		const plan = makePlan(packet.subarray(headerBytes, end), type, options, token, deps);
 		if (plan === undefined) return undefined;
 		plans.set(plan.key, plan, 0);
 		// Prepare the answer only when the question is repeated: resolvers that vary the case of names send each spelling once.
@@ -85,7 +85,7 @@ export function createFastPath(parts: ResponderParts): FastPath {
 		return plan.prepared;
 	}
 
-	const { consumers } = parts;
+	const { consumers } = deps;
 	let period: LookupPeriod | undefined;
 
 	/** Records who uses a service. In each period, only the first question of a client costs more than a look-up in a set. */
@@ -111,10 +111,10 @@ export function createFastPath(parts: ResponderParts): FastPath {
 	return (packet, transport, client) => {
 		const parsed = parse(packet);
 		if (parsed === undefined) return undefined;
-		const options = parts.options();
+		const options = deps.options();
 		const plan = planOf(packet, parsed, options);
 		if (plan === undefined) return undefined;
-		const found = parts.endpoints.health.serviceNow?.(plan.service, plan.read);
+		const found = deps.endpoints.health.serviceNow?.(plan.service, plan.read);
 		if (found === undefined) return undefined;
 		const prepared = preparedOf(plan, found.value);
 		if (prepared === undefined) return undefined;
@@ -146,14 +146,14 @@ export function createFastPath(parts: ResponderParts): FastPath {
 		if (limits.isPlain && total > udpAnswersMax(options.udpAnswerLimit)) {
 			const countMax = udpAnswersMax(options.udpAnswerLimit);
 			if (countMax === 0) return undefined;
-			const chosen = chooseRecords(prepared, countMax, parts.random);
+			const chosen = chooseRecords(prepared, countMax, deps.random);
 			return plainAnswerBytes(question, chosen, "matching") <= limits.plainMax ? write(chosen, "matching") : undefined;
 		}
 		const countMax = answersMaxOf(transport, isSrv);
 		// Until an answer is cut, its size includes the additional records of answers that were not chosen. Continue only if the
 		// answer is certainly cut.
 		if (isSrv && total > countMax && total * smallestAdditionalBytes <= limits.searchMax) return undefined;
-		const chosen = chooseRecords(prepared, Math.min(total, countMax), parts.random);
+		const chosen = chooseRecords(prepared, Math.min(total, countMax), deps.random);
 		const whole = isSrv && total > countMax ? undefined : write(chosen, "all");
 		const bytes = whole?.length ?? Number.POSITIVE_INFINITY;
 		if (bytes <= limits.plainMax || (whole !== undefined && chosen.length <= 1)) return whole;
@@ -226,7 +226,7 @@ function makePlan(
 	type: number,
 	options: DnsConfig,
 	token: string,
-	{ datacenter, onLeftOut }: Pick<ResponderParts, "datacenter" | "onLeftOut">,
+	{ datacenter, onLeftOut }: Pick<ResponderDependencies, "datacenter" | "onLeftOut">,
 ): Plan | undefined {
 	if (options.disableCompression || options.weightedAnswers || options.staleIfErrorMs > 0) return undefined;
 	const labels: string[] = [];

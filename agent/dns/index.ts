@@ -1,2 +1,2 @@
 export type { PreparedQueries } from "./prepared-queries.ts";
-export { createDnsServer, type DnsServer, type DnsServerParts } from "./server.ts";
+export { createDnsServer, type DnsServer, type DnsServerDependencies } from "./server.ts";

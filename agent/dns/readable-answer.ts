@@ -3,7 +3,7 @@ import { formatIpAddress } from "../../lib/net/ip-address.ts";
 import { type LookupContext, lookUp } from "./lookup.ts";
 import { zoneNameOf } from "./name.ts";
 import { type DnsRecord, type RecordData, recordType } from "./records.ts";
-import type { ResponderParts } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-parts.ts";
 import { udpAnswersMax } from "./truncate.ts";
 
 /** Answers a question about a name in the domain, as text. The domain may be missing from the name. */
@@ -18,9 +18,9 @@ const codes = {
 } as const;
 
 /** Returns a function that looks names up as the DNS server does, but with the rights of a given token. */
-export function readableAnswers(parts: ResponderParts): ReadableAnswers {
+export function readableAnswers(deps: ResponderDependencies): ReadableAnswers {
 	return async (given, type, token) => {
-		const options = parts.options();
+		const options = deps.options();
 		const domains = [options.domain, options.altDomain];
 		const bare = given.replace(/\.$/, "");
 		const name = zoneNameOf(bare, domains) === undefined ? `${bare}.${options.domain}` : bare;
@@ -28,17 +28,17 @@ export function readableAnswers(parts: ResponderParts): ReadableAnswers {
 		const question = { Name: name, Type: type, UDPAnswerLimit: udpAnswersMax(options.udpAnswerLimit) };
 		if (zone === undefined) return { ...question, Code: "NXDOMAIN", Answers: [], Additional: [] };
 		const context: LookupContext = {
-			endpoints: parts.endpoints,
-			queries: parts.queries,
+			endpoints: deps.endpoints,
+			queries: deps.queries,
 			options,
 			domains,
-			datacenter: parts.datacenter,
+			datacenter: deps.datacenter,
 			token,
-			random: parts.random,
+			random: deps.random,
 			// Callers may ask about the domain only, so the recursors are not used for them.
 			resolveOutside: async () => [],
 			hasEdns: true,
-			compat: parts.compat ?? false,
+			compat: deps.compat ?? false,
 			onLeftOut: undefined,
 			onUse: () => {},
 		};

@@ -7,7 +7,7 @@ import type { ReportLeftOut } from "./left-out.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 
 /** The parts that are needed to answer questions. `server.ts` adds the sockets. */
-export interface ResponderParts {
+export interface ResponderDependencies {
 	readonly endpoints: GuardedEndpoints;
 	/** If absent, prepared queries are not supported and their names do not exist. */
 	readonly queries?: PreparedQueries;

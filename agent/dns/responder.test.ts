@@ -8,7 +8,7 @@ import type { DnsConfig } from "../config/index.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 import type { Transport } from "./recursor.ts";
 import { createResponder } from "./responder.ts";
-import type { ResponderParts } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-parts.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog, type TestCatalog } from "./testing/test-catalog.ts";
 
@@ -26,7 +26,7 @@ beforeEach(() => {
 	catalog.service("n2", { id: "web-2", service: "web", port: 8002, address: "10.0.0.33" });
 });
 
-function responder(parts: Partial<ResponderParts> = {}) {
+function responder(deps: Partial<ResponderDependencies> = {}) {
 	return createResponder({
 		endpoints: catalog.endpoints,
 		options: () => options,
@@ -34,14 +34,14 @@ function responder(parts: Partial<ResponderParts> = {}) {
 		clock: new FakeClock(1_700_000_000_000),
 		random: fakeRandom(1),
 		logger: silentLogger,
-		...parts,
+		...deps,
 	});
 }
 
 interface Asking {
 	readonly edns?: number;
 	readonly transport?: Transport;
-	readonly parts?: Partial<ResponderParts>;
+	readonly parts?: Partial<ResponderDependencies>;
 }
 
 type Reply = DecodedPacket & { readonly rcode: string };

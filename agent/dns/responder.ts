@@ -9,7 +9,7 @@ import { decodeQuery, encodeResponse, type QueryMessage, type ResponseMessage } 
 import { type ZoneName, zoneNameOf } from "./name.ts";
 import { type DnsRecord, recordType, responseCode } from "./records.ts";
 import { createRecursor, type Transport } from "./recursor.ts";
-import type { ResponderParts } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-parts.ts";
 import { addressOfReverseName, isReverseName } from "./reverse.ts";
 import { fitResponse } from "./truncate.ts";
 
@@ -23,7 +23,7 @@ export type Responder = (packet: Buffer, transport: Transport, client?: string) 
 const failureLogIntervalMs = 10_000;
 
 /** Returns a responder that uses the fast path if possible, and otherwise the general one. Both give the same answers. */
-export function createResponder(given: ResponderParts): Responder {
+export function createResponder(given: ResponderDependencies): Responder {
 	const parts = { onLeftOut: createLeftOutLog(given.logger), ...given };
 	const fastPath = createFastPath(parts);
 	const answer = createGeneralResponder(parts);
@@ -39,17 +39,17 @@ export function createResponder(given: ResponderParts): Responder {
 }
 
 /** Returns a responder that decodes the question, looks it up, and encodes the result. */
-export function createGeneralResponder(parts: ResponderParts): Responder {
-	const recursor = createRecursor(parts);
-	const logFailure = throttledLog(parts, "warn", "lookup failed");
-	const logMistake = throttledLog(parts, "error", "failed to answer a question");
+export function createGeneralResponder(deps: ResponderDependencies): Responder {
+	const recursor = createRecursor(deps);
+	const logFailure = throttledLog(deps, "warn", "lookup failed");
+	const logMistake = throttledLog(deps, "error", "failed to answer a question");
 
 	async function respond(packet: Buffer, transport: Transport, client?: string): Promise<Buffer | undefined> {
 		const decoded = decodeQuery(packet);
 		if (decoded.kind === "ignore") return undefined;
 		if (decoded.kind === "refuse") return Buffer.from(decoded.reply);
 		const { query } = decoded;
-		const options = parts.options();
+		const options = deps.options();
 		const context = lookupContext(query, options, client);
 		const zone = zoneNameOf(query.question.name, context.domains);
 		if (zone !== undefined) return send(await answerZone(query, zone, context), options, transport);
@@ -69,19 +69,19 @@ export function createGeneralResponder(parts: ResponderParts): Responder {
 
 	function lookupContext(query: QueryMessage, options: DnsConfig, client?: string): LookupContext {
 		return {
-			endpoints: parts.endpoints,
-			queries: parts.queries,
+			endpoints: deps.endpoints,
+			queries: deps.queries,
 			options,
 			domains: [options.domain, options.altDomain],
-			datacenter: parts.datacenter,
-			token: parts.token?.() ?? "",
-			random: parts.random,
+			datacenter: deps.datacenter,
+			token: deps.token?.() ?? "",
+			random: deps.random,
 			resolveOutside: recursor.addresses,
 			hasEdns: query.edns !== undefined,
-			compat: parts.compat ?? false,
-			onLeftOut: parts.onLeftOut,
+			compat: deps.compat ?? false,
+			onLeftOut: deps.onLeftOut,
 			onUse: (use) => {
-				if (client !== undefined) parts.consumers?.lookedUp(use, query.question.name.toLowerCase(), client);
+				if (client !== undefined) deps.consumers?.lookedUp(use, query.question.name.toLowerCase(), client);
 			},
 		};
 	}
@@ -131,7 +131,7 @@ export function createGeneralResponder(parts: ResponderParts): Responder {
 		// Like Consul, use the alternative domain's SOA record only for names below that domain, and only if the question spells
 		// the domain in lower case (measured).
 		const isAlt = altDomain !== "" && question.name.endsWith(`.${altDomain}`);
-		return soaRecord(isAlt ? altDomain : domain, options.soa, parts.clock.nowMs());
+		return soaRecord(isAlt ? altDomain : domain, options.soa, deps.clock.nowMs());
 	}
 
 	/** Answers a reverse lookup. Returns undefined if no node or service has the address. */
@@ -144,7 +144,7 @@ export function createGeneralResponder(parts: ResponderParts): Responder {
 			return undefined;
 		});
 		if (target === undefined) return undefined;
-		const soa = soaRecord(context.domains[0] ?? "", context.options.soa, parts.clock.nowMs());
+		const soa = soaRecord(context.domains[0] ?? "", context.options.soa, deps.clock.nowMs());
 		return {
 			...plain(query, responseCode.NOERROR),
 			authoritative: true,
@@ -176,7 +176,7 @@ export function createGeneralResponder(parts: ResponderParts): Responder {
 }
 
 function throttledLog(
-	{ clock, logger }: ResponderParts,
+	{ clock, logger }: ResponderDependencies,
 	level: "warn" | "error",
 	message: string,
 ): (name: string, error: string) => void {

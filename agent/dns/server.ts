@@ -8,12 +8,12 @@ import type { FairQueue } from "../util/fair-queue/index.ts";
 import { type ClientResponder, createGuard } from "./guard.ts";
 import { type ReadableAnswers, readableAnswers } from "./readable-answer.ts";
 import { createResponder } from "./responder.ts";
-import type { ResponderParts } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-parts.ts";
 import { withStaleAnswers } from "./stale-answers.ts";
 import { createTcpService, type TcpService } from "./tcp.ts";
 import { createUdpSocket } from "./udp.ts";
 
-export interface DnsServerParts extends ResponderParts {
+export interface DnsServerDependencies extends ResponderDependencies {
 	/** Addresses to listen on, over UDP and TCP; port 0 selects a free port. */
 	readonly listen: readonly Address[];
 	/** Other clients get no response. The default admits all. */
@@ -44,12 +44,12 @@ export interface DnsServer {
 const freePortAttempts = 10;
 
 /** Returns the DNS server. It answers names in the domain from `endpoints` and forwards others to the recursors. */
-export function createDnsServer(parts: DnsServerParts): DnsServer {
-	const stale = withStaleAnswers(parts.endpoints, {
-		clock: parts.clock,
-		staleIfErrorMs: () => parts.options().staleIfErrorMs,
+export function createDnsServer(deps: DnsServerDependencies): DnsServer {
+	const stale = withStaleAnswers(deps.endpoints, {
+		clock: deps.clock,
+		staleIfErrorMs: () => deps.options().staleIfErrorMs,
 	});
-	const { respond, droppedCount } = createGuard(createResponder({ ...parts, endpoints: stale.endpoints }), parts);
+	const { respond, droppedCount } = createGuard(createResponder({ ...deps, endpoints: stale.endpoints }), deps);
 	const listeners: Listener[] = [];
 	let closing: Promise<void> | undefined;
 
@@ -61,15 +61,15 @@ export function createDnsServer(parts: DnsServerParts): DnsServer {
 	return {
 		async start() {
 			try {
-				for (const address of parts.listen) listeners.push(await listen(address, respond, parts));
+				for (const address of deps.listen) listeners.push(await listen(address, respond, deps));
 			} catch (error) {
 				await close();
 				throw error;
 			}
-			for (const { address } of listeners) parts.logger.info("listening", { address: formatAddress(address) });
+			for (const { address } of listeners) deps.logger.info("listening", { address: formatAddress(address) });
 		},
 		close,
-		lookUp: readableAnswers(parts),
+		lookUp: readableAnswers(deps),
 		staleCount: stale.count,
 		droppedCount,
 		get addresses() {
@@ -83,15 +83,15 @@ interface Listener {
 	close(): Promise<void>;
 }
 
-async function listen(wanted: Address, respond: ClientResponder, parts: DnsServerParts): Promise<Listener> {
+async function listen(wanted: Address, respond: ClientResponder, deps: DnsServerDependencies): Promise<Listener> {
 	for (let attempt = 1; ; attempt++) {
-		const tcp = createTcpService(respond, parts.clock, parts.queue);
-		const udp = createUdpSocket(wanted.host, respond, parts.admits);
-		if (parts.admits !== undefined) admitClients(tcp.server, parts.admits);
+		const tcp = createTcpService(respond, deps.clock, deps.queue);
+		const udp = createUdpSocket(wanted.host, respond, deps.admits);
+		if (deps.admits !== undefined) admitClients(tcp.server, deps.admits);
 		try {
 			const port = await bindTcp(tcp, wanted);
 			await bindUdp(udp, { host: wanted.host, port });
-			const report = (error: Error) => parts.logger.warn("socket failed", { error: errorMessage(error) });
+			const report = (error: Error) => deps.logger.warn("socket failed", { error: errorMessage(error) });
 			tcp.server.on("error", report);
 			udp.on("error", report);
 			return { address: { host: wanted.host, port }, close: () => closeBoth(tcp, udp) };

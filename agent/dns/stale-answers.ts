@@ -1,7 +1,7 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { errorCode } from "../../lib/errors.ts";
-import type { Answer, GuardedEndpoints, ReadOptions } from "../endpoints/index.ts";
+import type { GuardedEndpoints, ReadOptions, Result } from "../endpoints/index.ts";
 
 /** Maximum number of cached answers. The oldest is removed first. */
 const answersMax = 10_000;
@@ -20,12 +20,12 @@ export interface StaleAnswers {
 }
 
 interface CachedAnswer {
-	readonly answer: Answer<unknown>;
+	readonly answer: Result<unknown>;
 	readonly foundMs: number;
 	/** Whether the last lookup failed or took too long. */
 	isFailing: boolean;
 	/** The running lookup while lookups fail. All questions share it. */
-	asking: Promise<Answer<unknown>> | undefined;
+	asking: Promise<Result<unknown>> | undefined;
 }
 
 /**
@@ -40,7 +40,7 @@ export function withStaleAnswers(
 	const cache = new BoundedMap<string, CachedAnswer>({ entriesMax: answersMax });
 	let given = 0;
 
-	async function ask<Value>(key: string, question: () => Promise<Answer<Value>>): Promise<Answer<Value>> {
+	async function ask<Value>(key: string, question: () => Promise<Result<Value>>): Promise<Result<Value>> {
 		const maxAgeMs = options.staleIfErrorMs();
 		if (maxAgeMs === 0) return question();
 		const cached = cache.peek(key);
@@ -51,7 +51,7 @@ export function withStaleAnswers(
 			return answer;
 		};
 		if (cached === undefined || nowMs - cached.foundMs > maxAgeMs) return fresh();
-		let asking: Promise<Answer<unknown>>;
+		let asking: Promise<Result<unknown>>;
 		if (cached.isFailing) {
 			cached.asking ??= fresh().finally(() => {
 				cached.asking = undefined;
@@ -61,14 +61,14 @@ export function withStaleAnswers(
 		try {
 			const answer = await inTime(asking, cached.isFailing ? failingPatienceMs : patienceMs);
 			// The key contains the kind of lookup, so the answer has the right type.
-			if (answer !== undefined) return answer as Answer<Value>;
+			if (answer !== undefined) return answer as Result<Value>;
 		} catch (error) {
 			const code = errorCode(error);
 			if (code !== undefined && answers.has(code)) throw error;
 		}
 		cached.isFailing = true;
 		given++;
-		return { ...(cached.answer as Answer<Value>), knownLeader: false };
+		return { ...(cached.answer as Result<Value>), knownLeader: false };
 	}
 
 	/** Resolves with undefined if the promise takes longer than `limitMs`. A later failure is ignored. */

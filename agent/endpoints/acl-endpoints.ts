@@ -11,7 +11,7 @@ import type {
 	AclTokenContent,
 	AclTokenRecord,
 } from "../state/index.ts";
-import type { Answer, ReadOptions, WriteOptions } from "./options.ts";
+import type { ReadOptions, Result, WriteOptions } from "./options.ts";
 
 /** A policy or role that a token or role refers to. The name is looked up when the answer is made. */
 export interface AclLink {
@@ -107,41 +107,41 @@ export interface AclEndpoints {
 	bootstrap(secretId: string, options: WriteOptions): Promise<AclToken>;
 	replication(options: ReadOptions): Promise<AclReplicationStatus>;
 
-	policy(reference: AclReference, options: ReadOptions): Promise<Answer<AclPolicyRecord | undefined>>;
+	policy(reference: AclReference, options: ReadOptions): Promise<Result<AclPolicyRecord | undefined>>;
 	/** Ordered by name. */
-	policies(options: ReadOptions): Promise<Answer<readonly AclPolicyRecord[]>>;
+	policies(options: ReadOptions): Promise<Result<readonly AclPolicyRecord[]>>;
 	setPolicy(policy: AclPolicyInput, options: WriteOptions): Promise<AclPolicyRecord>;
 	deletePolicy(id: string, options: WriteOptions): Promise<void>;
 
-	role(reference: AclReference, options: ReadOptions): Promise<Answer<AclRole | undefined>>;
+	role(reference: AclReference, options: ReadOptions): Promise<Result<AclRole | undefined>>;
 	/** Ordered by name. `policy` is the ID of a policy that the roles must have. */
-	roles(filter: { readonly policy?: string }, options: ReadOptions): Promise<Answer<readonly AclRole[]>>;
+	roles(filter: { readonly policy?: string }, options: ReadOptions): Promise<Result<readonly AclRole[]>>;
 	setRole(role: AclRoleInput, options: WriteOptions): Promise<AclRole>;
 	deleteRole(id: string, options: WriteOptions): Promise<void>;
 
-	token(accessorId: string, options: ReadOptions): Promise<Answer<AclToken | undefined>>;
+	token(accessorId: string, options: ReadOptions): Promise<Result<AclToken | undefined>>;
 	/** Returns the token whose secret is in the options. It needs no permission. */
-	ownToken(options: ReadOptions): Promise<Answer<AclToken | undefined>>;
+	ownToken(options: ReadOptions): Promise<Result<AclToken | undefined>>;
 	/** Returns a token with its policies and roles. Without an accessor ID, it is the caller's own. */
-	expandedToken(accessorId: string | undefined, options: ReadOptions): Promise<Answer<AclExpandedToken | undefined>>;
-	tokens(filter: AclTokenFilter, options: ReadOptions): Promise<Answer<readonly AclToken[]>>;
+	expandedToken(accessorId: string | undefined, options: ReadOptions): Promise<Result<AclExpandedToken | undefined>>;
+	tokens(filter: AclTokenFilter, options: ReadOptions): Promise<Result<readonly AclToken[]>>;
 	/** `isNew` says whether the client asked for a new token; otherwise the accessor ID must exist. */
 	setToken(token: AclTokenInput, isNew: boolean, options: WriteOptions): Promise<AclToken>;
 	/** Creates a token with the same rights. */
 	cloneToken(accessorId: string, description: string, options: WriteOptions): Promise<AclToken>;
 	deleteToken(accessorId: string, options: WriteOptions): Promise<void>;
 
-	authMethod(name: string, options: ReadOptions): Promise<Answer<AclAuthMethodRecord | undefined>>;
-	authMethods(options: ReadOptions): Promise<Answer<readonly AclAuthMethodRecord[]>>;
+	authMethod(name: string, options: ReadOptions): Promise<Result<AclAuthMethodRecord | undefined>>;
+	authMethods(options: ReadOptions): Promise<Result<readonly AclAuthMethodRecord[]>>;
 	setAuthMethod(method: AclAuthMethodContent, options: WriteOptions): Promise<AclAuthMethodRecord>;
 	deleteAuthMethod(name: string, options: WriteOptions): Promise<void>;
 
-	bindingRule(id: string, options: ReadOptions): Promise<Answer<AclBindingRuleRecord | undefined>>;
+	bindingRule(id: string, options: ReadOptions): Promise<Result<AclBindingRuleRecord | undefined>>;
 	/** Ordered by ID. `authMethod` limits them to a method. */
 	bindingRules(
 		filter: { readonly authMethod?: string },
 		options: ReadOptions,
-	): Promise<Answer<readonly AclBindingRuleRecord[]>>;
+	): Promise<Result<readonly AclBindingRuleRecord[]>>;
 	/** `id` is empty for a new rule. */
 	setBindingRule(rule: AclBindingRuleContent, options: WriteOptions): Promise<AclBindingRuleRecord>;
 	deleteBindingRule(id: string, options: WriteOptions): Promise<void>;
@@ -161,5 +161,5 @@ export interface AclEndpoints {
 	/** Adds what tokens did at another agent although no rule allows it. Only the default policy did. */
 	reportUses(uses: readonly TokenUses[], options: WriteOptions): Promise<void>;
 	/** Returns what tokens did in the datacenter without a rule, as far as agents have reported it. */
-	uses(options: ReadOptions): Promise<Answer<readonly TokenUses[]>>;
+	uses(options: ReadOptions): Promise<Result<readonly TokenUses[]>>;
 }

@@ -2,7 +2,7 @@ import { inSlices } from "../../lib/async/in-slices.ts";
 import { filterInSteps } from "../../lib/async/steps.ts";
 import { nodeClock } from "../../lib/node/index.ts";
 import type { CheckRecord, InstanceRecord, NodeInfoRecord, NodeRecord, ServiceRecord } from "../state/index.ts";
-import type { Answer } from "./endpoints.ts";
+import type { Result } from "./endpoints.ts";
 
 type Filter<Item> = (expression: string) => (item: Item) => boolean;
 
@@ -10,7 +10,7 @@ type Filter<Item> = (expression: string) => (item: Item) => boolean;
  * Filters for the lists that Consul's clients ask the server to filter (`?filter=`). They look at the fields that the API shows. Each
  * fails with `FILTER_INVALID`. Disco's clients filter themselves.
  */
-export interface AnswerFilters {
+export interface ResultFilters {
 	readonly node: Filter<NodeRecord>;
 	/** Filters nodes as `/v1/internal/ui/nodes` shows them. */
 	readonly nodeInfo: Filter<NodeInfoRecord>;
@@ -26,13 +26,13 @@ export interface AnswerFilters {
 
 /** Returns the answer with only the elements that pass the filter. */
 export async function filtered<Item>(
-	asked: Promise<Answer<readonly Item[]>>,
+	asked: Promise<Result<readonly Item[]>>,
 	{ Filter: expression }: { readonly Filter: string },
 	filter: Filter<Item> | undefined,
-): Promise<Answer<readonly Item[]>> {
+): Promise<Result<readonly Item[]>> {
 	const keep = expression === "" || filter === undefined ? undefined : filter(expression);
-	const answer = await asked;
+	const result = await asked;
 	return keep === undefined
-		? answer
-		: { ...answer, value: await inSlices(filterInSteps(answer.value, keep), nodeClock) };
+		? result
+		: { ...result, value: await inSlices(filterInSteps(result.value, keep), nodeClock) };
 }

@@ -10,24 +10,24 @@ import type {
 	TrafficReport,
 	Use,
 } from "../../lib/api/index.ts";
-import type { Answer, ReadOptions, WriteOptions } from "./options.ts";
+import type { ReadOptions, Result, WriteOptions } from "./options.ts";
 
 /** The programs that depend on services, nodes and keys. The leader has them in memory only; agents report theirs regularly. */
 export interface ConsumerEndpoints {
 	/** Replaces the clients and tools of one agent (`ConsumerReport` as JSON), or only its tools. Fails with `CONSUMERS_TOO_MANY`. */
 	report(node: string, encoded: string, options: WriteOptions): Promise<void>;
 	/** Returns who depends on something, ordered by the time of the first request. */
-	list(subject: Use, options: ReadOptions): Promise<Answer<readonly Consumer[]>>;
+	list(subject: Use, options: ReadOptions): Promise<Result<readonly Consumer[]>>;
 	/** Returns the tools that have announced themselves at any agent, ordered by name and host. */
-	tools(options: ReadOptions): Promise<Answer<readonly Tool[]>>;
+	tools(options: ReadOptions): Promise<Result<readonly Tool[]>>;
 	/** Returns the ways of the last changes of services, newest first. */
-	traces(question: TraceQuestion, options: ReadOptions): Promise<Answer<readonly Trace[]>>;
+	traces(question: TraceQuestion, options: ReadOptions): Promise<Result<readonly Trace[]>>;
 	/** Asks all balancers for the requests that they have logged. Fails with `REQUEST_LOG_BUSY`. */
-	requests(question: RequestLogQuestion, options: ReadOptions): Promise<Answer<RequestLog>>;
+	requests(question: RequestLogQuestion, options: ReadOptions): Promise<Result<RequestLog>>;
 	/** Asks all balancers for the traffic of some routes. Fails with `REQUEST_LOG_BUSY`. */
-	traffic(question: TrafficQuestion, options: ReadOptions): Promise<Answer<TrafficReport>>;
+	traffic(question: TrafficQuestion, options: ReadOptions): Promise<Result<TrafficReport>>;
 	/** Takes a balancer's answer to `requests`, and waits for its next question. It may be repeated. Fails with `REQUEST_LOG_BUSY`. */
-	balancerTurn(node: string, turn: BalancerTurn, options: ReadOptions): Promise<Answer<BalancerQuestion | null>>;
+	balancerTurn(node: string, turn: BalancerTurn, options: ReadOptions): Promise<Result<BalancerQuestion | null>>;
 }
 
 export interface TraceQuestion {

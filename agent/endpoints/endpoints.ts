@@ -36,10 +36,10 @@ import type { CatalogOverview } from "./catalog-overview.ts";
 import type { ConsumerEndpoints } from "./consumer-endpoints.ts";
 import type { EnrollmentEndpoints } from "./enrollment-endpoints.ts";
 import type { KvChange, KvChanged, KvChangeOptions, KvPage, KvPageOptions, KvPageQuestion } from "./kv-types.ts";
-import type { Answer, EndSignal, ReadOptions, WriteOptions } from "./options.ts";
+import type { EndSignal, ReadOptions, Result, WriteOptions } from "./options.ts";
 import type { ServiceDigest } from "./summaries/index.ts";
 
-export type { Answer, EndSignal, ReadOptions, WriteOptions };
+export type { EndSignal, ReadOptions, Result, WriteOptions };
 
 /**
  * The requests that the edges (`http`, `dns`, `local`) can send to the datacenter. One implementation answers from this server's
@@ -61,7 +61,7 @@ export interface Endpoints {
 	readonly operator?: OperatorEndpoints;
 	readonly snapshot?: SnapshotEndpoints;
 	readonly internal?: InternalEndpoints;
-	readonly authority?: AuthorityEndpoints;
+	readonly authority?: CaEndpoints;
 	readonly agents?: AgentsEndpoints;
 	readonly timeline?: TimelineEndpoints;
 	readonly consumers?: ConsumerEndpoints;
@@ -77,7 +77,7 @@ export interface TimelineOptions extends ReadOptions {
 
 /** The latest changes, which only disco records. */
 export interface TimelineEndpoints {
-	changes(question: TimelineQuestion, options: TimelineOptions): Promise<Answer<TimelineRecord>>;
+	changes(question: TimelineQuestion, options: TimelineOptions): Promise<Result<TimelineRecord>>;
 }
 
 export interface CatalogEndpoints {
@@ -85,9 +85,9 @@ export interface CatalogEndpoints {
 	deregister(deregistration: Deregistration, options: WriteOptions): Promise<void>;
 	/** Returns the datacenters by distance; those at the same distance by name. */
 	datacenters(): Promise<readonly string[]>;
-	nodes(options: ReadOptions & { readonly nodeMeta?: StringMap }): Promise<Answer<readonly NodeRecord[]>>;
+	nodes(options: ReadOptions & { readonly nodeMeta?: StringMap }): Promise<Result<readonly NodeRecord[]>>;
 	/** Returns the services, ordered by name. */
-	services(options: ReadOptions & { readonly nodeMeta?: StringMap }): Promise<Answer<readonly TaggedService[]>>;
+	services(options: ReadOptions & { readonly nodeMeta?: StringMap }): Promise<Result<readonly TaggedService[]>>;
 	/**
 	 * Returns a service's instances, ordered by node, then service ID. An instance must have all `tags`; case is ignored. In answers
 	 * from another agent, instances have no checks, and their nodes have neither indexes nor a locality.
@@ -95,22 +95,22 @@ export interface CatalogEndpoints {
 	service(
 		name: string,
 		options: ReadOptions & { readonly tags?: readonly string[]; readonly nodeMeta?: StringMap },
-	): Promise<Answer<readonly InstanceRecord[]>>;
+	): Promise<Result<readonly InstanceRecord[]>>;
 	/** Returns undefined for an unknown node. Services are ordered by ID. */
 	node(
 		name: string,
 		options: ReadOptions,
-	): Promise<Answer<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>>;
+	): Promise<Result<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>>;
 }
 
 export interface HealthEndpoints {
 	/** Returns the checks of a node and of its services. */
-	node(name: string, options: ReadOptions): Promise<Answer<readonly CheckRecord[]>>;
+	node(name: string, options: ReadOptions): Promise<Result<readonly CheckRecord[]>>;
 	/** Returns the checks of a service's instances, without the checks of their nodes. */
 	checks(
 		service: string,
 		options: ReadOptions & { readonly nodeMeta?: StringMap },
-	): Promise<Answer<readonly CheckRecord[]>>;
+	): Promise<Result<readonly CheckRecord[]>>;
 	/** Returns a service's instances with their checks. `passing` leaves out instances that have a check in another state. */
 	service(
 		name: string,
@@ -119,7 +119,7 @@ export interface HealthEndpoints {
 			readonly passing?: boolean;
 			readonly nodeMeta?: StringMap;
 		},
-	): Promise<Answer<readonly InstanceRecord[]>>;
+	): Promise<Result<readonly InstanceRecord[]>>;
 	/**
 	 * Returns what `service` with `minIndex` 0 would resolve to, for callers that answer tens of thousands of questions a second.
 	 * Returns undefined if that is not known immediately or if `service` would fail; then call `service`.
@@ -127,13 +127,13 @@ export interface HealthEndpoints {
 	serviceNow?(
 		name: string,
 		options: ReadOptions & { readonly tags?: readonly string[] },
-	): Answer<readonly InstanceRecord[]> | undefined;
+	): Result<readonly InstanceRecord[]> | undefined;
 	state(
 		status: string,
 		options: ReadOptions & { readonly nodeMeta?: StringMap },
-	): Promise<Answer<readonly CheckRecord[]>>;
+	): Promise<Result<readonly CheckRecord[]>>;
 	/** Returns the instances that have this IP address or whose node has it, for reverse DNS. They are like those of `catalog.service`. */
-	byAddress?(address: string, options: ReadOptions): Promise<Answer<readonly InstanceRecord[]>>;
+	byAddress?(address: string, options: ReadOptions): Promise<Result<readonly InstanceRecord[]>>;
 }
 
 /** The whole catalog, for status pages. The methods have the names of Consul's. */
@@ -142,38 +142,38 @@ export interface InternalEndpoints {
 	 * Returns the instances of every service, one list for each, ordered by the service's name. On a server, the list of a service that has
 	 * not changed is the same object as before.
 	 */
-	serviceDump(options: ReadOptions): Promise<Answer<readonly (readonly InstanceRecord[])[]>>;
+	serviceDump(options: ReadOptions): Promise<Result<readonly (readonly InstanceRecord[])[]>>;
 	/** Returns the services that have changed after this index; undefined if the server is Consul's or too old for that. */
-	serviceChanges(since: number, options: ReadOptions): Promise<Answer<ServiceChanges | undefined>>;
+	serviceChanges(since: number, options: ReadOptions): Promise<Result<ServiceChanges | undefined>>;
 	/** Returns a summary of each service, ordered by name. The summary of a service that has not changed is the same object as before. */
-	serviceSummaries(options: ReadOptions): Promise<Answer<readonly ServiceDigest[]>>;
+	serviceSummaries(options: ReadOptions): Promise<Result<readonly ServiceDigest[]>>;
 	/** Returns a summary of each node, like `serviceSummaries`. */
-	nodeSummaries(options: ReadOptions): Promise<Answer<readonly BriefNodeSummary[]>>;
+	nodeSummaries(options: ReadOptions): Promise<Result<readonly BriefNodeSummary[]>>;
 	/** Returns every node with its services and checks, ordered by name. In answers from another agent, nodes have no indexes. */
-	nodeDump(options: ReadOptions): Promise<Answer<readonly NodeInfoRecord[]>>;
+	nodeDump(options: ReadOptions): Promise<Result<readonly NodeInfoRecord[]>>;
 	/** Returns undefined for an unknown node. */
-	nodeInfo(name: string, options: ReadOptions): Promise<Answer<NodeInfoRecord | undefined>>;
-	catalogOverview(options: ReadOptions): Promise<Answer<CatalogOverview>>;
+	nodeInfo(name: string, options: ReadOptions): Promise<Result<NodeInfoRecord | undefined>>;
+	catalogOverview(options: ReadOptions): Promise<Result<CatalogOverview>>;
 }
 
 export interface KvEndpoints {
 	/** Returns false if the condition of the write (cas, lock) did not hold. A lock by an unknown session fails with `SESSION_UNKNOWN`. */
 	write(write: KvWrite, options: WriteOptions): Promise<boolean>;
-	get(key: string, options: ReadOptions): Promise<Answer<KvRecord | undefined>>;
+	get(key: string, options: ReadOptions): Promise<Result<KvRecord | undefined>>;
 	/** Returns every key that begins with `prefix`, in byte order. */
-	list(prefix: string, options: ReadOptions): Promise<Answer<readonly KvRecord[]>>;
+	list(prefix: string, options: ReadOptions): Promise<Result<readonly KvRecord[]>>;
 	/**
 	 * Returns only the names. With a separator, each name is cut after the first separator that follows the prefix, and duplicates
 	 * are left out.
 	 */
-	keys(prefix: string, separator: string, options: ReadOptions): Promise<Answer<readonly string[]>>;
+	keys(prefix: string, separator: string, options: ReadOptions): Promise<Result<readonly string[]>>;
 	/**
 	 * Returns the revisions that are kept of a key, oldest first, or an empty list if no history rule covers the key. Absent on an
 	 * agent that knows no server.
 	 */
-	history?(key: string, options: ReadOptions): Promise<Answer<readonly KvRevision[]>>;
+	history?(key: string, options: ReadOptions): Promise<Result<readonly KvRevision[]>>;
 	/** Returns one page of the names below a prefix. Absent on an agent that knows no server, like the next one. */
-	page?(question: KvPageQuestion, options: KvPageOptions): Promise<Answer<KvPage>>;
+	page?(question: KvPageQuestion, options: KvPageOptions): Promise<Result<KvPage>>;
 	/** Changes several keys at one index, or none of them. Fails as `changeKeys` does. */
 	change?(change: KvChange, options: KvChangeOptions): Promise<KvChanged>;
 	/** Sets the rules that say which keys' history all servers keep from now on. Does nothing if the same rules are already set. */
@@ -220,22 +220,22 @@ export interface SessionEndpoints {
 	destroy(id: string, options: WriteOptions): Promise<void>;
 	/** Restarts the TTL. Returns undefined for an unknown session. */
 	renew(id: string, options: WriteOptions): Promise<SessionRecord | undefined>;
-	get(id: string, options: ReadOptions): Promise<Answer<SessionRecord | undefined>>;
-	list(options: ReadOptions): Promise<Answer<readonly SessionRecord[]>>;
-	node(name: string, options: ReadOptions): Promise<Answer<readonly SessionRecord[]>>;
+	get(id: string, options: ReadOptions): Promise<Result<SessionRecord | undefined>>;
+	list(options: ReadOptions): Promise<Result<readonly SessionRecord[]>>;
+	node(name: string, options: ReadOptions): Promise<Result<readonly SessionRecord[]>>;
 	/** Lists all sessions with their locks. Does not wait for a change. */
-	locks(options: ReadOptions): Promise<Answer<readonly SessionLocks[]>>;
+	locks(options: ReadOptions): Promise<Result<readonly SessionLocks[]>>;
 	/** Returns the node's checks that the session is bound to. */
 	nodeChecksOf(session: SessionRecord): readonly string[];
 }
 
 /** The outcome of a transaction, with the fields that the body of a read-only answer has as well. */
-export interface TxnAnswer extends TxnOutcome {
+export interface TxnResponse extends TxnOutcome {
 	/** True if no operation writes. The answer then has the fields of a read, and the `ReadOptions` apply. */
 	readonly readOnly: boolean;
 	readonly knownLeader: boolean;
 	readonly lastContactMs: number;
-	/** See `Answer`. */
+	/** See `Result`. */
 	readonly filteredByAcls?: true;
 }
 
@@ -253,7 +253,7 @@ export interface TxnEndpoints {
 			 */
 			readonly denied?: ReadonlyMap<number, string>;
 		},
-	): Promise<TxnAnswer>;
+	): Promise<TxnResponse>;
 }
 
 /** The client that a prepared query's answer is for. */
@@ -298,9 +298,9 @@ export interface QueryEndpoints {
 	/** Fails with `QUERY_UNKNOWN` or `QUERY_ID_INVALID`. */
 	delete(id: string, options: WriteOptions): Promise<void>;
 	/** Fails with `QUERY_ID_INVALID` if `id` does not have the length of a UUID. */
-	get(id: string, options: ReadOptions): Promise<Answer<PreparedQueryRecord | undefined>>;
+	get(id: string, options: ReadOptions): Promise<Result<PreparedQueryRecord | undefined>>;
 	/** Returns all queries, ordered by ID. */
-	list(options: ReadOptions): Promise<Answer<readonly PreparedQueryRecord[]>>;
+	list(options: ReadOptions): Promise<Result<readonly PreparedQueryRecord[]>>;
 	/**
 	 * Executes the query with this ID or name, or the template with the longest matching prefix. Does not wait; the index is always
 	 * 1. Fails with `QUERY_INVALID` if `idOrName` is the ID of a template.
@@ -309,7 +309,7 @@ export interface QueryEndpoints {
 		idOrName: string,
 		source: QuerySource,
 		options: ReadOptions & { readonly readable?: ReadableInstances },
-	): Promise<Answer<QueryExecution | undefined>>;
+	): Promise<Result<QueryExecution | undefined>>;
 	/**
 	 * Returns the instances in this datacenter that match another datacenter's query, in random order. `limit` 0 returns all. The token in
 	 * the options is the query's own, if it has one.
@@ -318,9 +318,9 @@ export interface QueryEndpoints {
 		service: QueryService,
 		limit: number,
 		options: ReadOptions & { readonly readable?: ReadableInstances },
-	): Promise<Answer<readonly InstanceRecord[]>>;
+	): Promise<Result<readonly InstanceRecord[]>>;
 	/** Returns the query that `execute` would run, with templates filled in. Fails as `execute` does. */
-	explain(idOrName: string, options: ReadOptions): Promise<Answer<PreparedQueryRecord | undefined>>;
+	explain(idOrName: string, options: ReadOptions): Promise<Result<PreparedQueryRecord | undefined>>;
 }
 
 /** The network coordinates of a datacenter's servers, as far as they were measured. */
@@ -338,9 +338,9 @@ export interface CoordinateEndpoints {
 	 */
 	update(update: CoordinateRecord, options: WriteOptions): Promise<void>;
 	/** Returns all coordinates, ordered by node, then segment. */
-	nodes(options: ReadOptions): Promise<Answer<readonly CoordinateRecord[]>>;
+	nodes(options: ReadOptions): Promise<Result<readonly CoordinateRecord[]>>;
 	/** Returns a node's coordinates, one per segment, or an empty list if the node has none. */
-	node(name: string, options: ReadOptions): Promise<Answer<readonly CoordinateRecord[]>>;
+	node(name: string, options: ReadOptions): Promise<Result<readonly CoordinateRecord[]>>;
 	/**
 	 * Returns the coordinates of all datacenters' servers, nearest datacenter first. They are WAN coordinates and not comparable with
 	 * the nodes' LAN coordinates.
@@ -483,7 +483,7 @@ export interface OperatorEndpoints {
 	 * with `PEER_UNKNOWN`, `TRANSFER_REFUSED` or `TRANSFER_FAILED`.
 	 */
 	transferLeadership(id: string | undefined, options: WriteOptions): Promise<void>;
-	autopilotConfiguration(options: ReadOptions): Promise<Answer<AutopilotRecord>>;
+	autopilotConfiguration(options: ReadOptions): Promise<Result<AutopilotRecord>>;
 	/**
 	 * Replaces the configuration. Fields that are left out get their default, as in Consul (measured). With `index`, the
 	 * configuration is replaced only if `index` is the record's modifyIndex; otherwise the result is false.
@@ -494,21 +494,21 @@ export interface OperatorEndpoints {
 		options: WriteOptions,
 	): Promise<boolean>;
 	autopilotHealth(options: ReadOptions): Promise<AutopilotHealth>;
-	usage(options: ReadOptions): Promise<Answer<CatalogUsage>>;
+	usage(options: ReadOptions): Promise<Result<CatalogUsage>>;
 }
 
 /** The certificate of an authority, in PEM. */
-export interface AuthorityRoot extends Indexed {
+export interface CaRoot extends Indexed {
 	readonly certificate: string;
 	/** The ID of the key that signs for this authority, as in the certificates that it has signed. */
 	readonly signingKeyId: string;
 }
 
-export interface AuthorityRoots {
+export interface CaRoots {
 	/** The host in the URIs of certificates. */
 	readonly trustDomain: string;
 	/** All authorities to trust. The first one signs. */
-	readonly roots: readonly AuthorityRoot[];
+	readonly roots: readonly CaRoot[];
 }
 
 export interface SignedCertificate {
@@ -531,8 +531,8 @@ export interface AgentCertificateRequest {
  * The datacenter's certificate authority. All methods create it if it does not exist, and fail with `SERVERS_OUTDATED` if a server is
  * too old for that.
  */
-export interface AuthorityEndpoints {
-	roots(options: ReadOptions): Promise<Answer<AuthorityRoots | undefined>>;
+export interface CaEndpoints {
+	roots(options: ReadOptions): Promise<Result<CaRoots | undefined>>;
 	/** Signs a certificate for a service. The public key and the certificate are in PEM. Fails with `PUBLIC_KEY_INVALID`. */
 	signService(
 		request: { readonly service: string; readonly publicKey: string },

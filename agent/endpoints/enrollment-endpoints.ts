@@ -1,7 +1,7 @@
 import type { ClusterStage } from "../../lib/api/index.ts";
 import type { Admission, BoundJoinRequest } from "../security/identity/index.ts";
 import type { AdmissionRecord, AgentKind, JoinTokenRecord } from "../state/index.ts";
-import type { Answer, ReadOptions, WriteOptions } from "./options.ts";
+import type { ReadOptions, Result, WriteOptions } from "./options.ts";
 
 /** The request for a join token. */
 export interface JoinTokenInput {
@@ -28,7 +28,7 @@ export type ShownJoinToken = Omit<JoinTokenRecord, "secretHash">;
 export interface FollowReport {
 	readonly nodeId: string;
 	readonly node: string;
-	/** `authorityId` of the authorities that it trusts, and of the key that signed its certificate. */
+	/** `caId` of the authorities that it trusts, and of the key that signed its certificate. */
 	readonly trusts: readonly string[];
 	readonly signerId: string;
 	/** The public key of its certificate in PEM. */
@@ -40,7 +40,7 @@ export interface FollowReport {
 }
 
 /** The settings of the cluster that an agent has to use. */
-export interface FollowAnswer {
+export interface FollowResult {
 	/** Certificates (PEM) of the authorities to trust, the newest first. */
 	readonly authorities: readonly string[];
 	/** If another key has signed the agent's certificate, it asks for a new one. */
@@ -56,7 +56,7 @@ export interface FollowAnswer {
 /** How far an open cluster is on its way to becoming secure. */
 export interface StageReport {
 	readonly stage: ClusterStage;
-	/** `authorityId` of the authorities that agents trust. */
+	/** `caId` of the authorities that agents trust. */
 	readonly authorityIds: readonly string[];
 	/** The agents of the pool by name. */
 	readonly agents: readonly StagedAgent[];
@@ -80,8 +80,8 @@ export interface StageChange {
 export type AgentNeed = "trust" | "certificate";
 
 /** The authority of the cluster, and how far its replacement is. */
-export interface AuthorityStatus {
-	/** `authorityId` of the one that signs certificates. */
+export interface CaStatus {
+	/** `caId` of the one that signs certificates. */
 	readonly signerId: string;
 	/** `trust`: agents learn to trust the new authority. `renew`: they get certificates from it. `none`: no replacement is in progress. */
 	readonly step: "none" | "trust" | "renew";
@@ -121,7 +121,7 @@ export interface EnrollmentEndpoints {
 	 * Returns what has changed for an agent since `minIndex`, and waits for the next change. Every agent always has one such call at the leader,
 	 * so the leader knows the state of all agents that are reachable. Fails with `AGENT_UNKNOWN`.
 	 */
-	follow(report: FollowReport, options: ReadOptions): Promise<Answer<FollowAnswer>>;
+	follow(report: FollowReport, options: ReadOptions): Promise<Result<FollowResult>>;
 	/** Fails with `STAGE_NONE` if the cluster was secure from the start. */
 	stage(options: WriteOptions): Promise<StageReport>;
 	/**
@@ -129,12 +129,12 @@ export interface EnrollmentEndpoints {
 	 * agents are not ready, which it names.
 	 */
 	changeStage(change: StageChange, options: WriteOptions): Promise<StageReport>;
-	authority(options: WriteOptions): Promise<AuthorityStatus>;
+	authority(options: WriteOptions): Promise<CaStatus>;
 	/**
 	 * Begins to replace the authority, or continues. An urgent replacement does not wait for agents that are not reachable; they have to join
 	 * again. Fails with `ROTATION_REFUSED` and `SERVERS_OUTDATED`.
 	 */
-	rotateAuthority(isUrgent: boolean, options: WriteOptions): Promise<AuthorityStatus>;
+	rotateAuthority(isUrgent: boolean, options: WriteOptions): Promise<CaStatus>;
 	/**
 	 * Makes servers refuse the certificate of a node's agent, closes its connections, and deletes its tokens. A server also loses its vote. It
 	 * can be repeated. Fails with `AGENT_UNKNOWN` or `SERVER_LAST`.

@@ -12,7 +12,7 @@ export const guard: unique symbol = Symbol("guard");
 export interface GuardedEndpoints extends Endpoints {
 	readonly [guard]: {
 		/** See `dryRun`. Absent if this agent does not check permissions itself. */
-		readonly dryRun?: (rights: Authorizer) => Endpoints;
+		readonly dryRun?: (permissions: Authorizer) => Endpoints;
 		/** See `explainAtServer`. */
 		readonly explain?: Explain;
 		/** See `isAclOff`. */
@@ -43,8 +43,8 @@ export function openToAll<Own extends Endpoints>(endpoints: Own): Own & GuardedE
  * after their permissions were checked. The rights can record what is asked. Returns undefined if this agent does not check permissions
  * itself, because ACLs are off or it is a client.
  */
-export function dryRun(endpoints: GuardedEndpoints, rights: Authorizer): Endpoints | undefined {
-	return endpoints[guard].dryRun?.(rights);
+export function dryRun(endpoints: GuardedEndpoints, permissions: Authorizer): Endpoints | undefined {
+	return endpoints[guard].dryRun?.(permissions);
 }
 
 /** Returns the function with which a client agent asks a server to explain a request. Returns undefined on a server. */

@@ -53,7 +53,7 @@ export type {
 } from "./acl-endpoints.ts";
 export { policyMessage, requestedRole, requestedToken, roleMessage, tokenMessage } from "./acl-messages.ts";
 export { commandFor } from "./agent-command.ts";
-export { type AnswerFilters, filtered } from "./answer-filters.ts";
+export { filtered, type ResultFilters } from "./answer-filters.ts";
 export { CallEnd } from "./call-end.ts";
 export { createOverview, type HealthCount } from "./catalog-overview.ts";
 export type { ConsumerEndpoints } from "./consumer-endpoints.ts";
@@ -61,10 +61,9 @@ export { type Datacenters, onlyDatacenter } from "./datacenters.ts";
 export type {
 	AgentAction,
 	AgentsEndpoints,
-	Answer,
-	AuthorityEndpoints,
-	AuthorityRoots,
 	AutopilotHealth,
+	CaEndpoints,
+	CaRoots,
 	CatalogEndpoints,
 	CoordinateEndpoints,
 	DatacenterCoordinates,
@@ -86,6 +85,7 @@ export type {
 	RaftServer,
 	ReadableInstances,
 	ReadOptions,
+	Result,
 	ServerHealth,
 	SessionEndpoints,
 	SessionLocks,
@@ -94,18 +94,18 @@ export type {
 	SnapshotEndpoints,
 	StatusEndpoints,
 	TimelineEndpoints,
-	TxnAnswer,
 	TxnEndpoints,
+	TxnResponse,
 	UserEvent,
 	WriteOptions,
 } from "./endpoints.ts";
 export type {
 	AgentNeed,
-	AuthorityStatus,
+	CaStatus,
 	ConsulAgent,
 	EnrollmentEndpoints,
-	FollowAnswer,
 	FollowReport,
+	FollowResult,
 	ShownJoinToken,
 	StagedAgent,
 	StageReport,
@@ -127,7 +127,7 @@ export type {
 	KvChange,
 	KvChanged,
 	KvChangeOptions,
-	KvChangeRights,
+	KvChangePermissions,
 	KvImported,
 	KvPage,
 	KvPageEntry,

@@ -81,10 +81,10 @@ export interface KvChangeOptions extends WriteOptions {
 	/** Only return what the change would do. */
 	readonly isDry: boolean;
 	/** Checks what the caller's token allows. Set by the guard. */
-	readonly rights?: KvChangeRights;
+	readonly permissions?: KvChangePermissions;
 }
 
-export interface KvChangeRights {
+export interface KvChangePermissions {
 	readonly mayRead: (key: string) => boolean;
 	/** These fail with `PERMISSION_DENIED`. */
 	readonly requireWrite: (key: string) => void;

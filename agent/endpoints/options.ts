@@ -46,7 +46,7 @@ export interface ReadOptions extends WriteOptions {
 	readonly notes?: WatchSet | undefined;
 }
 
-export interface Answer<Value> {
+export interface Result<Value> {
 	/**
 	 * A deeply frozen value. While nothing changes, the same question returns the same object, so that everything made from it
 	 * (serialized bytes, DNS records) can be kept in a WeakMap and shared by all readers.

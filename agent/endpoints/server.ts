@@ -2,7 +2,7 @@ import type { MaybeLater } from "../../lib/async/in-slices.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import type { Command, CommandResult } from "../fsm/index.ts";
 import type { QueryResult, StateStore, WatchSet } from "../state/index.ts";
-import type { Answer, ReadOptions, WriteOptions } from "./endpoints.ts";
+import type { ReadOptions, Result, WriteOptions } from "./endpoints.ts";
 import type { Protection } from "./protection.ts";
 import type { Selections } from "./selections.ts";
 
@@ -16,12 +16,12 @@ export interface Server {
 	read<Value>(
 		options: ReadOptions,
 		query: (watchSet: WatchSet | undefined) => MaybeLater<QueryResult<Value>>,
-	): Promise<Answer<Value>>;
+	): Promise<Result<Value>>;
 	/** Reads once from this server's state. Returns undefined if `read` would have to wait or might fail. */
 	readNow<Value>(
 		options: ReadOptions,
 		query: (watchSet: undefined) => MaybeLater<QueryResult<Value>>,
-	): Answer<Value> | undefined;
+	): Result<Value> | undefined;
 	/** Resolves when the command is durable and applied. Fails with the state machine's error if it refuses the command. */
 	write(options: WriteOptions, command: Command): Promise<boolean>;
 	/** Like `write`, but returns the command's full result and its log index. */

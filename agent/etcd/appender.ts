@@ -23,7 +23,7 @@ const batchBytesMax = 1024 * 1024;
 const retryMs = 200;
 
 /** A caller gets an answer after this time, also if the outcome is still unknown. */
-const answerMsMax = 10_000;
+const replyMsMax = 10_000;
 
 interface Proposal<Result> {
 	readonly entry: BatchEntry;
@@ -128,7 +128,7 @@ export class Appender<Result> {
 
 	/** Answers the callers that have waited too long. Must be called regularly. */
 	answerLate(): void {
-		const sinceMs = this.#options.clock.monotonicMs() - answerMsMax;
+		const sinceMs = this.#options.clock.monotonicMs() - replyMsMax;
 		const unknown = this.#unknown;
 		const [oldest] = this.#sent.get(unknown ?? "") ?? [];
 		if (unknown !== undefined && oldest !== undefined && oldest.sinceMs < sinceMs) {

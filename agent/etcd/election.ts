@@ -48,7 +48,7 @@ export class Election {
 	#renewal: Timer | undefined;
 	#expiry: Timer | undefined;
 	/** The last leadership, if this server could not renew its lease in time. */
-	#former: Term | undefined;
+	#previous: Term | undefined;
 	/** The running attempt to lead. */
 	#trying: Promise<void> | undefined;
 	#isClosed = false;
@@ -80,12 +80,12 @@ export class Election {
 	 * whole time again, so other servers would have to wait for it. Never throws.
 	 */
 	async resume(revision: number): Promise<void> {
-		const former = this.#former;
-		if (former?.revision !== revision) return;
+		const previous = this.#previous;
+		if (previous?.revision !== revision) return;
 		await this.#attempt(async () => {
 			const sentMs = this.#options.clock.monotonicMs();
-			const seconds = await this.#options.client.renewLease(former.lease);
-			if (seconds > 0 && !this.#isClosed) this.#begin({ ...former }, sentMs, seconds);
+			const seconds = await this.#options.client.renewLease(previous.lease);
+			if (seconds > 0 && !this.#isClosed) this.#begin({ ...previous }, sentMs, seconds);
 		});
 	}
 
@@ -136,8 +136,8 @@ export class Election {
 
 	/** Ends the leadership, and deletes the key `leader` so that another server can lead immediately. */
 	async resign(): Promise<void> {
-		const lease = (this.#term ?? this.#former)?.lease;
-		this.#former = undefined;
+		const lease = (this.#term ?? this.#previous)?.lease;
+		this.#previous = undefined;
 		this.#lose();
 		if (lease !== undefined) await this.#options.client.revokeLease(lease);
 	}
@@ -164,7 +164,7 @@ export class Election {
 	}
 
 	#begin(term: Term, sentMs: number, seconds: number): void {
-		this.#former = undefined;
+		this.#previous = undefined;
 		this.#reported = "";
 		this.#term = term;
 		this.#extend(sentMs, seconds);
@@ -201,7 +201,7 @@ export class Election {
 		this.#expiry?.cancel();
 		this.#expiry = clock.after(Math.max(0, this.#validUntilMs - clock.monotonicMs()), () => {
 			logger.warn("failed to renew the leader's lease in etcd in time; this server stops leading");
-			this.#former = this.#term;
+			this.#previous = this.#term;
 			this.#lose();
 		});
 		this.#renewLater((seconds * 1000) / 3);

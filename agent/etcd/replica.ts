@@ -135,7 +135,7 @@ export class Replica<Result> {
 	/** Replaces the state with the newest snapshot in etcd, because the log does not continue at this server's position. */
 	async #reload(): Promise<void> {
 		const { client, keys, onReload } = this.#options;
-		const former = this.#position;
+		const previous = this.#position;
 		const { read, revision } = await client.transact({
 			success: [
 				{ type: "get", key: keys.snapshotHead },
@@ -146,13 +146,13 @@ export class Replica<Result> {
 		const snapshot = found === undefined ? undefined : decodeRecord<SnapshotHead>(found.value);
 		const { index, batch } = snapshot ?? origin;
 		// If etcd was restored from a backup, it does not have this server's last batch any more.
-		const isInLog = this.#lastKey !== undefined && last && decodeBatch(last.key, last.value).id === former.batch;
-		if ((index === former.index && batch === former.batch) || (isInLog === true && index <= former.index))
+		const isInLog = this.#lastKey !== undefined && last && decodeBatch(last.key, last.value).id === previous.batch;
+		if ((index === previous.index && batch === previous.batch) || (isInLog === true && index <= previous.index))
 			throw new DiscoError(
 				"LOG_CORRUPT",
-				`the log in etcd is incomplete: no batch follows entry ${former.index}; restore a backup of etcd`,
+				`the log in etcd is incomplete: no batch follows entry ${previous.index}; restore a backup of etcd`,
 			);
-		onReload(former, index <= former.index);
+		onReload(previous, index <= previous.index);
 		const refusal = await this.#restore(
 			snapshot === undefined ? this.#empty : readParts({ client, keys }, snapshot, revision),
 		);

@@ -1,7 +1,7 @@
 import type {
 	AclChange,
-	AuthorityContent,
 	AutopilotContent,
+	CaContent,
 	CoordinateRecord,
 	Deregistration,
 	EnrollmentChange,
@@ -46,7 +46,7 @@ export type Command =
 	/** With `kept`, it forgets the oldest revisions and tombstones instead. Versions up to 0.2.0 ignore that, so `rules` must be the present ones. */
 	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[]; readonly kept?: PastCounts }
 	/** Has no effect if an authority exists. */
-	| { readonly kind: "authority"; readonly content: AuthorityContent }
+	| { readonly kind: "authority"; readonly content: CaContent }
 	/** Makes all changes or none. */
 	| { readonly kind: "acl"; readonly changes: readonly AclChange[] }
 	| { readonly kind: "enrollment"; readonly change: EnrollmentChange };

@@ -14,7 +14,7 @@ const fullShare = 0.9;
 /** Up to this share of the quota, a write reserves room as if it replaced nothing, which saves looking up its records. */
 const roughShare = 0.5;
 
-export interface QuotaParts {
+export interface QuotaDependencies {
 	readonly store: StateStore;
 	/** Returns the present quota in bytes. */
 	readonly bytesMax: () => number;
@@ -31,7 +31,7 @@ export interface QuotaParts {
  * on a server's memory, and stored data opens whatever its size.
  */
 export class StateQuota {
-	readonly #parts: QuotaParts;
+	readonly #deps: QuotaDependencies;
 	/** The growth of the commands that were admitted and are not applied yet. */
 	#pendingBytes = 0;
 	/** The growth of the commands that failed on a full disk, but may still be applied. */
@@ -39,24 +39,24 @@ export class StateQuota {
 	#refusedAtBytes = Number.POSITIVE_INFINITY;
 	#isForgetting = false;
 
-	constructor(parts: QuotaParts) {
-		this.#parts = parts;
+	constructor(deps: QuotaDependencies) {
+		this.#deps = deps;
 	}
 
 	/** The part of the quota that is in use. It is at least 1 while a nearly full state refuses writes. */
 	get usedShare(): number {
-		const { store, bytesMax } = this.#parts;
+		const { store, bytesMax } = this.#deps;
 		const share = store.sizeBytes / bytesMax();
 		return share >= fullShare && store.sizeBytes >= this.#refusedAtBytes ? Math.max(1, share) : share;
 	}
 
 	/** Proposes a command if the state has room for it. Fails with `STATE_FULL`, and like `propose`. */
 	async admit<Result>(command: Command, propose: (command: Command) => Promise<Result>): Promise<Result> {
-		const { store, bytesMax } = this.#parts;
+		const { store, bytesMax } = this.#deps;
 		let reservedBytes = this.#reserve(command);
 		if (reservedBytes === undefined && this.#undecidedBytes > 0) {
 			// These commands may have been applied by now, and would then count twice.
-			await this.#parts.barrier();
+			await this.#deps.barrier();
 			this.#undecidedBytes = 0;
 			reservedBytes = this.#reserve(command);
 		}
@@ -86,7 +86,7 @@ export class StateQuota {
 
 	/** Reserves room for a command and returns its size, or undefined if there is not enough. */
 	#reserve(command: Command): number | undefined {
-		const { store, bytesMax } = this.#parts;
+		const { store, bytesMax } = this.#deps;
 		const mostBytes = growthAtMost(command);
 		const usedBytes = store.sizeBytes + this.#pendingBytes + this.#undecidedBytes;
 		const isFarBelow = usedBytes + mostBytes <= bytesMax() * roughShare;
@@ -100,19 +100,19 @@ export class StateQuota {
 	/** Fails with `STATE_FULL` if the state of a snapshot does not fit, and like `decodeSnapshot`. */
 	async admitSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
 		const sizeBytes = await sizeOfSnapshot(pieces);
-		const quotaBytes = this.#parts.bytesMax();
-		if (sizeBytes <= Math.max(quotaBytes * (1 + reserveShare), this.#parts.store.sizeBytes)) return;
+		const quotaBytes = this.#deps.bytesMax();
+		if (sizeBytes <= Math.max(quotaBytes * (1 + reserveShare), this.#deps.store.sizeBytes)) return;
 		throw stateFull(`the snapshot needs ${mebibytes(sizeBytes)}, but the state's quota is ${mebibytes(quotaBytes)};`);
 	}
 
 	#hasLongPast(): boolean {
-		const { store, bytesMax } = this.#parts;
+		const { store, bytesMax } = this.#deps;
 		return store.pastBytes > bytesMax() * pastShare;
 	}
 
 	/** Forgets the oldest revisions and tombstones until the rest fits. Never throws. */
 	async #forgetPast(): Promise<void> {
-		const { store, bytesMax, propose, onFailed } = this.#parts;
+		const { store, bytesMax, propose, onFailed } = this.#deps;
 		this.#isForgetting = true;
 		try {
 			for (await store.settled(); this.#hasLongPast(); await store.settled()) {

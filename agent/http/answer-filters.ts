@@ -1,5 +1,5 @@
 import type { Encodable } from "../../lib/json/index.ts";
-import type { AnswerFilters } from "../endpoints/index.ts";
+import type { ResultFilters } from "../endpoints/index.ts";
 import type { SelectorFilter } from "../security/authorization/index.ts";
 import {
 	catalogServiceJson,
@@ -14,7 +14,7 @@ import {
 import { compileFilter, parseFilter, type SchemaName, schemas } from "./filter/index.ts";
 
 /** Applies `?filter=` for RPC callers as the HTTP API does. */
-export const answerFilters: AnswerFilters = {
+export const responseFilters: ResultFilters = {
 	node: filterOf("node", nodeJson.view),
 	nodeInfo: filterOf("node-info", nodeInfoShape),
 	service: filterOf("service", serviceJson.view),

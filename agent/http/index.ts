@@ -1,5 +1,5 @@
 /** The HTTP API: parses requests, checks permissions, asks the local agent or the servers, and encodes the answers. */
-export { answerFilters, selectorFilter } from "./answer-filters.ts";
+export { responseFilters, selectorFilter } from "./answer-filters.ts";
 export type {
 	ClusterActions,
 	HttpConfig,

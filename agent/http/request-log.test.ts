@@ -3,7 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import { createMetrics } from "../../lib/metrics/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { allowAll, type RightsSource } from "../security/policy/index.ts";
+import { allowAll, type PermissionsSource } from "../security/policy/index.ts";
 import { withoutSecrets } from "./server/request-log.ts";
 import { agent, closeAgents } from "./testing/test-agent.ts";
 
@@ -14,10 +14,10 @@ describe("log and metrics", () => {
 		const logger = createLogger({ level: "error", clock: nodeClock, write: () => {} });
 		const { base } = await agent({}, { logger });
 		const controller = new AbortController();
-		const answer = await fetch(`${base}/v1/agent/monitor?loglevel=info&logjson`, { signal: controller.signal });
+		const response = await fetch(`${base}/v1/agent/monitor?loglevel=info&logjson`, { signal: controller.signal });
 		logger.debug("not this");
 		logger.info("but this");
-		const line = new TextDecoder().decode((await answer.body?.getReader().read())?.value);
+		const line = new TextDecoder().decode((await response.body?.getReader().read())?.value);
 		expect(JSON.parse(line)).toMatchObject({ "@level": "info", "@message": "but this" });
 		controller.abort();
 	});
@@ -78,13 +78,13 @@ describe("log and metrics", () => {
 describe("audit log", () => {
 	it("records every write with its author, source and outcome, and no secrets", async () => {
 		const events: unknown[] = [];
-		const rights = {
-			rightsOf: async (token: string) => {
+		const permissions = {
+			permissionsOf: async (token: string) => {
 				if (token === "unknown") throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
-				return { accessorId: `accessor of ${token}`, rights: allowAll };
+				return { accessorId: `accessor of ${token}`, permissions: allowAll };
 			},
-		} as unknown as RightsSource;
-		const { base } = await agent({}, { rights, audit: (event) => void events.push(event) });
+		} as unknown as PermissionsSource;
+		const { base } = await agent({}, { permissions, audit: (event) => void events.push(event) });
 		const put = async (path: string, headers = {}) =>
 			(await fetch(base + path, { method: "PUT", body: "x", headers: { "user-agent": "test", ...headers } })).text();
 		await put("/v1/disco/announce?pretty");

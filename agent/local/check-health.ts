@@ -111,14 +111,14 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		add(given, { restored }) {
 			const check = withOutputLimit(given, options.outputSizeBytesMax ?? outputSizeBytesDefault);
 			const { checkId, serviceId } = check.current;
-			const formerServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
+			const previousServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
 			forgetTimers(checkId);
 			table.setCheck(check);
 			deregistration.watch(check);
 			runner.start(check.registered, { restored });
 			aliases.start(check);
 			aliases.serviceChanged(serviceId);
-			if (formerServiceId !== serviceId) aliases.serviceChanged(formerServiceId);
+			if (previousServiceId !== serviceId) aliases.serviceChanged(previousServiceId);
 		},
 		remove(checkId) {
 			const serviceId = table.checks.get(checkId)?.current.serviceId;

@@ -470,12 +470,12 @@ describe("local agent", () => {
 			const agent = await start({ store, endpoints: needingLeader() });
 			const { health } = agent.withoutOldAddresses(endpoints);
 			const ask = async (name: string) => {
-				const answer = health.service(name, read).then(
+				const response = health.service(name, read).then(
 					({ value }) => value.map((each) => `${each.service.address} ${each.checks.map(({ status }) => status)}`),
 					(error: DiscoError) => error.code,
 				);
 				await clock.advanceAsync(3_000);
-				return answer;
+				return response;
 			};
 			const confirm = (address: string) =>
 				Promise.all([register(agent, { ...shop, address }, [], api), clock.advanceAsync(3_000)]);
@@ -576,7 +576,7 @@ describe("local agent", () => {
 		["null", () => new TextEncoder().encode("null")],
 	];
 	it.each(damages)("starts without the record of a damaged file (%s), and logs its name", async (_, damage) => {
-		for (const folder of ["services", "checks", "checks/state"]) {
+		for (const dir of ["services", "checks", "checks/state"]) {
 			const disk = new FakeDisk();
 			const first = await start({ store: createDiskStore(disk, "/data") });
 			for (const id of ["one", "two"]) {
@@ -585,26 +585,26 @@ describe("local agent", () => {
 			}
 			first.close();
 			const isOfAgent = (name: string) => /^[0-9a-f]{64}$/.test(name);
-			const [name = ""] = (await disk.list(`/data/${folder}`)).filter(isOfAgent);
-			disk.edit(`/data/${folder}/${name}`, damage);
+			const [name = ""] = (await disk.list(`/data/${dir}`)).filter(isOfAgent);
+			disk.edit(`/data/${dir}/${name}`, damage);
 			const lines: string[] = [];
 			const logger = createLogger({ level: "error", clock, write: (line) => void lines.push(line) });
 			const second = await start({ store: createDiskStore(disk, "/data", logger) });
 			const statuses = [...second.checks().values()].map(({ current }) => current.status).sort();
-			expect([folder, second.services().size, statuses]).toEqual([
-				folder,
-				folder === "services" ? 1 : 2,
-				folder === "checks/state" ? ["critical", "passing"] : ["passing"],
+			expect([dir, second.services().size, statuses]).toEqual([
+				dir,
+				dir === "services" ? 1 : 2,
+				dir === "checks/state" ? ["critical", "passing"] : ["passing"],
 			]);
-			expect(lines).toEqual([expect.stringContaining(`/data/${folder}/${name} is damaged`)]);
-			expect(await disk.list(`/data/${folder}`)).toContain(`${name}.damaged`);
+			expect(lines).toEqual([expect.stringContaining(`/data/${dir}/${name} is damaged`)]);
+			expect(await disk.list(`/data/${dir}`)).toContain(`${name}.damaged`);
 			second.close();
 		}
 	});
 
 	it("refuses a file of a newer version instead of losing it", async () => {
 		const disk = new FakeDisk();
-		await disk.makeFolder("/data/services");
+		await disk.makeDir("/data/services");
 		const content = new TextEncoder().encode('{"version":2,"service":{}}');
 		await disk.writeAtomic(`/data/services/${"0".repeat(64)}`, content);
 		await expect(start({ store: createDiskStore(disk, "/data") })).rejects.toThrow(/services\/0+ has format version 2/);

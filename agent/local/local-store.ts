@@ -65,15 +65,15 @@ export function createDiskStore(
 	logger: Logger = silentLogger,
 	foreign?: ForeignRecords,
 ): LocalStore {
-	const folders = { service: `${root}/services`, check: `${root}/checks`, state: `${root}/checks/state` } as const;
-	const pathOf = (kind: keyof typeof folders, id: string) =>
-		`${folders[kind]}/${createHash("sha256").update(id).digest("hex")}`;
+	const dirs = { service: `${root}/services`, check: `${root}/checks`, state: `${root}/checks/state` } as const;
+	const pathOf = (kind: keyof typeof dirs, id: string) =>
+		`${dirs[kind]}/${createHash("sha256").update(id).digest("hex")}`;
 	/** The operations on each path. A removal must wait for the write before it. */
 	const underWay = new Map<string, InOrder>();
 	/** Number of operations on services and checks. */
 	let changeCount = 0;
 
-	function inOrder(kind: keyof typeof folders, path: string, operation: () => Promise<void>): Promise<void> {
+	function inOrder(kind: keyof typeof dirs, path: string, operation: () => Promise<void>): Promise<void> {
 		const change = kind === "state" ? 0 : 1;
 		changeCount += change;
 		const operations = underWay.get(path) ?? new InOrder();
@@ -87,12 +87,12 @@ export function createDiskStore(
 		return mine;
 	}
 
-	const remove = (kind: keyof typeof folders, id: string) => {
+	const remove = (kind: keyof typeof dirs, id: string) => {
 		const path = pathOf(kind, id);
 		return inOrder(kind, path, () => disk.remove(path));
 	};
 
-	async function save(kind: keyof typeof folders, id: string, value: unknown): Promise<void> {
+	async function save(kind: keyof typeof dirs, id: string, value: unknown): Promise<void> {
 		const text = JSON.stringify({ version: formatVersion, [kind]: value });
 		const path = pathOf(kind, id);
 		const write = () => disk.writeAtomic(path, new TextEncoder().encode(text), 0o600);
@@ -100,18 +100,18 @@ export function createDiskStore(
 			write().catch(async (error: unknown) => {
 				if (errorCode(error) !== "ENOENT") throw notStored(path, error);
 				// This is the first record of its kind, or somebody deleted the folder.
-				await disk.makeFolder(folders[kind]);
+				await disk.makeDir(dirs[kind]);
 				await write();
 			}),
 		);
 	}
 
-	async function loadAll<Value>(kind: keyof typeof folders): Promise<Value[]> {
+	async function loadAll<Value>(kind: keyof typeof dirs): Promise<Value[]> {
 		const values: Value[] = [];
-		for (const name of await disk.list(folders[kind])) {
+		for (const name of await disk.list(dirs[kind])) {
 			// Skip folders and the temporary files that a crash left behind.
 			if (!/^[0-9a-f]{64}$/.test(name)) continue;
-			const path = `${folders[kind]}/${name}`;
+			const path = `${dirs[kind]}/${name}`;
 			const bytes = await disk.read(path).catch((error: unknown) => {
 				// Bad sectors of a disk must not prevent the start: only the files on them are lost.
 				logger.error(`failed to read ${path}, and the ${names[kind]} is lost; ${advice[kind]}`, {
@@ -127,7 +127,7 @@ export function createDiskStore(
 		return values;
 	}
 
-	async function setAside(kind: keyof typeof folders, path: string): Promise<void> {
+	async function setAside(kind: keyof typeof dirs, path: string): Promise<void> {
 		const kept = `${path}.damaged`;
 		logger.error(`${path} is damaged, and the ${names[kind]} is lost; ${advice[kind]}`, { kept });
 		try {

@@ -4,7 +4,7 @@ import type { CatalogSync } from "./catalog-sync.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { type ContainerRule, needsConfirmation, unconfirmedId } from "./unconfirmed.ts";
 
-interface Parts extends ContainerRule {
+interface Dependencies extends ContainerRule {
 	readonly nodeName: string;
 	readonly table: RegistrationTable;
 	readonly sync: Pick<CatalogSync, "isBehind" | "awaitCatchUp">;
@@ -14,13 +14,13 @@ interface Parts extends ContainerRule {
  * Returns endpoints for the clients of a restarted agent. Until the agent has updated the catalog, that still shows its containers as healthy at
  * their former addresses. An answer with such an instance waits for the update, and fails with `NO_LEADER` if that takes too long.
  */
-export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, parts: Parts): Own {
-	const { nodeName, table, sync } = parts;
+export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps: Dependencies): Own {
+	const { nodeName, table, sync } = deps;
 	if (!sync.isBehind()) return endpoints;
 	const { health } = endpoints;
 
 	function isOld({ node, service, checks }: InstanceRecord): boolean {
-		if (node.node !== nodeName || !needsConfirmation(service, parts)) return false;
+		if (node.node !== nodeName || !needsConfirmation(service, deps)) return false;
 		if (checks.some(({ checkId }) => checkId === unconfirmedId(service.id))) return false;
 		const present = table.services.get(service.id)?.content;
 		return (
@@ -31,8 +31,8 @@ export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, parts
 	}
 
 	const checked: typeof health.service = async (name, read) => {
-		const answer = await health.service(name, read);
-		if (!answer.value.some(isOld)) return answer;
+		const response = await health.service(name, read);
+		if (!response.value.some(isOld)) return response;
 		await sync.awaitCatchUp();
 		if (!sync.isBehind()) return health.service(name, { ...read, minIndex: 0 });
 		throw new DiscoError(

@@ -21,20 +21,20 @@ const tokens: AgentTokens = {
 function setUp(agentTokens = tokens) {
 	const writes: string[] = [];
 	const refused = new Set<string>();
-	const answer = async (token: string, what: string) => {
+	const response = async (token: string, what: string) => {
 		writes.push(`${token}: ${what}`);
 		if (refused.has(token)) throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 	};
 	const endpoints = {
 		catalog: {
 			register: ({ service, checks, skipNodeUpdate }, { token }) =>
-				answer(
+				response(
 					token,
 					[...(skipNodeUpdate ? [] : ["node"]), service?.id ?? [], checks.map(({ checkId }) => checkId)]
 						.flat(2)
 						.join(" "),
 				),
-			deregister: (what, { token }) => answer(token, `remove ${"serviceId" in what ? what.serviceId : ""}`),
+			deregister: (what, { token }) => response(token, `remove ${"serviceId" in what ? what.serviceId : ""}`),
 		} as Partial<Endpoints["catalog"]>,
 	} as Endpoints;
 	const table = createRegistrationTable();

@@ -9,7 +9,7 @@ import { maintenanceCheck } from "./maintenance.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 import { isStored, unconfirmedId } from "./unconfirmed.ts";
 
-export interface RegistrationParts {
+export interface RegistrationDependencies {
 	readonly table: RegistrationTable;
 	readonly store: LocalStore;
 	readonly health: CheckHealth;
@@ -31,7 +31,7 @@ export type Registrations = Pick<
  * Registers and deregisters services and checks. Each function changes the memory first, then the disk, then the catalog. A change that a
  * crash stopped before it was on disk was never acknowledged.
  */
-export function createRegistrations({ table, store, health, sync }: RegistrationParts): Registrations {
+export function createRegistrations({ table, store, health, sync }: RegistrationDependencies): Registrations {
 	/** Notifies the clients that wait for a change of this agent, and writes the change to the catalog. */
 	function publish(units: Iterable<string>, checkIds?: readonly string[]): Promise<void> {
 		table.notify();
@@ -76,10 +76,10 @@ export function createRegistrations({ table, store, health, sync }: Registration
 
 	async function addCheck(check: LocalCheck): Promise<void> {
 		const { checkId, serviceId } = check.current;
-		const formerServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
+		const previousServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
 		health.add(check, { restored: false });
 		if (isStored(check)) await store.saveCheck(check);
-		await publish(new Set([serviceId, formerServiceId]), [checkId]);
+		await publish(new Set([serviceId, previousServiceId]), [checkId]);
 	}
 
 	async function deregisterCheck(id: string): Promise<void> {

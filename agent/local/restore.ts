@@ -2,11 +2,11 @@ import type { Clock } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { runsCommand } from "../registration/index.ts";
 import type { LocalCheck } from "./local-agent.ts";
-import type { RegistrationParts } from "./registrations.ts";
+import type { RegistrationDependencies } from "./registrations.ts";
 
 /** Loads the registrations from the disk after a restart, and runs their checks. Fails with `LOCAL_STATE_CORRUPT`. */
 export async function restoreRegistrations(
-	{ table, store, health, scriptChecks }: Omit<RegistrationParts, "sync"> & { readonly scriptChecks: boolean },
+	{ table, store, health, scriptChecks }: Omit<RegistrationDependencies, "sync"> & { readonly scriptChecks: boolean },
 	{ clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<void> {
 	const stored = await store.load();

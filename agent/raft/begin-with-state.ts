@@ -6,11 +6,11 @@ import { RaftStore } from "./raft-store.ts";
 const first = { index: 1, term: 1 };
 
 /**
- * Writes the log of a new cluster that begins with a state instead of an empty one. `folder` must not exist. `newestIndex` is the highest index in
+ * Writes the log of a new cluster that begins with a state instead of an empty one. `dir` must not exist. `newestIndex` is the highest index in
  * the state; later ones are above it.
  */
 export async function beginWithState(
-	options: { readonly disk: Disk; readonly folder: string; readonly random: Random },
+	options: { readonly disk: Disk; readonly dir: string; readonly random: Random },
 	{
 		server,
 		pieces,

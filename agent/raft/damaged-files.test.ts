@@ -4,7 +4,7 @@ import type { Configuration, Entry } from "./core/index.ts";
 import { RaftStore, type SnapshotHead } from "./raft-store.ts";
 import { storedServers } from "./stored-servers.ts";
 
-const folder = "raft";
+const dir = "raft";
 const server = (id: string) => ({ id, address: `${id}:1`, voter: true });
 const alone: Configuration = { servers: [server("a")] };
 const three: Configuration = { servers: [server("a"), server("b"), server("c")] };
@@ -20,7 +20,7 @@ const damages: readonly (readonly [string, (bytes: Uint8Array) => Uint8Array])[]
  */
 async function stored(configuration: Configuration, isCompacted = false): Promise<FakeDisk> {
 	const disk = new FakeDisk();
-	const { store } = await RaftStore.open({ disk, folder, random: fakeRandom(1) });
+	const { store } = await RaftStore.open({ disk, dir, random: fakeRandom(1) });
 	const none = new Uint8Array();
 	const command = (index: number): Entry => ({ index, term: 2, type: "command", data: Uint8Array.of(index) });
 	await store.saveHardState({ term: 7, votedFor: "b" });
@@ -39,7 +39,7 @@ async function stored(configuration: Configuration, isCompacted = false): Promis
 async function open(disk: FakeDisk) {
 	const repaired: string[] = [];
 	const onRepaired = (text: string) => void repaired.push(text);
-	const { store, restored } = await RaftStore.open({ disk, folder, random: fakeRandom(1), onRepaired });
+	const { store, restored } = await RaftStore.open({ disk, dir, random: fakeRandom(1), onRepaired });
 	await store.close();
 	return { restored, repaired };
 }
@@ -47,8 +47,8 @@ async function open(disk: FakeDisk) {
 describe.each(damages)("a file that is %s", (_, damage) => {
 	const damaged = async (name: RegExp, configuration: Configuration, isCompacted?: boolean) => {
 		const disk = await stored(configuration, isCompacted);
-		const found = (await disk.list(folder)).find((each) => name.test(each));
-		disk.edit(`${folder}/${found}`, damage);
+		const found = (await disk.list(dir)).find((each) => name.test(each));
+		disk.edit(`${dir}/${found}`, damage);
 		return disk;
 	};
 
@@ -66,7 +66,7 @@ describe.each(damages)("a file that is %s", (_, damage) => {
 	it("raft.db: the other files tell the layout", async () => {
 		const disk = await damaged(/^raft\.db$/, three);
 		expect((await open(disk)).restored.entries.at(-1)?.index).toBe(6);
-		expect(new TextDecoder().decode(await disk.read(`${folder}/raft.db`))).toBe("disco-raft 1\n");
+		expect(new TextDecoder().decode(await disk.read(`${dir}/raft.db`))).toBe("disco-raft 1\n");
 	});
 
 	it("snapshot: the log takes its place while it has all entries", async () => {
@@ -75,14 +75,14 @@ describe.each(damages)("a file that is %s", (_, damage) => {
 		expect(restored.snapshot).toBeUndefined();
 		expect(restored.entries.map(({ index }) => index)).toEqual([1, 2, 3, 4, 5, 6]);
 		expect(repaired).toEqual([expect.stringMatching(/snapshot-0+4 is damaged/)]);
-		expect((await disk.list(folder)).some((name) => /^snapshot-0+4\.damaged$/.test(name))).toBe(true);
+		expect((await disk.list(dir)).some((name) => /^snapshot-0+4\.damaged$/.test(name))).toBe(true);
 		expect((await open(disk)).repaired).toEqual([]);
 	});
 
 	it("snapshot: without its entries the server does not start, and the file is named and kept", async () => {
 		const disk = await damaged(/^snapshot-/, three, true);
 		await expect(open(disk)).rejects.toThrow(/raft\/snapshot-0+6/);
-		expect((await disk.list(folder)).some((name) => /^snapshot-0+6$/.test(name))).toBe(true);
+		expect((await disk.list(dir)).some((name) => /^snapshot-0+6$/.test(name))).toBe(true);
 	});
 
 	it("peers.info does not matter", async () => {
@@ -91,7 +91,7 @@ describe.each(damages)("a file that is %s", (_, damage) => {
 });
 
 it("the log tells the servers, wherever they are written", async () => {
-	const options = { folder, random: fakeRandom(1), onRepaired: () => undefined };
+	const options = { dir, random: fakeRandom(1), onRepaired: () => undefined };
 	expect(await storedServers({ ...options, disk: await stored(three) })).toEqual(three.servers);
 	expect(await storedServers({ ...options, disk: await stored(alone, true) })).toEqual(alone.servers);
 	expect(await storedServers({ ...options, disk: new FakeDisk() })).toEqual([]);

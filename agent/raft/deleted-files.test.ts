@@ -23,7 +23,7 @@ async function start(disk: FakeDisk) {
 		self: { id: "a", address: "a:8300" },
 		clock,
 		disk,
-		folder: "raft",
+		dir: "raft",
 		random: fakeRandom(1),
 		timings,
 		transport: { call: () => Promise.reject(new Error("there is no other server")) },

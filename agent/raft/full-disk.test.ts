@@ -31,7 +31,7 @@ async function cluster(ids: readonly string[]) {
 			disk,
 			transport,
 			timings,
-			folder: "raft",
+			dir: "raft",
 			random: fakeRandom(id.charCodeAt(0)),
 			self: { id, address: `${id}:1` },
 			machine: {

@@ -10,7 +10,7 @@ const fullCodes: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);
 
 interface FullDiskOptions {
 	readonly clock: Clock;
-	readonly folder: string;
+	readonly dir: string;
 	/** Called with the number of failed attempts after each one, and with 0 when writing works again. */
 	readonly onAttempt: (failedCount: number) => void;
 }
@@ -33,14 +33,14 @@ export class FullDisk {
 
 	/** Runs `write`, which must be repeatable, until it succeeds. Fails with its other errors, and with `LOG_CLOSED` after `stop`. */
 	async write(write: () => Promise<void>): Promise<void> {
-		const { folder, onAttempt } = this.#options;
+		const { dir, onAttempt } = this.#options;
 		for (let failedCount = 1; ; failedCount++) {
 			try {
 				await write();
 				break;
 			} catch (error) {
 				if (!fullCodes.has(errorCode(error) ?? "")) throw error;
-				this.#problem = diskFull(folder, error);
+				this.#problem = diskFull(dir, error);
 				onAttempt(failedCount);
 			}
 			await this.#pause();

@@ -19,17 +19,17 @@ export interface StoredHardState extends HardState {
 
 export async function writeHardState(
 	disk: Disk,
-	folder: string,
+	dir: string,
 	{ term, votedFor, newestSegment, isCatchingUp }: StoredHardState,
 ): Promise<void> {
 	const json = JSON.stringify({ term, votedFor: votedFor ?? "", newestSegment, isCatchingUp });
 	const content = new TextEncoder().encode(`${json}\n${checksum(json)}\n`);
-	await disk.writeAtomic(`${folder}/${fileName}`, content);
+	await disk.writeAtomic(`${dir}/${fileName}`, content);
 }
 
 /** Reads the term and the vote. Returns undefined if the file is missing or damaged. */
-export async function readHardState(disk: Disk, folder: string): Promise<StoredHardState | undefined> {
-	const bytes = await disk.read(`${folder}/${fileName}`);
+export async function readHardState(disk: Disk, dir: string): Promise<StoredHardState | undefined> {
+	const bytes = await disk.read(`${dir}/${fileName}`);
 	if (bytes === undefined) return undefined;
 	const [json = "", found] = new TextDecoder().decode(bytes).split("\n");
 	if (found !== checksum(json)) return undefined;
@@ -46,13 +46,13 @@ const termsSkipped = 1_000;
  * leaders. Then this fails with `LOG_CORRUPT`.
  */
 export function hardStateWithoutFile(
-	folder: string,
+	dir: string,
 	{ servers, lastTerm }: { readonly servers: readonly Server[]; readonly lastTerm: number },
 ): HardState {
 	if (servers.length === 1) return { term: lastTerm + termsSkipped, votedFor: undefined };
 	throw new DiscoError(
 		"LOG_CORRUPT",
-		`${folder}/${fileName} is missing or damaged, and without it this server could vote twice. If the other servers have a leader, remove ` +
+		`${dir}/${fileName} is missing or damaged, and without it this server could vote twice. If the other servers have a leader, remove ` +
 			"this server there (disco operator raft remove-peer -id=ID), move its data directory away and start it again; it gets the state from the others",
 	);
 }

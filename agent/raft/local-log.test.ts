@@ -9,12 +9,12 @@ import { MemoryLog, pendingProposalsMax } from "./index.ts";
 import { LocalLog } from "./testing/local-log.ts";
 import { bytes, Machine, testEngine } from "./testing/shared-tests.ts";
 
-async function started(disk: Disk, more: { random?: Random; snapshotAfterEntries?: number; folder?: string } = {}) {
+async function started(disk: Disk, more: { random?: Random; snapshotAfterEntries?: number; dir?: string } = {}) {
 	const machine = new Machine();
 	const failures: DiscoError[] = [];
 	const log = new LocalLog({
 		disk,
-		folder: "raft",
+		dir: "raft",
 		random: fakeRandom(1),
 		machine,
 		onFailed: (error) => failures.push(error),
@@ -29,7 +29,7 @@ const failing = (operation: DiskOperation, code: string) => (tried: DiskOperatio
 
 testEngine({
 	name: "local log",
-	make: (machine) => new LocalLog({ disk: new FakeDisk(), folder: "raft", random: fakeRandom(1), machine }),
+	make: (machine) => new LocalLog({ disk: new FakeDisk(), dir: "raft", random: fakeRandom(1), machine }),
 	refusedUsesIndex: false,
 });
 testEngine({ name: "memory log", make: (machine) => new MemoryLog({ machine }), refusedUsesIndex: false });
@@ -135,7 +135,7 @@ describe("the local log", () => {
 		const onSnapshotFailed = (error: unknown) => problems.push(error);
 		const log = new LocalLog({
 			disk,
-			folder: "raft",
+			dir: "raft",
 			random: fakeRandom(1),
 			machine,
 			snapshotAfterEntries: 5,
@@ -214,19 +214,19 @@ describe("the local log", () => {
 				code: "LOG_FORMAT_UNKNOWN",
 				message: expect.stringContaining("disco snapshot restore") as string,
 			});
-			const former = new FakeDisk();
-			await (await started(former)).log.close();
-			await former.remove("raft/raft.db");
-			await former.writeAtomic("raft/format", bytes("disco-log 1\n"));
-			await (await started(former)).log.close();
-			expect(await former.list("raft")).toEqual(expect.arrayContaining(["raft.db", "peers.info"]));
-			expect(await former.list("raft")).not.toContain("format");
+			const previous = new FakeDisk();
+			await (await started(previous)).log.close();
+			await previous.remove("raft/raft.db");
+			await previous.writeAtomic("raft/format", bytes("disco-log 1\n"));
+			await (await started(previous)).log.close();
+			expect(await previous.list("raft")).toEqual(expect.arrayContaining(["raft.db", "peers.info"]));
+			expect(await previous.list("raft")).not.toContain("format");
 		});
 
 		it("a missing segment is noticed", async () => {
 			const disk = new FakeDisk();
 			const machine = new Machine();
-			const log = new LocalLog({ disk, folder: "raft", random: fakeRandom(1), machine, snapshotAfterEntries: 4 });
+			const log = new LocalLog({ disk, dir: "raft", random: fakeRandom(1), machine, snapshotAfterEntries: 4 });
 			await log.start();
 			for (let at = 0; at < 10; at++) await log.propose(bytes(`${at}`));
 			await log.close();
@@ -241,11 +241,11 @@ describe("the local log", () => {
 	it("works on a real disk", async () => {
 		const root = await mkdtemp(`${tmpdir()}/disco-log-`);
 		try {
-			const folder = `${root}/raft`;
-			const first = await started(nodeDisk, { folder, random: nodeRandom, snapshotAfterEntries: 20 });
+			const dir = `${root}/raft`;
+			const first = await started(nodeDisk, { dir, random: nodeRandom, snapshotAfterEntries: 20 });
 			await Promise.all(Array.from({ length: 30 }, (_, at) => first.log.propose(bytes(`${at}`))));
 			await first.log.close();
-			const second = await started(nodeDisk, { folder, random: nodeRandom });
+			const second = await started(nodeDisk, { dir, random: nodeRandom });
 			expect(second.machine.applied).toEqual(first.machine.applied);
 			await second.log.close();
 		} finally {
@@ -271,7 +271,7 @@ async function crashRounds(seed: number): Promise<void> {
 	const acknowledged = new Map<number, string>();
 	for (let round = 0; round < 4; round++) {
 		const machine = new Machine();
-		const log = new LocalLog({ disk, folder: "raft", random, machine, snapshotAfterEntries: between(random, 3, 30) });
+		const log = new LocalLog({ disk, dir: "raft", random, machine, snapshotAfterEntries: between(random, 3, 30) });
 		const starting = log.start();
 		// In some rounds, the crash comes during the recovery.
 		const impatient = random.next() < 0.2;

@@ -38,16 +38,16 @@ export function logUnavailable(message: string, cause?: unknown): DiscoError {
 }
 
 /** Like `logUnavailable`, for a write that is refused because the server's disk is full. */
-export function diskFull(folder: string, cause: unknown): DiscoError {
-	const message = `no space left on the disk of ${folder}; this server accepts writes again as soon as there is space`;
+export function diskFull(dir: string, cause: unknown): DiscoError {
+	const message = `no space left on the disk of ${dir}; this server accepts writes again as soon as there is space`;
 	return logUnavailable(message, cause);
 }
 
 /** The write waited for space on the disk, and may still be committed later. */
-export function waitedForSpace(folder: string): DiscoError {
+export function waitedForSpace(dir: string): DiscoError {
 	return new DiscoError(
 		"LOG_FULL",
-		`no space left on the disk of ${folder}; the write may be applied when there is space, so read again to see whether it was`,
+		`no space left on the disk of ${dir}; the write may be applied when there is space, so read again to see whether it was`,
 	);
 }
 
@@ -62,16 +62,16 @@ export function isNewerData(error: unknown): boolean {
 	return errorCode(error) === "DATA_NEWER";
 }
 
-export function logFailed(folder: string, cause: unknown): DiscoError {
+export function logFailed(dir: string, cause: unknown): DiscoError {
 	if (isNewerData(cause))
 		return new DiscoError(
 			"DATA_NEWER",
-			`${folder}: ${errorMessage(cause)}. Install the newer version again, and start it with the same data directory`,
+			`${dir}: ${errorMessage(cause)}. Install the newer version again, and start it with the same data directory`,
 			{ cause },
 		);
 	return new DiscoError(
 		"LOG_FAILED",
-		`failed to write the log in ${folder}: ${errorMessage(cause)}; this server accepts no writes until the cause is removed and disco is restarted`,
+		`failed to write the log in ${dir}: ${errorMessage(cause)}; this server accepts no writes until the cause is removed and disco is restarted`,
 		{ cause },
 	);
 }

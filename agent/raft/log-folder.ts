@@ -18,7 +18,7 @@ export const raftFormat = "disco-raft 1";
 const layoutFile = "raft.db";
 export const stagedPrefix = "upgraded-";
 /** The name of the layout file until November 2026. */
-const formerLayoutFile = "format";
+const previousLayoutFile = "format";
 /** Longer than the name of any layout. */
 const layoutBytesMax = 64;
 
@@ -40,26 +40,26 @@ export interface LogFiles {
 	readonly snapshots: readonly number[];
 }
 
-export function segmentPath(folder: string, firstIndex: number): string {
-	return `${folder}/log-${digits(firstIndex)}`;
+export function segmentPath(dir: string, firstIndex: number): string {
+	return `${dir}/log-${digits(firstIndex)}`;
 }
 
-export function snapshotPath(folder: string, index: number): string {
-	return `${folder}/snapshot-${digits(index)}`;
+export function snapshotPath(dir: string, index: number): string {
+	return `${dir}/snapshot-${digits(index)}`;
 }
 
-export function stagedSnapshotPath(folder: string, index: number): string {
-	return `${folder}/${stagedPrefix}${digits(index)}`;
+export function stagedSnapshotPath(dir: string, index: number): string {
+	return `${dir}/${stagedPrefix}${digits(index)}`;
 }
 
 /** Marks the folder as one of Raft. */
-export async function markRaft(disk: Disk, folder: string): Promise<void> {
-	await disk.writeAtomic(`${folder}/${layoutFile}`, new TextEncoder().encode(`${raftFormat}\n`));
+export async function markRaft(disk: Disk, dir: string): Promise<void> {
+	await disk.writeAtomic(`${dir}/${layoutFile}`, new TextEncoder().encode(`${raftFormat}\n`));
 }
 
 /** Returns the names that are missing in a folder whose log has these files. */
-export async function missingFiles(disk: Disk, folder: string, { segments, snapshots }: LogFiles): Promise<string[]> {
-	const found = await disk.list(folder);
+export async function missingFiles(disk: Disk, dir: string, { segments, snapshots }: LogFiles): Promise<string[]> {
+	const found = await disk.list(dir);
 	const expected = [
 		layoutFile,
 		"vote",
@@ -73,33 +73,32 @@ export async function missingFiles(disk: Disk, folder: string, { segments, snaps
  * Creates the folder if it does not exist, removes what a crash left behind, and returns the log's files. `upgrade` converts a folder with
  * the former layout. Fails with `LOG_FORMAT_UNKNOWN` if the folder has another version or layout.
  */
-export async function openLogFolder(
+export async function openLogDir(
 	disk: Disk,
-	folder: string,
+	dir: string,
 	knownFormat = localFormat,
 	upgrade?: () => Promise<void>,
 ): Promise<LogFiles> {
-	await disk.makeFolder(folder);
-	const layout = await layoutOf(disk, folder);
-	const names = await disk.list(folder);
-	const isFormer = layout === localFormat || names.some((name) => numberOf(name, stagedPrefix) !== undefined);
-	if (upgrade !== undefined && isFormer) {
+	await disk.makeDir(dir);
+	const layout = await layoutOf(disk, dir);
+	const names = await disk.list(dir);
+	const isPrevious = layout === localFormat || names.some((name) => numberOf(name, stagedPrefix) !== undefined);
+	if (upgrade !== undefined && isPrevious) {
 		await upgrade();
-		return openLogFolder(disk, folder, knownFormat);
+		return openLogDir(disk, dir, knownFormat);
 	}
-	for (const name of names) if (name.endsWith(".tmp")) await disk.remove(`${folder}/${name}`);
+	for (const name of names) if (name.endsWith(".tmp")) await disk.remove(`${dir}/${name}`);
 	const files = { segments: numbersOf(names, "log-"), snapshots: numbersOf(names, "snapshot-") };
-	const path = `${folder}/${layoutFile}`;
+	const path = `${dir}/${layoutFile}`;
 	if (layout === undefined && files.segments.length + files.snapshots.length > 0)
 		throw unknownFormat(path, "(missing)", JSON.stringify(knownFormat));
 	if (layout !== undefined && layout !== knownFormat)
 		throw unknownFormat(path, JSON.stringify(layout), JSON.stringify(knownFormat));
 	if (layout === undefined || !names.includes(layoutFile) || isBlank((await disk.read(path)) ?? new Uint8Array())) {
 		await disk.writeAtomic(path, new TextEncoder().encode(`${knownFormat}\n`));
-		if (names.includes(formerLayoutFile)) await disk.remove(`${folder}/${formerLayoutFile}`);
+		if (names.includes(previousLayoutFile)) await disk.remove(`${dir}/${previousLayoutFile}`);
 	}
-	if (!names.includes("peers.info"))
-		await disk.writeAtomic(`${folder}/peers.info`, new TextEncoder().encode(peersInfo));
+	if (!names.includes("peers.info")) await disk.writeAtomic(`${dir}/peers.info`, new TextEncoder().encode(peersInfo));
 	return files;
 }
 
@@ -107,10 +106,10 @@ export async function openLogFolder(
  * Returns the layout of a log's folder ("disco-log 1", "disco-raft 1"), or undefined for a new folder. Fails with `LOG_FORMAT_UNKNOWN` if
  * the folder has the state of another program.
  */
-export async function layoutOf(disk: Disk, folder: string): Promise<string | undefined> {
-	const path = `${folder}/${layoutFile}`;
-	const found = (await disk.read(path)) ?? (await disk.read(`${folder}/${formerLayoutFile}`));
-	if (found === undefined || isBlank(found)) return layoutByFiles(await disk.list(folder));
+export async function layoutOf(disk: Disk, dir: string): Promise<string | undefined> {
+	const path = `${dir}/${layoutFile}`;
+	const found = (await disk.read(path)) ?? (await disk.read(`${dir}/${previousLayoutFile}`));
+	if (found === undefined || isBlank(found)) return layoutByFiles(await disk.list(dir));
 	const line = new TextDecoder().decode(found.subarray(0, layoutBytesMax));
 	if (found.length <= layoutBytesMax && /^disco-[a-z]+ \d+\n$/.test(line)) return line.trim();
 	throw new DiscoError(

@@ -64,7 +64,7 @@ class Servers {
 			self: { id, address: `${id}:8300` },
 			clock: this.clock,
 			disk,
-			folder: "raft",
+			dir: "raft",
 			random: fakeRandom(id.charCodeAt(0)),
 			machine,
 			transport: this.transport,
@@ -108,8 +108,8 @@ describe("the log of several servers", () => {
 	it("applies in order, answers with index and result, and followers have the same", async () => {
 		const servers = new Servers();
 		const leader = await servers.cluster(["a", "b", "c"]);
-		const answers = await servers.during(Promise.all(["x", "y"].map((each) => leader.propose(bytes(each)))));
-		expect(answers.map(({ result }) => result)).toEqual(["did x", "did y"]);
+		const replies = await servers.during(Promise.all(["x", "y"].map((each) => leader.propose(bytes(each)))));
+		expect(replies.map(({ result }) => result)).toEqual(["did x", "did y"]);
 		expect(await servers.during(leader.barrier())).toBe(5);
 		await servers.during(leader.verifyLeader());
 		await servers.clock.advanceAsync(100);

@@ -65,7 +65,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	 * they are committed.
 	 */
 	async start(): Promise<void> {
-		const { clock, folder } = this.#options;
+		const { clock, dir } = this.#options;
 		this.#startedMs = clock.monotonicMs();
 		try {
 			this.#loop = await RaftLoop.start(this.#options, {
@@ -73,7 +73,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 				onStep: (failure) => this.#onStep(failure),
 			});
 		} catch (error) {
-			throw error instanceof DiscoError && !isNewerData(error) ? error : logFailed(folder, error);
+			throw error instanceof DiscoError && !isNewerData(error) ? error : logFailed(dir, error);
 		}
 	}
 
@@ -88,7 +88,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	/** Handles a request from another server. `state` has the bytes that follow a snapshot request. */
 	async handle(request: Request, state?: AsyncIterable<Uint8Array>): Promise<Response> {
 		const loop = this.#running();
-		return new Promise((answer) => loop.handle(request, state, answer));
+		return new Promise((reply) => loop.handle(request, state, reply));
 	}
 
 	async propose(command: Uint8Array): Promise<Committed<Result>> {

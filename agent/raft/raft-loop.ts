@@ -30,7 +30,7 @@ export interface RaftLoopOptions<Result> {
 	readonly clock: Clock;
 	readonly disk: Disk;
 	/** The log's own folder, usually `DATA_DIR/raft`. */
-	readonly folder: string;
+	readonly dir: string;
 	readonly random: Random;
 	readonly machine: StateMachine<Result>;
 	readonly transport: RaftTransport;
@@ -303,7 +303,7 @@ export class RaftLoop<Result> {
 	#spaceTried(failedCount: number): void {
 		if (failedCount <= 1) this.#options.onDiskFull?.(failedCount === 1);
 		if (failedCount === 0) return;
-		if (failedCount > 1) this.#proposals.rejectAll(waitedForSpace(this.#options.folder));
+		if (failedCount > 1) this.#proposals.rejectAll(waitedForSpace(this.#options.dir));
 		if (this.raft.role !== "leader") return;
 		try {
 			this.with((raft) => raft.transferLeadership(undefined, nobodyWaits));
@@ -466,7 +466,7 @@ export class RaftLoop<Result> {
 		if (!this.#running) return;
 		this.#running = false;
 		this.#timer?.timer.cancel();
-		const failure = logFailed(this.#options.folder, error);
+		const failure = logFailed(this.#options.dir, error);
 		this.#onStep(failure);
 		this.#options.onFailed?.(failure);
 	}

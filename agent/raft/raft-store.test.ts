@@ -5,7 +5,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Entry } from "./core/index.ts";
 import { RaftStore, type SnapshotHead } from "./raft-store.ts";
 
-const folder = "raft";
+const dir = "raft";
 const configuration = { servers: [{ id: "a", address: "a:1", voter: true }] };
 const entry = (index: number, term: number, text = `${index}/${term}`): Entry => ({
 	index,
@@ -22,7 +22,7 @@ const head = (index: number, term: number): SnapshotHead => ({
 });
 
 async function open(disk: FakeDisk) {
-	return RaftStore.open({ disk, folder, random: fakeRandom(1) });
+	return RaftStore.open({ disk, dir, random: fakeRandom(1) });
 }
 
 /** Restarts the store and returns the index and term of all entries as text. */
@@ -69,11 +69,11 @@ describe("Raft's store", () => {
 		const { store } = await open(disk);
 		await store.append([entry(1, 1), entry(2, 1)]);
 		await store.saveHardState({ term: 1, votedFor: undefined });
-		const vote = (await disk.read(`${folder}/vote`)) as Uint8Array;
+		const vote = (await disk.read(`${dir}/vote`)) as Uint8Array;
 		await store.installSnapshot(head(9, 1), []);
 		await store.close();
 		// The older version does not update the segment in this file.
-		await disk.writeAtomic(`${folder}/vote`, vote);
+		await disk.writeAtomic(`${dir}/vote`, vote);
 		expect((await open(disk)).restored).toMatchObject({ snapshot: { index: 9 }, entries: [] });
 	});
 
@@ -88,7 +88,7 @@ describe("Raft's store", () => {
 		await again.store.append([entry(3, 1)]);
 		await again.store.close();
 		expect(await found(disk)).toBe("1/1 2/1 3/1");
-		await disk.remove(`${folder}/${(await disk.list(folder)).findLast((name) => name.startsWith("log-"))}`);
+		await disk.remove(`${dir}/${(await disk.list(dir)).findLast((name) => name.startsWith("log-"))}`);
 		await expect(open(disk)).rejects.toMatchObject({ code: "LOG_CORRUPT" });
 	});
 
@@ -104,7 +104,7 @@ describe("Raft's store", () => {
 		const read: number[] = [];
 		const again = await RaftStore.open({
 			disk,
-			folder,
+			dir,
 			random: fakeRandom(1),
 			giveWay: async () => {
 				pauses++;
@@ -166,7 +166,7 @@ describe("Raft's store", () => {
 		expect(snapshot?.pieces).toEqual([Uint8Array.of(3)]);
 		expect(restored.entries.map(({ index }) => index)).toEqual([3]);
 		expect(
-			(await disk.list(folder)).filter((name) => name.startsWith("log-") || name.startsWith("snapshot-")),
+			(await disk.list(dir)).filter((name) => name.startsWith("log-") || name.startsWith("snapshot-")),
 		).toHaveLength(2);
 	});
 
@@ -227,8 +227,8 @@ describe("Raft's store", () => {
 		await store.append([entry(1, 1)]);
 		await store.append([entry(2, 1)]);
 		await store.close();
-		const name = (await disk.list(folder)).find((each) => path.test(each));
-		disk.edit(`${folder}/${name}`, (bytes) => bytes.map((byte, offset) => (offset === at ? byte ^ 0xff : byte)));
+		const name = (await disk.list(dir)).find((each) => path.test(each));
+		disk.edit(`${dir}/${name}`, (bytes) => bytes.map((byte, offset) => (offset === at ? byte ^ 0xff : byte)));
 		await expect(open(disk)).rejects.toMatchObject({ code });
 	});
 
@@ -237,7 +237,7 @@ describe("Raft's store", () => {
 		const { store } = await open(disk);
 		await store.append([entry(1, 1)]);
 		await store.close();
-		await disk.remove(`${folder}/vote`);
+		await disk.remove(`${dir}/vote`);
 		await expect(open(disk)).rejects.toMatchObject({ code: "LOG_CORRUPT" });
 	});
 
@@ -247,8 +247,8 @@ describe("Raft's store", () => {
 		await store.append([entry(1, 1)]);
 		await store.append([entry(2, 1), entry(3, 1)]);
 		await store.close();
-		const name = (await disk.list(folder)).find((each) => each.startsWith("log-"));
-		disk.edit(`${folder}/${name}`, (bytes) => bytes.subarray(0, bytes.length - 1).slice());
+		const name = (await disk.list(dir)).find((each) => each.startsWith("log-"));
+		disk.edit(`${dir}/${name}`, (bytes) => bytes.subarray(0, bytes.length - 1).slice());
 		expect(await found(disk)).toBe("1/1 2/1");
 	});
 

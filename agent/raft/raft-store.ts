@@ -7,7 +7,7 @@ import {
 	type LogFiles,
 	markRaft,
 	missingFiles,
-	openLogFolder,
+	openLogDir,
 	raftFormat,
 	segmentPath,
 	snapshotPath,
@@ -39,7 +39,7 @@ export interface StoredSnapshot {
 
 export interface StoreOptions {
 	readonly disk: Disk;
-	readonly folder: string;
+	readonly dir: string;
 	readonly random: Random;
 	/** Converts a folder with the former layout of a single server. */
 	readonly upgrade?: () => Promise<void>;
@@ -85,10 +85,10 @@ export class RaftStore {
 		readonly restored: Restored;
 		readonly snapshot: StoredSnapshot | undefined;
 	}> {
-		const { disk, folder } = options;
-		const files = await openLogFolder(disk, folder, raftFormat, options.upgrade);
-		const stored = await readHardState(disk, folder);
-		requireNewestSegment(folder, files, stored);
+		const { disk, dir } = options;
+		const files = await openLogDir(disk, dir, raftFormat, options.upgrade);
+		const stored = await readHardState(disk, dir);
+		requireNewestSegment(dir, files, stored);
 		const { snapshot, damaged } = await newestSnapshot(options, files);
 		const store = new RaftStore(options, files, 0, snapshot?.head.index ?? 0);
 		store.#hardState = stored;
@@ -99,10 +99,10 @@ export class RaftStore {
 			const isNew = files.segments.length + files.snapshots.length === 0;
 			const servers = newestConfiguration(snapshot?.head, entries)?.servers ?? [];
 			const lastTerm = entries.at(-1)?.term ?? snapshot?.head.term ?? 0;
-			hardState = isNew ? { term: 0, votedFor: undefined } : hardStateWithoutFile(folder, { servers, lastTerm });
+			hardState = isNew ? { term: 0, votedFor: undefined } : hardStateWithoutFile(dir, { servers, lastTerm });
 			if (!isNew)
 				options.onRepaired?.(
-					`${folder}/vote was missing or damaged; this server, the only one of its cluster, starts a new term`,
+					`${dir}/vote was missing or damaged; this server, the only one of its cluster, starts a new term`,
 				);
 			await store.saveHardState(hardState);
 		}
@@ -112,9 +112,9 @@ export class RaftStore {
 
 	/** Renames damaged snapshots whose entries are still in the log. */
 	async #replaceSnapshots(damaged: readonly DamagedSnapshot[]): Promise<void> {
-		const { disk, folder, onRepaired } = this.#options;
+		const { disk, dir, onRepaired } = this.#options;
 		for (const { index } of damaged) {
-			const path = snapshotPath(folder, index);
+			const path = snapshotPath(dir, index);
 			await disk.rename(path, `${path}.damaged`);
 			onRepaired?.(`${path} is damaged; the state was read from the log instead. The file is kept as ${path}.damaged`);
 		}
@@ -125,7 +125,7 @@ export class RaftStore {
 	}
 
 	async #writeHardState(hardState: StoredHardState): Promise<void> {
-		await writeHardState(this.#options.disk, this.#options.folder, hardState);
+		await writeHardState(this.#options.disk, this.#options.dir, hardState);
 		this.#hardState = hardState;
 	}
 
@@ -176,7 +176,7 @@ export class RaftStore {
 		await this.#segmentWork.run(async () => {
 			const snapshots = this.#snapshotIndex === 0 ? [] : [this.#snapshotIndex];
 			const expected = { segments: this.#writer.segments, snapshots };
-			missing = await missingFiles(this.#options.disk, this.#options.folder, expected);
+			missing = await missingFiles(this.#options.disk, this.#options.dir, expected);
 		});
 		return missing;
 	}
@@ -186,9 +186,9 @@ export class RaftStore {
 	 * time.
 	 */
 	async rewrite(hardState: HardState, head: SnapshotHead, pieces: Iterable<Uint8Array>, entries: readonly Entry[]) {
-		const { disk, folder } = this.#options;
-		await disk.makeFolder(folder);
-		await markRaft(disk, folder);
+		const { disk, dir } = this.#options;
+		await disk.makeDir(dir);
+		await markRaft(disk, dir);
 		await this.#writeSnapshot(head, pieces);
 		await this.#segmentWork.run(() => this.#dropFrom(0));
 		this.#lastIndex = head.index;
@@ -210,11 +210,11 @@ export class RaftStore {
 	}
 
 	async #writeSnapshot(head: SnapshotHead, pieces: Iterable<Uint8Array>): Promise<void> {
-		const { disk, folder } = this.#options;
-		await writeStoredSnapshot(disk, snapshotPath(folder, head.index), head, pieces);
-		const former = this.#snapshotIndex;
+		const { disk, dir } = this.#options;
+		await writeStoredSnapshot(disk, snapshotPath(dir, head.index), head, pieces);
+		const previous = this.#snapshotIndex;
 		this.#snapshotIndex = head.index;
-		if (former > 0 && former !== head.index) await disk.remove(snapshotPath(folder, former));
+		if (previous > 0 && previous !== head.index) await disk.remove(snapshotPath(dir, previous));
 	}
 
 	/** Removes the entries from `index` on. The removal is durable before new entries are written. */
@@ -226,9 +226,9 @@ export class RaftStore {
 	}
 
 	async #cutSegment(last: number, index: number): Promise<void> {
-		const { disk, folder } = this.#options;
+		const { disk, dir } = this.#options;
 		await this.#writer.closeSegment();
-		const path = segmentPath(folder, last);
+		const path = segmentPath(dir, last);
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
 		const segment = { path, firstIndex: last, last: true, throughIndex: index - 1 };
 		const whole = await scanSegmentInParts(bytes, segment, this.#options.giveWay ?? noPause);
@@ -245,12 +245,12 @@ export class RaftStore {
 	}
 
 	async #recoverEntries(snapshot: SnapshotHead | undefined, damaged: readonly DamagedSnapshot[]): Promise<Entry[]> {
-		const { disk, folder, giveWay = noPause, onRead } = this.#options;
+		const { disk, dir, giveWay = noPause, onRead } = this.#options;
 		const entries: Entry[] = [];
 		const snapshotIndex = snapshot?.index ?? 0;
 		const { segments } = this.#writer;
 		for (const [at, firstIndex] of segments.entries()) {
-			const path = segmentPath(folder, firstIndex);
+			const path = segmentPath(dir, firstIndex);
 			const last = at === segments.length - 1;
 			const expected =
 				at === 0 ? Math.min(firstIndex, snapshotIndex + 1) : (entries.at(-1)?.index ?? firstIndex - 1) + 1;
@@ -294,7 +294,7 @@ async function noPause(): Promise<void> {}
  * segment's beginning, an older version may have removed the segment, without a note in the file with the vote.
  */
 function requireNewestSegment(
-	folder: string,
+	dir: string,
 	{ segments, snapshots }: LogFiles,
 	stored: StoredHardState | undefined,
 ): void {
@@ -302,9 +302,9 @@ function requireNewestSegment(
 	if (newest === 0 || Math.max(segments.at(-1) ?? 0, snapshots.at(-1) ?? 0) >= newest) return;
 	throw new DiscoError(
 		"LOG_CORRUPT",
-		`${segmentPath(folder, newest)} is missing. It has the newest writes, and is not a log file that can be deleted. Bring it back. If it is lost: in a cluster, ` +
+		`${segmentPath(dir, newest)} is missing. It has the newest writes, and is not a log file that can be deleted. Bring it back. If it is lost: in a cluster, ` +
 			"remove this server on another one (disco operator raft remove-peer -id=ID), move its data directory away and start it again; it gets the state from the others. " +
-			`To start a single server without these writes, remove ${folder}/vote`,
+			`To start a single server without these writes, remove ${dir}/vote`,
 	);
 }
 
@@ -323,13 +323,9 @@ async function newestSnapshot(
 		try {
 			const snapshot = await readStoredSnapshot(options, index);
 			if (snapshot?.head.index !== index)
-				throw corrupt(
-					snapshotPath(options.folder, index),
-					12,
-					"the index in the file differs from the one in its name",
-				);
+				throw corrupt(snapshotPath(options.dir, index), 12, "the index in the file differs from the one in its name");
 			// A crash may have come after the new snapshot was written and before the old one was removed.
-			for (const older of snapshots) if (older < index) await options.disk.remove(snapshotPath(options.folder, older));
+			for (const older of snapshots) if (older < index) await options.disk.remove(snapshotPath(options.dir, older));
 			return { snapshot, damaged };
 		} catch (error) {
 			if (errorCode(error) !== "LOG_CORRUPT") throw error;
@@ -354,8 +350,8 @@ interface HeadPiece {
 	readonly indexOffset: number;
 }
 
-async function readStoredSnapshot({ disk, folder }: StoreOptions, index: number): Promise<StoredSnapshot | undefined> {
-	const found = await readSnapshot(disk, snapshotPath(folder, index));
+async function readStoredSnapshot({ disk, dir }: StoreOptions, index: number): Promise<StoredSnapshot | undefined> {
+	const found = await readSnapshot(disk, snapshotPath(dir, index));
 	if (found === undefined) return undefined;
 	const [first = new Uint8Array(), ...pieces] = found.pieces;
 	const head = JSON.parse(new TextDecoder().decode(first)) as HeadPiece;

@@ -22,8 +22,8 @@ export async function recoverPeers<Result>(
 	opened: Opened,
 	open: () => Promise<Opened>,
 ): Promise<Opened> {
-	const { disk, folder, machine } = options;
-	const path = `${folder}/peers.json`;
+	const { disk, dir, machine } = options;
+	const path = `${dir}/peers.json`;
 	const content = await disk.read(path);
 	if (content === undefined) return opened;
 	const configuration = parsePeers(path, new TextDecoder().decode(content));

@@ -1,6 +1,6 @@
 import type { Disk, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { openLogFolder, segmentPath, snapshotPath } from "./log-folder.ts";
+import { openLogDir, segmentPath, snapshotPath } from "./log-folder.ts";
 import type { StateMachine } from "./replicated-log.ts";
 import type { LogEntry } from "./segment-format.ts";
 import { corrupt, scanSegment } from "./segment-scan.ts";
@@ -19,20 +19,20 @@ export interface Recovered {
 /** Restores the newest snapshot, applies the entries after it, and removes a torn end. */
 export async function recover<Result>(options: {
 	readonly disk: Disk;
-	readonly folder: string;
+	readonly dir: string;
 	readonly random: Random;
 	readonly machine: StateMachine<Result>;
 }): Promise<Recovered> {
-	const { disk, folder, machine } = options;
-	const { segments, snapshots } = await openLogFolder(disk, folder);
-	const snapshot = await restoreNewest(disk, folder, snapshots, machine);
+	const { disk, dir, machine } = options;
+	const { segments, snapshots } = await openLogDir(disk, dir);
+	const snapshot = await restoreNewest(disk, dir, snapshots, machine);
 	const writer = new SegmentWriter({ ...options, segments });
 	await writer.removeThrough(snapshot.index);
 	const kept = segments.filter((_, at) => (segments[at + 1] ?? Number.POSITIVE_INFINITY) > snapshot.index + 1);
 
 	let { index: lastIndex, term: lastTerm } = snapshot;
 	for (const [at, firstIndex] of kept.entries()) {
-		const path = segmentPath(folder, firstIndex);
+		const path = segmentPath(dir, firstIndex);
 		const last = at === kept.length - 1;
 		const expected = at === 0 ? Math.min(firstIndex, lastIndex + 1) : lastIndex + 1;
 		if (firstIndex !== expected)
@@ -51,19 +51,19 @@ export async function recover<Result>(options: {
 
 async function restoreNewest<Result>(
 	disk: Disk,
-	folder: string,
+	dir: string,
 	snapshots: readonly number[],
 	machine: StateMachine<Result>,
 ): Promise<{ readonly index: number; readonly term: number }> {
 	const newest = snapshots.at(-1);
 	if (newest === undefined) return { index: 0, term: 0 };
-	const path = snapshotPath(folder, newest);
+	const path = snapshotPath(dir, newest);
 	const snapshot = await readSnapshot(disk, path);
 	if (snapshot === undefined || snapshot.head.index !== newest)
 		throw corrupt(path, 12, "the index in the file differs from the one in its name");
 	await machine.restore(snapshot.pieces);
 	// A crash may have come after the new snapshot was written and before the old ones were removed.
-	for (const index of snapshots.slice(0, -1)) await disk.remove(snapshotPath(folder, index));
+	for (const index of snapshots.slice(0, -1)) await disk.remove(snapshotPath(dir, index));
 	return snapshot.head;
 }
 

@@ -6,7 +6,7 @@ import { bytes, foreign, List } from "./testing/shared-tests.ts";
 
 async function onDisk(disk: FakeDisk) {
 	const machine = new List();
-	const log = new LocalLog({ disk, folder: "raft", random: fakeRandom(1), machine });
+	const log = new LocalLog({ disk, dir: "raft", random: fakeRandom(1), machine });
 	await log.start();
 	return { log, machine };
 }
@@ -33,7 +33,7 @@ describe("a foreign snapshot on disk", () => {
 			let operations = 3 + (seed % 20);
 			const disk = new FakeDisk({ delay: () => (operations-- > 0 ? Promise.resolve() : new Promise(() => undefined)) });
 			const machine = new List();
-			const log = new LocalLog({ disk, folder: "raft", random: fakeRandom(1), machine });
+			const log = new LocalLog({ disk, dir: "raft", random: fakeRandom(1), machine });
 			let answered = 0;
 			const work = (async () => {
 				await log.start();

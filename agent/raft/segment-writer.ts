@@ -21,7 +21,7 @@ interface OpenSegment {
  */
 export class SegmentWriter {
 	readonly #disk: Disk;
-	readonly #folder: string;
+	readonly #dir: string;
 	readonly #random: Random;
 	readonly #onBegun: ((firstIndex: number) => Promise<void>) | undefined;
 	/** First indexes of the segments, ascending. The last segment is the one that is written to. */
@@ -31,7 +31,7 @@ export class SegmentWriter {
 
 	constructor(options: {
 		readonly disk: Disk;
-		readonly folder: string;
+		readonly dir: string;
 		readonly random: Random;
 		readonly segments: readonly number[];
 		/** Called when a new segment exists, before its first entries are written. */
@@ -39,7 +39,7 @@ export class SegmentWriter {
 	}) {
 		this.#onBegun = options.onBegun;
 		this.#disk = options.disk;
-		this.#folder = options.folder;
+		this.#dir = options.dir;
 		this.#random = options.random;
 		this.#segments = [...options.segments];
 	}
@@ -48,7 +48,7 @@ export class SegmentWriter {
 	async reopenLast(wholeSizeBytes: number, salt: number): Promise<void> {
 		const last = this.#segments.at(-1);
 		assert(last !== undefined, "there is a segment to go on in");
-		const file = await this.#disk.openAppend(segmentPath(this.#folder, last));
+		const file = await this.#disk.openAppend(segmentPath(this.#dir, last));
 		this.#open = { file, salt, wholeSizeBytes, isUnfinished: false };
 		if (file.sizeBytes > wholeSizeBytes) await file.truncate(wholeSizeBytes);
 	}
@@ -102,7 +102,7 @@ export class SegmentWriter {
 		await this.closeSegment();
 		const last = this.#segments.at(-1);
 		assert(last !== undefined, "there is a segment to drop");
-		await this.#disk.remove(segmentPath(this.#folder, last));
+		await this.#disk.remove(segmentPath(this.#dir, last));
 		this.#segments = this.#segments.slice(0, -1);
 	}
 
@@ -111,13 +111,13 @@ export class SegmentWriter {
 		for (;;) {
 			const [first, next] = this.#segments;
 			if (first === undefined || next === undefined || next > index + 1) return;
-			await this.#disk.remove(segmentPath(this.#folder, first));
+			await this.#disk.remove(segmentPath(this.#dir, first));
 			this.#segments = this.#segments.slice(1);
 		}
 	}
 
 	async #begin(firstIndex: number): Promise<OpenSegment> {
-		const file = await this.#disk.openAppend(segmentPath(this.#folder, firstIndex));
+		const file = await this.#disk.openAppend(segmentPath(this.#dir, firstIndex));
 		const salt = Math.floor(this.#random.next() * 2 ** 32);
 		try {
 			// A crash or a full disk may have left a segment without entries.

@@ -22,7 +22,7 @@ export async function serveRaftStream(
 	},
 ): Promise<void> {
 	const incoming = new Incoming(connection.incoming);
-	const answers = new InOrder();
+	const replies = new InOrder();
 	let unanswered = 0;
 	let broken = false;
 	try {
@@ -31,13 +31,13 @@ export async function serveRaftStream(
 			if (received === undefined) break;
 			const { request, stateSizeBytes } = received;
 			const state = request.kind === "snapshot" ? incoming.stream(stateSizeBytes) : undefined;
-			const answer = server.handle(request, state);
-			// `answer` is awaited below, but it may be rejected before that. Without this handler, the rejection would end the process.
-			answer.catch(() => undefined);
+			const reply = server.handle(request, state);
+			// `reply` is awaited below, but it may be rejected before that. Without this handler, the rejection would end the process.
+			reply.catch(() => undefined);
 			unanswered++;
-			void answers.run(async () => {
+			void replies.run(async () => {
 				try {
-					await connection.write(encodeResponse(request.kind, server.self, await answer));
+					await connection.write(encodeResponse(request.kind, server.self, await reply));
 				} catch {
 					broken = true;
 					await connection.close();
@@ -46,10 +46,10 @@ export async function serveRaftStream(
 				}
 			});
 			// The bytes of a snapshot come between its request and the next one.
-			if (state !== undefined || unanswered >= unansweredMax) await answers.idle();
+			if (state !== undefined || unanswered >= unansweredMax) await replies.idle();
 			if (state !== undefined) for await (const _ of state);
 		}
-		await answers.idle();
+		await replies.idle();
 	} catch {
 		// The peer notices the error, because the connection is closed.
 	}

@@ -4,17 +4,17 @@ import { layoutOf, raftFormat } from "./log-folder.ts";
 import { newestConfiguration, RaftStore } from "./raft-store.ts";
 
 /**
- * Returns the servers in the configuration of the log in `folder`, for a server that no longer knows its own id. Returns an empty list if
+ * Returns the servers in the configuration of the log in `dir`, for a server that no longer knows its own id. Returns an empty list if
  * the folder has no Raft log. The log must not be open elsewhere. Fails like `RaftStore.open`.
  */
 export async function storedServers(options: {
 	readonly disk: Disk;
-	readonly folder: string;
+	readonly dir: string;
 	readonly random: Random;
 	/** See `StoreOptions`. */
 	readonly onRepaired: (text: string) => void;
 }): Promise<readonly Server[]> {
-	if ((await layoutOf(options.disk, options.folder)) !== raftFormat) return [];
+	if ((await layoutOf(options.disk, options.dir)) !== raftFormat) return [];
 	const { store, restored, snapshot } = await RaftStore.open(options);
 	await store.close();
 	return newestConfiguration(snapshot?.head, restored.entries)?.servers ?? [];

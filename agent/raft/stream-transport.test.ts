@@ -14,7 +14,7 @@ const timings = {
 	callTimeoutMs: 10_000,
 };
 
-class World {
+class Dependencies {
 	readonly clock = new FakeClock();
 	readonly network = new FakeNetwork({ clock: this.clock, weather: { datagram: () => [1], stream: () => 1 } });
 	readonly logs = new Map<string, RaftLog<void>>();
@@ -39,7 +39,7 @@ class World {
 			self,
 			clock: this.clock,
 			disk: new FakeDisk(),
-			folder: "raft",
+			dir: "raft",
 			random: fakeRandom(at),
 			machine,
 			transport: new StreamTransport({ network, clock: this.clock }),
@@ -76,7 +76,7 @@ async function accept(
 
 describe("Raft over streams", () => {
 	it("elects, replicates, sends snapshots to who comes late", async () => {
-		const world = new World();
+		const world = new Dependencies();
 		for (const at of [1, 2, 3]) await world.start(at);
 		const servers = [1, 2, 3].map((at) => ({ id: `s${at}`, address: `10.0.0.${at}:8300`, voter: true }));
 		for (const log of world.logs.values()) log.bootstrap({ servers });
@@ -99,7 +99,7 @@ describe("Raft over streams", () => {
 	});
 
 	it("a peer that closes the connection on a pre-vote is of the time before; one that is not there is no vote", async () => {
-		const world = new World();
+		const world = new Dependencies();
 		const clock = world.clock;
 		const transport = new StreamTransport({ network: world.network.host("10.0.0.9"), clock });
 		await world.network.host("10.0.0.8").listen({ host: "10.0.0.8", port: 8300 }, (connection) => {
@@ -161,7 +161,7 @@ describe("Raft over streams", () => {
 	});
 
 	it("what is malformed closes the connection", async () => {
-		const world = new World();
+		const world = new Dependencies();
 		await world.start(1);
 		const connecting = world.network.host("10.0.0.9").connect({ host: "10.0.0.1", port: 8300 }, { timeoutMs: 1_000 });
 		await world.clock.advanceAsync(10);

@@ -5,15 +5,15 @@ import { RaftStore } from "./raft-store.ts";
 import { encodeBatch, encodeSegmentHeader, entryHeaderBytes, segmentHeaderBytes } from "./segment-format.ts";
 import { scanSegment, scanSegmentInParts } from "./segment-scan.ts";
 
-const folder = "raft";
-const open = (disk: FakeDisk) => RaftStore.open({ disk, folder, random: fakeRandom(1) });
+const dir = "raft";
+const open = (disk: FakeDisk) => RaftStore.open({ disk, dir, random: fakeRandom(1) });
 const command = (index: number, sizeBytes: number): Entry => {
 	return { index, term: 3, type: "command", data: new Uint8Array(sizeBytes).fill(index) };
 };
 
 async function logPath(disk: FakeDisk): Promise<string> {
-	const name = (await disk.list(folder)).find((each) => each.startsWith("log-"));
-	return `${folder}/${name}`;
+	const name = (await disk.list(dir)).find((each) => each.startsWith("log-"));
+	return `${dir}/${name}`;
 }
 
 /** Numbers of zeros at the end of a file, which a server leaves there if it is killed. */
@@ -91,7 +91,7 @@ it("a segment that a crash left without entries is used again", async () => {
 	await store.takeSnapshot(head(1), [], () => 0);
 	await store.append([command(2, 10)]);
 	await store.close();
-	const path = `${folder}/log-${"2".padStart(20, "0")}`;
+	const path = `${dir}/log-${"2".padStart(20, "0")}`;
 	disk.edit(path, (bytes) => bytes.slice(0, 28));
 
 	const { store: again } = await open(disk);

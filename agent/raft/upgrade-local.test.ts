@@ -35,13 +35,13 @@ class List implements StateMachine<number> {
 }
 
 /** Creates a folder with the former layout, and returns it with the commands in it. */
-async function former(random: Random, delay?: (operation: DiskOperation) => Promise<void>) {
+async function previous(random: Random, delay?: (operation: DiskOperation) => Promise<void>) {
 	const disk = new FakeDisk(delay === undefined ? {} : { delay });
 	const machine = new List();
 	for (let life = 0; life < between(random, 1, 4); life++) {
 		const part = new List();
 		const snapshotAfterEntries = between(random, 4, 60);
-		const log = new LocalLog({ disk, folder: "raft", random, machine: part, snapshotAfterEntries });
+		const log = new LocalLog({ disk, dir: "raft", random, machine: part, snapshotAfterEntries });
 		await log.start();
 		for (let at = 0; at < between(random, 0, 25); at++) await log.propose(bytes(`${life}.${at}`));
 		if (random.next() < 0.3) {
@@ -61,7 +61,7 @@ function raftLog(disk: FakeDisk) {
 		self: { id: "a", address: "a:8300" },
 		clock: new FakeClock(),
 		disk,
-		folder: "raft",
+		dir: "raft",
 		random: fakeRandom(7),
 		machine,
 		transport: { call: () => Promise.reject(new DiscoError("CONNECTION_REFUSED", "nobody is there")) },
@@ -94,7 +94,7 @@ async function expectUpgraded(disk: FakeDisk, items: readonly string[]): Promise
 describe("the log of a single server", () => {
 	it("becomes Raft's, with everything in it", async () => {
 		for (let seed = 0; seed < 50; seed++) {
-			const { disk, items } = await former(fakeRandom(seed));
+			const { disk, items } = await previous(fakeRandom(seed));
 			await expectUpgraded(disk, items);
 			expect(text((await disk.read("raft/raft.db")) ?? new Uint8Array())).toBe("disco-raft 1\n");
 		}
@@ -114,7 +114,7 @@ describe("the log of a single server", () => {
 
 	it("stays as it was when the disk fails on the way", async () => {
 		for (const operation of ["open", "append", "sync", "rename", "write", "remove"] as const) {
-			const { disk, items } = await former(fakeRandom(3));
+			const { disk, items } = await previous(fakeRandom(3));
 			disk.plant((tried) => (tried === operation ? new DiscoError("ENOSPC", "no space left") : undefined));
 			const { log } = raftLog(disk);
 			await log.start().catch(() => undefined);
@@ -139,7 +139,7 @@ async function crashingAt(seed: number, steps: readonly number[]): Promise<numbe
 		stop();
 		await new Promise(() => undefined);
 	};
-	const made = await former(fakeRandom(seed), delay);
+	const made = await previous(fakeRandom(seed), delay);
 	const chance = fakeRandom(seed + 1);
 	let { disk } = made;
 	for (const step of steps) {

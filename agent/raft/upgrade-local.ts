@@ -16,7 +16,7 @@ import type { StateMachine } from "./replicated-log.ts";
 
 export interface UpgradeOptions<Result> {
 	readonly disk: Disk;
-	readonly folder: string;
+	readonly dir: string;
 	readonly random: Random;
 	readonly self: Peer;
 	readonly machine: StateMachine<Result>;
@@ -32,31 +32,31 @@ export interface UpgradeOptions<Result> {
  * Fails with `LOG_CORRUPT` or `LOG_FORMAT_UNKNOWN`.
  */
 export async function upgradeLocalLog<Result>(options: UpgradeOptions<Result>): Promise<void> {
-	const { disk, folder } = options;
-	if ((await layoutOf(disk, folder)) === localFormat) await convert(options);
-	await finish(disk, folder);
+	const { disk, dir } = options;
+	if ((await layoutOf(disk, dir)) === localFormat) await convert(options);
+	await finish(disk, dir);
 }
 
 async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
-	const { disk, folder, self, machine } = options;
-	for (const name of await disk.list(folder))
-		if (numberOf(name, stagedPrefix) !== undefined) await disk.remove(`${folder}/${name}`);
+	const { disk, dir, self, machine } = options;
+	for (const name of await disk.list(dir))
+		if (numberOf(name, stagedPrefix) !== undefined) await disk.remove(`${dir}/${name}`);
 	const { writer, lastIndex, lastTerm } = await recover(options);
 	await writer.closeSegment();
 	const configuration = { servers: [{ ...self, voter: true }] };
 	const head = { index: lastIndex, term: lastTerm, configuration, configurationIndex: lastIndex, indexOffset: 0 };
-	if (lastIndex > 0) await writeStoredSnapshot(disk, stagedSnapshotPath(folder, lastIndex), head, machine.snapshot());
-	await writeHardState(disk, folder, { term: lastTerm, votedFor: undefined });
-	await markRaft(disk, folder);
+	if (lastIndex > 0) await writeStoredSnapshot(disk, stagedSnapshotPath(dir, lastIndex), head, machine.snapshot());
+	await writeHardState(disk, dir, { term: lastTerm, votedFor: undefined });
+	await markRaft(disk, dir);
 }
 
-async function finish(disk: Disk, folder: string): Promise<void> {
-	const names = await disk.list(folder);
+async function finish(disk: Disk, dir: string): Promise<void> {
+	const names = await disk.list(dir);
 	const index = names.map((name) => numberOf(name, stagedPrefix)).find((number) => number !== undefined);
 	if (index === undefined) return;
 	for (const name of names) {
 		if (numberOf(name, "log-") === undefined && numberOf(name, "snapshot-") === undefined) continue;
-		await disk.remove(`${folder}/${name}`);
+		await disk.remove(`${dir}/${name}`);
 	}
-	await disk.rename(stagedSnapshotPath(folder, index), snapshotPath(folder, index));
+	await disk.rename(stagedSnapshotPath(dir, index), snapshotPath(dir, index));
 }

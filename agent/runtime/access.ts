@@ -3,24 +3,24 @@ import type { Logger } from "../../lib/log/index.ts";
 import { sha256 } from "../../lib/node/index.ts";
 import type { AclConfig, RuntimeConfig } from "../config/index.ts";
 import { type Endpoints, type GuardedEndpoints, openToAll } from "../endpoints/index.ts";
-import { answerFilters } from "../http/index.ts";
+import { responseFilters } from "../http/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import {
-	createServerRights,
+	createServerPermissions,
 	guardEndpoints,
-	observeServerRights,
+	observeServerPermissions,
 	requireEvent,
-	type ServerRights,
+	type ServerPermissions,
 	switchEndpoints,
 } from "../security/authorization/index.ts";
 import type { UseLog } from "../security/policy/index.ts";
 import type { StateStore } from "../state/index.ts";
-import { cacheHashes, primaryRights, withServerRecoveryToken } from "./credentials/index.ts";
+import { cacheHashes, primaryPermissions, withServerRecoveryToken } from "./credentials/index.ts";
 
 /** Access control of a server. */
 export interface Access {
 	/** The rights of tokens; undefined while ACLs are off. */
-	readonly rights: ServerRights | undefined;
+	readonly permissions: ServerPermissions | undefined;
 	readonly endpoints: GuardedEndpoints;
 	/** Fails with `PERMISSION_DENIED` or `ACL_NOT_FOUND` if the token may not fire this event. */
 	requireEvent(token: string, name: string): Promise<void>;
@@ -32,7 +32,7 @@ export interface ChangingAccess extends Access {
 	replace(own: Endpoints, config: RuntimeConfig): void;
 }
 
-interface AccessParts {
+interface AccessDependencies {
 	readonly tokens: AgentTokens;
 	readonly store: StateStore;
 	readonly clock: Clock;
@@ -47,30 +47,30 @@ export function observesUses({ enabled, defaultPolicy, countsOnly = false }: Acl
 }
 
 /** Puts the guard around the server's own endpoints. */
-export function openAccess(own: Endpoints, config: RuntimeConfig, parts: AccessParts): ChangingAccess {
-	let present = accessOf(own, config, parts);
+export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): ChangingAccess {
+	let present = accessOf(own, config, deps);
 	// A server that keeps nothing gets no identity, so its access control stays as it is.
-	const switched = config.dataFolder === "" ? undefined : switchEndpoints(present.endpoints);
+	const switched = config.dataDir === "" ? undefined : switchEndpoints(present.endpoints);
 	return {
-		get rights() {
-			return present.rights;
+		get permissions() {
+			return present.permissions;
 		},
 		endpoints: switched?.endpoints ?? present.endpoints,
 		requireEvent: (token, name) => present.requireEvent(token, name),
 		replace(changed, next) {
-			present = accessOf(changed, next, parts);
+			present = accessOf(changed, next, deps);
 			switched?.switchTo(present.endpoints);
 		},
 	};
 }
 
-function accessOf(own: Endpoints, config: RuntimeConfig, parts: AccessParts): Access {
-	if (config.acl.enabled) return guardedAccess(own, config, parts);
+function accessOf(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): Access {
+	if (config.acl.enabled) return guardedAccess(own, config, deps);
 	const { acl: _, ...others } = own;
 	// While an open cluster becomes secure, join tokens need the management token, because one for a server gives control of the cluster.
-	const { enrollment } = config.identity === undefined ? own : guardedAccess(own, config, parts).endpoints;
+	const { enrollment } = config.identity === undefined ? own : guardedAccess(own, config, deps).endpoints;
 	return {
-		rights: undefined,
+		permissions: undefined,
 		endpoints: openToAll({ ...others, ...(enrollment === undefined ? {} : { enrollment }) }),
 		requireEvent: async () => undefined,
 	};
@@ -79,15 +79,15 @@ function accessOf(own: Endpoints, config: RuntimeConfig, parts: AccessParts): Ac
 function guardedAccess(
 	own: Endpoints,
 	config: RuntimeConfig,
-	{ tokens, store, clock, uses, logger }: AccessParts,
+	{ tokens, store, clock, uses, logger }: AccessDependencies,
 ): Access {
 	const { acl, datacenter } = config;
 	const tables = () => store.acl;
 	const elsewhere =
 		config.primaryDatacenter === datacenter || acl.tokenReplication || own.acl === undefined
 			? undefined
-			: primaryRights({ config, acl: own.acl, tables, clock, logger });
-	const found = createServerRights({
+			: primaryPermissions({ config, acl: own.acl, tables, clock, logger });
+	const found = createServerPermissions({
 		tables,
 		hash: cacheHashes(sha256),
 		datacenter,
@@ -95,17 +95,17 @@ function guardedAccess(
 		clock,
 		elsewhere,
 	});
-	const observed = observesUses(acl) ? observeServerRights(found, uses, acl.countsOnly) : found;
-	const rights = withServerRecoveryToken(observed, tokens, config.nodeName);
+	const observed = observesUses(acl) ? observeServerPermissions(found, uses, acl.countsOnly) : found;
+	const permissions = withServerRecoveryToken(observed, tokens, config.nodeName);
 	return {
-		rights,
+		permissions,
 		endpoints: guardEndpoints(own, {
-			rights,
+			permissions,
 			datacenter,
 			state: store,
-			filters: answerFilters,
+			filters: responseFilters,
 			keyListPolicy: acl.keyListPolicy,
 		}),
-		requireEvent: async (token, name) => requireEvent(await rights.rightsOf(token), name),
+		requireEvent: async (token, name) => requireEvent(await permissions.permissionsOf(token), name),
 	};
 }

@@ -7,8 +7,8 @@ import { loadAgentConfig } from "../config/index.ts";
 import { StateStore } from "../state/index.ts";
 import { aclSettings, aclStored } from "./acl-settings.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-acl-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-acl-"));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const aclOf = () => {
 	throw new Error("no other datacenter");
@@ -16,7 +16,7 @@ const aclOf = () => {
 
 function settings(isEnabled: boolean) {
 	const host = { hostName: "machine", env: {}, addresses: ["127.0.0.1"] };
-	const config = loadAgentConfig([`-data-dir=${folder}`], host);
+	const config = loadAgentConfig([`-data-dir=${dir}`], host);
 	if (config === undefined) throw new Error("help was asked for");
 	return aclSettings(
 		{ ...config, acl: { ...config.acl, enabled: isEnabled } },
@@ -32,7 +32,7 @@ describe("the settings of a server's access control", () => {
 	it("read the file that allows another bootstrap", async () => {
 		const file = settings(true)?.resetFile;
 		expect(await file?.read()).toBe(0);
-		const path = join(folder, "acl-bootstrap-reset");
+		const path = join(dir, "acl-bootstrap-reset");
 		for (const [text, index] of [
 			["13", 13],
 			[" 14\n", 14],

@@ -35,7 +35,7 @@ export function aclSettings(
 		initialManagement: tokens.initialManagement || identity?.founding?.managementToken || "",
 		hasReadOnlyPolicy: !config.compat,
 		allowsAnyAudience: config.compat,
-		resetFile: resetFile(config.dataFolder, nodeDisk, logger),
+		resetFile: resetFile(config.dataDir, nodeDisk, logger),
 		selectorFilter,
 		...(primary === datacenter
 			? {}
@@ -65,11 +65,11 @@ export async function aclStored(store: StateStore, index: number): Promise<void>
 }
 
 /** Reads `acl-bootstrap-reset` in the data folder. Without a data folder, the file never exists. */
-function resetFile(folder: string, disk: Disk, logger: Logger): ResetFile {
-	const path = join(folder, "acl-bootstrap-reset");
+function resetFile(dir: string, disk: Disk, logger: Logger): ResetFile {
+	const path = join(dir, "acl-bootstrap-reset");
 	return {
 		async read() {
-			if (folder === "") return 0;
+			if (dir === "") return 0;
 			try {
 				const content = await disk.read(path);
 				if (content === undefined) return 0;

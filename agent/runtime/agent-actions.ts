@@ -35,7 +35,7 @@ export function agentPool(parts: {
 	};
 }
 
-export interface ActionParts {
+export interface ActionDependencies {
 	readonly local: LocalAgent;
 	/** Returns undefined while no server is known. */
 	readonly agents: () => AgentsEndpoints | undefined;
@@ -48,8 +48,8 @@ export interface ActionParts {
  * Returns a function that fetches the actions for this agent, does them and reports their outcomes. It is called after each notification, which
  * may be forged or repeated.
  */
-export function createActionRunner(parts: ActionParts): () => void {
-	const { clock, logger } = parts;
+export function createActionRunner(deps: ActionDependencies): () => void {
+	const { clock, logger } = deps;
 	let isBusy = false;
 	let isWanted = false;
 
@@ -57,7 +57,7 @@ export function createActionRunner(parts: ActionParts): () => void {
 		isBusy = true;
 		isWanted = false;
 		try {
-			await fetchAndDo(parts);
+			await fetchAndDo(deps);
 		} catch (error) {
 			const isDenied = errorCode(error) === "PERMISSION_DENIED";
 			const advice = isDenied ? "; the agent's token needs node:write for this node" : "";
@@ -75,15 +75,15 @@ export function createActionRunner(parts: ActionParts): () => void {
 	};
 }
 
-async function fetchAndDo(parts: ActionParts): Promise<void> {
-	const { local, tokens, logger } = parts;
-	const agents = parts.agents();
+async function fetchAndDo(deps: ActionDependencies): Promise<void> {
+	const { local, tokens, logger } = deps;
+	const agents = deps.agents();
 	if (agents === undefined) return;
 	const options = { datacenter: "", token: tokens.forAgent() };
 	const actions = await agents.take(local.nodeName, options);
 	await Promise.all(
 		actions.map(async (action) => {
-			const outcome = await outcomeOf(action, parts);
+			const outcome = await outcomeOf(action, deps);
 			const { kind, serviceId: service, enable } = action;
 			logger.info("did an action for another agent", { kind, service, enable, ...outcome });
 			await agents.report(local.nodeName, { id: action.id, ...outcome }, options);
@@ -91,16 +91,16 @@ async function fetchAndDo(parts: ActionParts): Promise<void> {
 	);
 }
 
-async function outcomeOf(action: PendingAction, parts: ActionParts) {
+async function outcomeOf(action: PendingAction, deps: ActionDependencies) {
 	try {
-		await doAction(action, parts);
+		await doAction(action, deps);
 		return { code: "", message: "" };
 	} catch (error) {
 		return { code: errorCode(error) ?? "ACTION_FAILED", message: errorMessage(error) };
 	}
 }
 
-async function doAction(action: PendingAction, { local, tokens }: ActionParts): Promise<void> {
+async function doAction(action: PendingAction, { local, tokens }: ActionDependencies): Promise<void> {
 	const { kind, serviceId, serviceName, enable, reason } = action;
 	if (serviceId === "") {
 		if (kind === "deregister") throw new DiscoError("ACTION_UNKNOWN", "an agent cannot remove its own node");

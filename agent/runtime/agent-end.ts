@@ -17,7 +17,7 @@ export interface AgentEnd {
 /** Limits the time for closing. Parts that are still open then end with the process. */
 const closeMsMax = 10_000;
 /** Time for sending the answer to `/v1/agent/leave` before the agent closes its connections. */
-const answerMs = 50;
+const responseMs = 50;
 
 export function createAgentEnd(
 	{ clock, logger, opened }: AgentContext,
@@ -59,7 +59,7 @@ export function createAgentEnd(
 		async leaveOverHttp() {
 			leavingPool ??= leavePool();
 			await leavingPool;
-			clock.after(answerMs, () => void leave());
+			clock.after(responseMs, () => void leave());
 		},
 		left,
 		close,

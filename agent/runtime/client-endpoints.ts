@@ -6,10 +6,10 @@ import { type UserEvent, type WriteOptions, withAclSwitch } from "../endpoints/i
 import type { AgentTokens } from "../local/index.ts";
 import { createForwardingEndpoints, type ForwardingEndpoints } from "../rpc/index.ts";
 import { guardEvents, orAnonymous } from "../security/authorization/index.ts";
-import { allowAll, observer, type RightsSource, type UseLog } from "../security/policy/index.ts";
+import { allowAll, observer, type PermissionsSource, type UseLog } from "../security/policy/index.ts";
 import { observesUses } from "./access.ts";
 import { aliveServers, serversOf } from "./cluster/index.ts";
-import { createClientRights, withRecoveryToken } from "./credentials/index.ts";
+import { createClientPermissions, withRecoveryToken } from "./credentials/index.ts";
 import { encodeUserEvent, type LanPool } from "./pool/index.ts";
 
 /** Any server may answer, also while the datacenter has no leader. */
@@ -19,7 +19,7 @@ const readToken = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs
 export interface ClientConnection {
 	readonly endpoints: ForwardingEndpoints;
 	/** The rights of tokens, which the agent needs for its own endpoints; undefined while ACLs are off. */
-	readonly rights: RightsSource | undefined;
+	readonly permissions: PermissionsSource | undefined;
 	/** Checks requests as another configuration says. */
 	replaceAccess(config: RuntimeConfig): void;
 }
@@ -47,9 +47,9 @@ export function clientEndpoints(parts: {
 		const { payload } = encodeUserEvent(event);
 		await endpoints.spreadEvent?.(datacenter, { name: event.name, payload, token });
 	};
-	const rightsOf = (settings: AclConfig) => {
+	const permissionsOf = (settings: AclConfig) => {
 		if (!settings.enabled) return undefined;
-		const source = createClientRights({
+		const source = createClientPermissions({
 			config: settings,
 			datacenter: config.datacenter,
 			readToken: async (token) => (await acl?.expandedToken(undefined, { ...readToken, token }))?.value,
@@ -58,7 +58,7 @@ export function clientEndpoints(parts: {
 		});
 		return withRecoveryToken(observed(source, settings, parts.uses), parts.tokens, config.nodeName);
 	};
-	let rights = rightsOf(config.acl);
+	let permissions = permissionsOf(config.acl);
 	const { acl, ...endpoints } = createForwardingEndpoints({
 		network,
 		clock,
@@ -79,32 +79,35 @@ export function clientEndpoints(parts: {
 				datacenter: config.datacenter,
 				sendElsewhere,
 			}),
-			{ datacenter: config.datacenter, rights: { rightsOf: (secret) => rights?.rightsOf(secret) ?? anybody } },
+			{
+				datacenter: config.datacenter,
+				permissions: { permissionsOf: (secret) => permissions?.permissionsOf(secret) ?? anybody },
+			},
 		),
 		holdTimeoutMs: config.cluster.rpcHoldMs,
 	});
 	return {
 		// While ACLs are off, this agent refuses their requests itself, as Consul does.
-		endpoints: withAclSwitch({ ...endpoints, ...(acl === undefined ? {} : { acl }) }, () => rights === undefined),
-		get rights() {
-			return rights;
+		endpoints: withAclSwitch({ ...endpoints, ...(acl === undefined ? {} : { acl }) }, () => permissions === undefined),
+		get permissions() {
+			return permissions;
 		},
 		replaceAccess(next) {
-			rights = rightsOf(next.acl);
+			permissions = permissionsOf(next.acl);
 		},
 	};
 }
 
 /** The rights of every request while ACLs are off. */
-const anybody = { accessorId: "", rights: allowAll };
+const anybody = { accessorId: "", permissions: allowAll };
 
-function observed(source: RightsSource, acl: AclConfig, uses: UseLog): RightsSource {
+function observed(source: PermissionsSource, acl: AclConfig, uses: UseLog): PermissionsSource {
 	if (!observesUses(acl)) return source;
 	const { countsOnly = false } = acl;
 	const observe = observer(uses, countsOnly);
 	return {
-		rightsOf(secret) {
-			const found = countsOnly ? orAnonymous(source, secret) : source.rightsOf(secret);
+		permissionsOf(secret) {
+			const found = countsOnly ? orAnonymous(source, secret) : source.permissionsOf(secret);
 			return found instanceof Promise ? found.then(observe) : observe(found);
 		},
 	};

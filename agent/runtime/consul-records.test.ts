@@ -11,14 +11,14 @@ it("takes over the services and checks in the data folder of a Consul agent", as
 	const { files } = JSON.parse(readFileSync("agent/runtime/consul-agent-files.json", "utf8")) as {
 		readonly files: Readonly<Record<string, unknown>>;
 	};
-	const folder = mkdtempSync(join(tmpdir(), "disco-consul-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-consul-"));
 	for (const [path, content] of Object.entries(files)) {
-		mkdirSync(dirname(join(folder, path)), { recursive: true });
-		writeFileSync(join(folder, path), JSON.stringify(content));
+		mkdirSync(dirname(join(dir, path)), { recursive: true });
+		writeFileSync(join(dir, path), JSON.stringify(content));
 	}
 	const lines: string[] = [];
 	const logger = createLogger({ level: "warn", clock: nodeClock, write: (line) => void lines.push(line) });
-	const { services, checks, ttlStates } = await createDiskStore(nodeDisk, folder, logger, consulRecords).load();
+	const { services, checks, ttlStates } = await createDiskStore(nodeDisk, dir, logger, consulRecords).load();
 	expect(lines).toEqual([]);
 	expect(services).toMatchObject([
 		{

@@ -6,7 +6,7 @@ import { errorCode } from "../../lib/errors.ts";
 import { readBridged } from "../../lib/node/bridges.ts";
 import { forContainersError, readForContainers } from "../../lib/node/for-containers.ts";
 import { type DnsConfig, parseRecursor } from "../config/index.ts";
-import { createDnsServer, type DnsServerParts } from "../dns/index.ts";
+import { createDnsServer, type DnsServerDependencies } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 
@@ -31,7 +31,10 @@ export function containerHttpAddresses({ config, clock }: AgentContext): readonl
 }
 
 /** Starts a second DNS server, so that the agent's other addresses do not begin to forward names. Errors: `OPTION_INVALID`, and those of `start`. */
-export async function openContainerDns({ config, clock, opened }: AgentContext, parts: DnsServerParts): Promise<void> {
+export async function openContainerDns(
+	{ config, clock, opened }: AgentContext,
+	deps: DnsServerDependencies,
+): Promise<void> {
 	const wanted = readForContainers(process.env);
 	if (wanted?.dns !== true) return;
 	const { gateway } = wanted;
@@ -42,8 +45,8 @@ export async function openContainerDns({ config, clock, opened }: AgentContext, 
 	const withRecursors = onceForEach((dns: DnsConfig) => (dns.recursors.length > 0 ? dns : { ...dns, recursors }));
 
 	const server = createDnsServer({
-		...parts,
-		options: () => withRecursors(parts.options()),
+		...deps,
+		options: () => withRecursors(deps.options()),
 		listen: [{ host: gateway, port: dnsPort }],
 		admits: containersOnly(clock),
 	});

@@ -5,7 +5,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
-import { openDataFolder } from "./data-folder.ts";
+import { openDataDir } from "./data-folder.ts";
 
 /** Hides /proc, which a Mac does not have, until the end of the test. */
 function hideProc(): void {
@@ -23,7 +23,7 @@ function hideProc(): void {
 	});
 }
 
-const open = (folder: string) => openDataFolder(folder, "", async () => undefined, silentLogger);
+const open = (dir: string) => openDataDir(dir, "", async () => undefined, silentLogger);
 
 /** Returns the process ID of a child that has ended, so no process has it. */
 const endedPid = () => spawnSync("true").pid;
@@ -37,28 +37,28 @@ describe("the lock of a data folder", () => {
 		["that has ended, on a Mac whose name has changed", { host: "other", pid: endedPid() }, true, false],
 	])("held by a process %s", async (_, holder, isMac, refuses) => {
 		if (isMac) hideProc();
-		const folder = mkdtempSync(join(tmpdir(), "disco-lock-"));
-		writeFileSync(join(folder, "lock"), JSON.stringify({ pid: process.ppid, started: "", ...holder }));
-		const opened = open(folder);
+		const dir = mkdtempSync(join(tmpdir(), "disco-lock-"));
+		writeFileSync(join(dir, "lock"), JSON.stringify({ pid: process.ppid, started: "", ...holder }));
+		const opened = open(dir);
 		if (refuses) {
 			await expect(opened).rejects.toThrow(`in use by the agent with process id ${process.ppid}`);
 			return;
 		}
 		const { release } = await opened;
-		expect(JSON.parse(readFileSync(join(folder, "lock"), "utf8"))).toMatchObject({ pid: process.pid });
+		expect(JSON.parse(readFileSync(join(dir, "lock"), "utf8"))).toMatchObject({ pid: process.pid });
 		release();
 	});
 });
 
 it("replaces a file where a folder of registrations must be, and refuses one where the log must be", async () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-files-"));
-	mkdirSync(join(folder, "checks"));
-	for (const name of ["services", "checks/state"]) writeFileSync(join(folder, name), "x");
-	(await open(folder)).release();
-	expect(readdirSync(folder)).toEqual(["checks", "node-id", "services.damaged"]);
-	expect(readdirSync(join(folder, "checks"))).toEqual(["state.damaged"]);
-	writeFileSync(join(folder, "raft"), "");
-	await expect(open(folder)).rejects.toThrow(`${join(folder, "raft")} is a file, but it must be a folder`);
+	const dir = mkdtempSync(join(tmpdir(), "disco-files-"));
+	mkdirSync(join(dir, "checks"));
+	for (const name of ["services", "checks/state"]) writeFileSync(join(dir, name), "x");
+	(await open(dir)).release();
+	expect(readdirSync(dir)).toEqual(["checks", "node-id", "services.damaged"]);
+	expect(readdirSync(join(dir, "checks"))).toEqual(["state.damaged"]);
+	writeFileSync(join(dir, "raft"), "");
+	await expect(open(dir)).rejects.toThrow(`${join(dir, "raft")} is a file, but it must be a folder`);
 });
 
 it.each([
@@ -68,7 +68,7 @@ it.each([
 	["null", "null"],
 	["empty", ""],
 ])("takes over a lock file that is %s", async (_, text) => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-lock-"));
-	writeFileSync(join(folder, "lock"), text);
-	(await open(folder)).release();
+	const dir = mkdtempSync(join(tmpdir(), "disco-lock-"));
+	writeFileSync(join(dir, "lock"), text);
+	(await open(dir)).release();
 });

@@ -4,13 +4,13 @@ import { uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeDisk, nodeRandom, writeFileAtomic } from "../../lib/node/index.ts";
-import { type FolderLock, lockFolder } from "./folder-lock.ts";
+import { type DirectoryLock, lockDir } from "./folder-lock.ts";
 
 /** A data folder that this process has locked. */
-export interface DataFolder {
+export interface DataDirectory {
 	readonly path: string;
 	readonly nodeId: string;
-	readonly lock: FolderLock;
+	readonly lock: DirectoryLock;
 	/** Releases the lock, so that another agent can use the folder. May be called several times. */
 	release(): void;
 }
@@ -21,14 +21,14 @@ export interface DataFolder {
  *
  * Errors: `DATA_FOLDER_UNUSABLE` (not a folder, or not writable), `DATA_FOLDER_IN_USE` (another running agent has locked it).
  */
-export async function openDataFolder(
+export async function openDataDir(
 	path: string,
 	givenNodeId: string,
 	lostId: () => Promise<string | undefined>,
 	logger: Logger,
-): Promise<DataFolder> {
+): Promise<DataDirectory> {
 	try {
-		await nodeDisk.makeFolder(path);
+		await nodeDisk.makeDir(path);
 		// Write a test file, because an existing folder may still refuse files (other owner, read-only mount).
 		const probe = join(path, `.probe.${process.pid}`);
 		await writeFile(probe, "");
@@ -36,11 +36,11 @@ export async function openDataFolder(
 	} catch (error) {
 		throw unusable(path, error);
 	}
-	const lock = await lockFolder(path).catch((error: unknown) => {
+	const lock = await lockDir(path).catch((error: unknown) => {
 		throw error instanceof DiscoError ? error : unusable(path, error);
 	});
 	try {
-		await requireFolders(path, logger);
+		await requireDirs(path, logger);
 		return { path, nodeId: await keptNodeId(path, givenNodeId, lostId, logger), lock, release: lock.release };
 	} catch (error) {
 		lock.release();
@@ -49,28 +49,25 @@ export async function openDataFolder(
 }
 
 /** Folders with registrations, which can be made again, and folders that a server needs. */
-const replaceableFolders = ["services", "checks", "checks/state"];
-const neededFolders = ["serf", "raft"];
+const replaceableDirs = ["services", "checks", "checks/state"];
+const neededDirs = ["serf", "raft"];
 
 /** Checks that the folders are not files: repairing the file system after a crash can turn a folder into a file. */
-async function requireFolders(path: string, logger: Logger): Promise<void> {
-	for (const name of [...replaceableFolders, ...neededFolders]) {
-		const folder = join(path, name);
-		const found = await stat(folder).catch(() => undefined);
+async function requireDirs(path: string, logger: Logger): Promise<void> {
+	for (const name of [...replaceableDirs, ...neededDirs]) {
+		const dir = join(path, name);
+		const found = await stat(dir).catch(() => undefined);
 		if (found === undefined || found.isDirectory()) continue;
-		if (neededFolders.includes(name))
+		if (neededDirs.includes(name))
 			throw new DiscoError(
 				"DATA_FOLDER_UNUSABLE",
-				`${folder} is a file, but it must be a folder; restore it, or move the file away`,
+				`${dir} is a file, but it must be a folder; restore it, or move the file away`,
 			);
-		const kept = `${folder}.damaged`;
-		await rename(folder, kept);
-		logger.error(
-			`${folder} was a file instead of a folder, and the registrations in it are lost; register them again`,
-			{
-				kept,
-			},
-		);
+		const kept = `${dir}.damaged`;
+		await rename(dir, kept);
+		logger.error(`${dir} was a file instead of a folder, and the registrations in it are lost; register them again`, {
+			kept,
+		});
 	}
 }
 

@@ -26,7 +26,7 @@ const plan: ProbePlan = {
 	outputSizeBytesMax: 0,
 };
 
-interface Parts {
+interface Dependencies {
 	/** Returns the endpoints of this server, which check no token. */
 	readonly endpoints: () => Endpoints;
 	readonly leads: () => boolean;
@@ -35,7 +35,7 @@ interface Parts {
 }
 
 /** Checks the services of `disco routes add` while this server leads, so that their checks outlast any machine. Returns a function that stops this. */
-export function checkExternalServices({ endpoints, leads, clock, logger }: Parts): () => void {
+export function checkExternalServices({ endpoints, leads, clock, logger }: Dependencies): () => void {
 	const stopped = new AbortController();
 	const { signal } = stopped;
 	setMaxListeners(2 * probesAtOnce, signal);

@@ -2,21 +2,21 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { lockFolder } from "./folder-lock.ts";
+import { lockDir } from "./folder-lock.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "disco-lock-"));
+	dir = mkdtempSync(join(tmpdir(), "disco-lock-"));
 });
 afterEach(() => {
 	vi.unstubAllEnvs();
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });
 
 it("opens a folder on a file system without locks, also if flock ends as if the lock were taken", async () => {
-	writeFileSync(join(folder, "flock"), "#!/bin/sh\necho 'flock: Bad file descriptor' >&2\nexit 1\n", { mode: 0o755 });
-	vi.stubEnv("PATH", `${folder}:${process.env["PATH"]}`);
-	const lock = await lockFolder(folder);
+	writeFileSync(join(dir, "flock"), "#!/bin/sh\necho 'flock: Bad file descriptor' >&2\nexit 1\n", { mode: 0o755 });
+	vi.stubEnv("PATH", `${dir}:${process.env["PATH"]}`);
+	const lock = await lockDir(dir);
 	expect(await lock.isHeld()).toBe(true);
 	lock.release();
 });

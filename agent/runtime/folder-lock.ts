@@ -13,13 +13,13 @@ interface LockHolder {
 }
 
 /** The lock on a data folder that this process holds. */
-export interface FolderLock {
+export interface DirectoryLock {
 	/**
 	 * Returns false if the file `lock` was deleted, probably with the whole folder. Fails with `DATA_FOLDER_IN_USE` if another agent has taken
 	 * the folder over.
 	 */
 	isHeld(): Promise<boolean>;
-	/** Locks the folder again after the file `lock` or the whole folder was deleted. The folder must exist. Fails like `lockFolder`. */
+	/** Locks the folder again after the file `lock` or the whole folder was deleted. The folder must exist. Fails like `lockDir`. */
 	renew(): Promise<void>;
 	/** May be called several times. */
 	release(): void;
@@ -36,7 +36,7 @@ export interface FolderLock {
  *
  * Fails with `DATA_FOLDER_IN_USE`, or with the error of the file system.
  */
-export async function lockFolder(path: string): Promise<FolderLock> {
+export async function lockDir(path: string): Promise<DirectoryLock> {
 	const file = join(path, "lock");
 	let descriptor = await systemLock(path, file);
 	const unlock = () => {
@@ -59,7 +59,7 @@ export async function lockFolder(path: string): Promise<FolderLock> {
 		},
 		async renew() {
 			// The system would refuse a second lock on the same folder, even to the process that has the first one.
-			if (descriptor === undefined || !isFolder(descriptor, path)) {
+			if (descriptor === undefined || !isDir(descriptor, path)) {
 				const next = await systemLock(path, file);
 				unlock();
 				descriptor = next;
@@ -74,7 +74,7 @@ export async function lockFolder(path: string): Promise<FolderLock> {
 }
 
 /** Returns whether an open folder is the one at this path. */
-function isFolder(descriptor: number, path: string): boolean {
+function isDir(descriptor: number, path: string): boolean {
 	const open = fstatSync(descriptor);
 	const now = statSync(path);
 	return open.ino === now.ino && open.dev === now.dev;

@@ -5,8 +5,8 @@ import { afterEach, expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import { lockFolder } from "./folder-lock.ts";
-import { guardFolder } from "./guard-folder.ts";
+import { lockDir } from "./folder-lock.ts";
+import { guardDir } from "./guard-folder.ts";
 
 const ends: (() => void)[] = [];
 afterEach(() => {
@@ -14,14 +14,14 @@ afterEach(() => {
 });
 
 async function world(registrationCount = 0) {
-	const folder = mkdtempSync(join(tmpdir(), "disco-guard-"));
-	const lock = await lockFolder(folder);
-	for (const name of ["node-id", "raft-id"]) writeFileSync(join(folder, name), `${name}\n`);
+	const dir = mkdtempSync(join(tmpdir(), "disco-guard-"));
+	const lock = await lockDir(dir);
+	for (const name of ["node-id", "raft-id"]) writeFileSync(join(dir, name), `${name}\n`);
 	const lines: string[] = [];
 	const calls: string[] = [];
 	const clock = new FakeClock();
-	const guard = guardFolder({
-		folder,
+	const guard = guardDir({
+		dir,
 		lock,
 		disk: nodeDisk,
 		restoreLog: async () => [],
@@ -31,21 +31,21 @@ async function world(registrationCount = 0) {
 		clock,
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});
-	ends.push(lock.release, () => rmSync(folder, { recursive: true, force: true }));
+	ends.push(lock.release, () => rmSync(dir, { recursive: true, force: true }));
 	await guard.look();
-	return { folder, lines, calls, look: guard.look };
+	return { dir, lines, calls, look: guard.look };
 }
 
 it("writes the files of a deleted folder again, and locks it again", async () => {
-	const { folder, lines, look } = await world();
+	const { dir, lines, look } = await world();
 	expect(lines).toEqual([]);
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 	await look();
-	expect(readdirSync(folder)).toEqual(["lock", "node-id", "raft-id"]);
-	expect(readFileSync(join(folder, "node-id"), "utf8")).toBe("node-id\n");
+	expect(readdirSync(dir)).toEqual(["lock", "node-id", "raft-id"]);
+	expect(readFileSync(join(dir, "node-id"), "utf8")).toBe("node-id\n");
 	expect(lines).toHaveLength(1);
 	expect(lines[0]).toMatch(/deleted while this agent runs.*node-id raft-id/);
-	await expect(lockFolder(folder)).rejects.toMatchObject({ code: "DATA_FOLDER_IN_USE" });
+	await expect(lockDir(dir)).rejects.toMatchObject({ code: "DATA_FOLDER_IN_USE" });
 });
 
 it("writes the files of registrations again if they are missing for longer than a registration takes", async () => {
@@ -55,25 +55,25 @@ it("writes the files of registrations again if they are missing for longer than 
 });
 
 it("stops the agent if another one has taken the folder over, and writes nothing", async () => {
-	const { folder, lines, calls, look } = await world();
-	rmSync(join(folder, "node-id"));
-	writeFileSync(join(folder, "lock"), JSON.stringify({ pid: 7, started: "1", host: "other" }));
+	const { dir, lines, calls, look } = await world();
+	rmSync(join(dir, "node-id"));
+	writeFileSync(join(dir, "lock"), JSON.stringify({ pid: 7, started: "1", host: "other" }));
 	await look();
 	expect(calls).toEqual(["taken"]);
 	expect(lines[0]).toMatch(/in use by the agent with process id 7 on other/);
-	expect(readdirSync(folder)).not.toContain("node-id");
+	expect(readdirSync(dir)).not.toContain("node-id");
 });
 
 it("stays the owner of the folder if only the files in it are deleted", async () => {
-	const { folder, calls, look } = await world();
-	const members = join(folder, "serf", "local.snapshot");
-	mkdirSync(join(folder, "serf"));
+	const { dir, calls, look } = await world();
+	const members = join(dir, "serf", "local.snapshot");
+	mkdirSync(join(dir, "serf"));
 	writeFileSync(members, "alive: a 10.0.0.1:8301\n");
 	await look();
-	for (const name of readdirSync(folder)) rmSync(join(folder, name), { recursive: true });
+	for (const name of readdirSync(dir)) rmSync(join(dir, name), { recursive: true });
 	await look();
 	expect(calls).toEqual([]);
-	expect(readdirSync(folder)).toEqual(["lock", "node-id", "raft-id", "serf"]);
+	expect(readdirSync(dir)).toEqual(["lock", "node-id", "raft-id", "serf"]);
 	expect(readFileSync(members, "utf8")).toBe("alive: a 10.0.0.1:8301\n");
-	await expect(lockFolder(folder)).rejects.toMatchObject({ code: "DATA_FOLDER_IN_USE" });
+	await expect(lockDir(dir)).rejects.toMatchObject({ code: "DATA_FOLDER_IN_USE" });
 });

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { afterAbout, type Clock, type Disk, type Timer } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { FolderLock } from "./folder-lock.ts";
+import type { DirectoryLock } from "./folder-lock.ts";
 
 /** Pause between two looks at the folder. */
 const lookMs = 5_000;
@@ -29,9 +29,9 @@ const looksPerReading = 12;
 /** Returns whether a file has a service or check (see `agent/local/local-store.ts`). */
 const isRegistration = (name: string) => /^[0-9a-f]{64}$/.test(name);
 
-export interface GuardParts {
-	readonly folder: string;
-	readonly lock: Pick<FolderLock, "isHeld" | "renew">;
+export interface GuardDependencies {
+	readonly dir: string;
+	readonly lock: Pick<DirectoryLock, "isHeld" | "renew">;
 	readonly disk: Disk;
 	/** Writes the log's files again if some are missing, and returns their names. */
 	readonly restoreLog: () => Promise<readonly string[]>;
@@ -48,8 +48,8 @@ export interface GuardParts {
  * Looks regularly whether files of the data folder were deleted while the agent runs, and writes them again from memory. An agent does not
  * notice such a loss by itself, because the system keeps deleted files until they are closed, and after the next start everything would be lost.
  */
-export function guardFolder(parts: GuardParts): { readonly look: () => Promise<void>; readonly stop: () => void } {
-	const { folder, lock, disk, clock, logger } = parts;
+export function guardDir(deps: GuardDependencies): { readonly look: () => Promise<void>; readonly stop: () => void } {
+	const { dir, lock, disk, clock, logger } = deps;
 	const contents = new Map<string, Uint8Array>();
 	let device: number | undefined;
 	let lastError = "";
@@ -61,12 +61,12 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 
 	/** Returns false if the folder's disk is not mounted. Its files are then not lost, and must not be written elsewhere. */
 	async function isMounted(): Promise<boolean> {
-		const found = await stat(folder).catch(() => undefined);
+		const found = await stat(dir).catch(() => undefined);
 		// After the deletion of the folder, the one above it shows the file system.
-		const now = found ?? (await stat(dirname(folder)));
+		const now = found ?? (await stat(dirname(dir)));
 		device ??= now.dev;
 		if (device === now.dev) return true;
-		logOnce(`the disk of ${folder} is not mounted any more. Mount it again, and restart this agent`);
+		logOnce(`the disk of ${dir} is not mounted any more. Mount it again, and restart this agent`);
 		return false;
 	}
 
@@ -78,12 +78,12 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 	async function restoreKept(): Promise<string[]> {
 		const restored: string[] = [];
 		for (const name of keptFiles) {
-			const path = join(folder, name);
+			const path = join(dir, name);
 			const content = await disk.read(path);
 			const known = contents.get(name);
 			if (content !== undefined) contents.set(name, content);
 			else if (known !== undefined) {
-				await disk.makeFolder(dirname(path));
+				await disk.makeDir(dirname(path));
 				await disk.writeAtomic(path, known, 0o600);
 				restored.push(name);
 			}
@@ -92,15 +92,15 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 	}
 
 	async function restoreRegistrations(): Promise<string[]> {
-		const countBefore = parts.registrationCount();
-		const lists = await Promise.all(["services", "checks"].map((name) => disk.list(join(folder, name))));
-		const count = Math.min(countBefore ?? 0, parts.registrationCount() ?? 0);
+		const countBefore = deps.registrationCount();
+		const lists = await Promise.all(["services", "checks"].map((name) => disk.list(join(dir, name))));
+		const count = Math.min(countBefore ?? 0, deps.registrationCount() ?? 0);
 		const isMissing = lists.flat().filter(isRegistration).length < count;
 		// Registrations may have changed while the folders were listed, but hardly each time.
 		const isLost = isMissing && wasMissing;
 		wasMissing = isMissing;
 		if (!isLost) return [];
-		await parts.saveRegistrations();
+		await deps.saveRegistrations();
 		return ["services", "checks"];
 	}
 
@@ -108,22 +108,22 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 		try {
 			if (!(await isMounted())) return;
 			if (!(await lock.isHeld())) {
-				await disk.makeFolder(folder);
+				await disk.makeDir(dir);
 				await lock.renew();
 			}
-			const inLog = (await parts.restoreLog()).map((name) => `raft/${name}`);
+			const inLog = (await deps.restoreLog()).map((name) => `raft/${name}`);
 			const restored = [...(await restoreKept()), ...inLog, ...(await restoreRegistrations())];
 			if (restored.length > 0)
 				logger.error(
 					"files of the data directory were deleted while this agent runs. It has written them again from memory. To begin with an empty data directory, stop the agent before you delete the files",
-					{ folder, files: restored.join(" ") },
+					{ dir, files: restored.join(" ") },
 				);
 			lastError = "";
 		} catch (error) {
 			if (errorCode(error) === "DATA_FOLDER_IN_USE") {
 				stop();
 				logger.error(`another agent uses the data directory of this one, which stops now: ${errorMessage(error)}`);
-				parts.onTaken();
+				deps.onTaken();
 			} else logOnce(`failed to look for deleted files in the data directory: ${errorMessage(error)}`);
 		}
 	}
@@ -132,7 +132,7 @@ export function guardFolder(parts: GuardParts): { readonly look: () => Promise<v
 	async function lookIfChanged(): Promise<void> {
 		const results = await Promise.allSettled([
 			lock.isHeld(),
-			...watchedPaths.map(async (path) => (await stat(join(folder, path))).ctimeMs),
+			...watchedPaths.map(async (path) => (await stat(join(dir, path))).ctimeMs),
 		]);
 		const version = results.map((result) => (result.status === "fulfilled" ? result.value : "failed")).join();
 		seen = { version, looks: version === seen.version ? seen.looks + 1 : 0 };

@@ -30,7 +30,7 @@ export function handChecksOver({ config, clock, logger }: AgentContext, local: R
 		if (isRunning && JSON.stringify(statuses) === saved) return;
 
 		const text = JSON.stringify({ savedAtMs: clock.nowMs(), isRunning, statuses });
-		await nodeDisk.writeAtomic(join(config.dataFolder, fileName), Buffer.from(text), 0o600);
+		await nodeDisk.writeAtomic(join(config.dataDir, fileName), Buffer.from(text), 0o600);
 		saved = JSON.stringify(statuses);
 	};
 	const failed = (error: unknown) => logger.warn(`failed to write ${fileName}`, { error: errorMessage(error) });
@@ -75,7 +75,7 @@ export async function withHandedChecks(
 async function handedStatuses({ config, clock }: AgentContext): Promise<Statuses | undefined> {
 	const start = edgeStartOf(process.env);
 	if (start === undefined) return undefined;
-	const path = join(config.dataFolder, fileName);
+	const path = join(config.dataDir, fileName);
 	if (start === "fresh") await rm(path, { force: true });
 	const bytes = await nodeDisk.read(path);
 	if (bytes === undefined) return undefined;

@@ -4,4 +4,4 @@ export { checkDefinitions } from "./definitions.ts";
 export { type RecoveredServer, reachableServers, recoverServer } from "./recover-server.ts";
 export { restoreCluster } from "./restore-cluster.ts";
 export { catchSignals, untilEnded } from "./signals.ts";
-export { type AgentParts, type RunningAgent, startAgent } from "./start-agent.ts";
+export { type AgentDependencies, type RunningAgent, startAgent } from "./start-agent.ts";

@@ -3,12 +3,12 @@ import type { ListenConfig, RuntimeConfig } from "../config/index.ts";
 import type { HttpConfig, HttpListenAddress, HttpTls } from "../http/index.ts";
 
 /** Returns all addresses of the HTTP API, HTTP before HTTPS. If a port is off, its Unix sockets are off, too, as in Consul. */
-function listenAddresses({ http, https, socketRights }: RuntimeConfig): readonly HttpListenAddress[] {
+function listenAddresses({ http, https, socketPermissions }: RuntimeConfig): readonly HttpListenAddress[] {
 	const of = ({ addresses, port }: ListenConfig) =>
 		(port < 0 ? [] : addresses).map(
 			(address): HttpListenAddress =>
 				address.startsWith("unix://")
-					? { path: address.slice("unix://".length), ...socketRights }
+					? { path: address.slice("unix://".length), ...socketPermissions }
 					: { host: address, port },
 		);
 	return [...of(http), ...of(https).map((address) => ({ ...address, secure: true as const }))];

@@ -10,7 +10,7 @@ import { timeWrites } from "./metrics/index.ts";
 import { encodeUserEvent } from "./pool/index.ts";
 import { protectServices } from "./protect-services.ts";
 import { createServerEndpoints } from "./server-endpoints.ts";
-import type { ServerCore, ServerParts } from "./server-parts.ts";
+import type { ServerCore, ServerDependencies } from "./server-parts.ts";
 
 /** The endpoints that answer from this server's state, without checking tokens. */
 export interface LocalEndpoints {
@@ -19,10 +19,10 @@ export interface LocalEndpoints {
 	reconfigure(config: RuntimeConfig): boolean;
 }
 
-export function openLocalEndpoints(parts: ServerParts, core: ServerCore, common: CommonClock): LocalEndpoints {
-	let settings = aclSettingsOf(parts, core, parts.config);
+export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, common: CommonClock): LocalEndpoints {
+	let settings = aclSettingsOf(deps, core, deps.config);
 	let openAcl: (given: AclSettings) => AclEndpoints;
-	let own = createEndpoints(parts, core, common, {
+	let own = createEndpoints(deps, core, common, {
 		...(settings === undefined ? {} : { acl: settings }),
 		offerAcl: (open) => {
 			openAcl = open;
@@ -31,7 +31,7 @@ export function openLocalEndpoints(parts: ServerParts, core: ServerCore, common:
 	return {
 		current: () => own,
 		reconfigure(config) {
-			const next = aclSettingsOf(parts, core, config);
+			const next = aclSettingsOf(deps, core, config);
 			if (next === undefined) return false;
 			const isNew = own.acl === undefined;
 			if (isNew) own = { ...own, acl: openAcl(next) };
@@ -43,28 +43,28 @@ export function openLocalEndpoints(parts: ServerParts, core: ServerCore, common:
 }
 
 function aclSettingsOf(
-	parts: ServerParts,
+	deps: ServerDependencies,
 	{ datacenters }: ServerCore,
 	config: RuntimeConfig,
 ): AclSettings | undefined {
 	const settings = aclSettings(config, {
-		logger: parts.logger.named("agent.server"),
-		replicationToken: parts.tokens.forReplication,
+		logger: deps.logger.named("agent.server"),
+		replicationToken: deps.tokens.forReplication,
 		aclOf: (name) => datacenters.endpointsOf(name).acl,
 	});
-	return settings && { ...settings, uses: parts.uses };
+	return settings && { ...settings, uses: deps.uses };
 }
 
 function createEndpoints(
-	parts: ServerParts,
+	deps: ServerDependencies,
 	core: ServerCore,
 	common: CommonClock,
 	acl: Pick<Parameters<typeof createServerEndpoints>[0], "acl" | "offerAcl">,
 ): Endpoints {
-	const { config, random, metrics, logger, opened } = parts;
+	const { config, random, metrics, logger, opened } = deps;
 	const { engine, cluster, datacenters } = core;
 	const protection = protectServices(engine, {
-		active: parts.active,
+		active: deps.active,
 		metrics,
 		clock: common,
 		logger: logger.named("agent.server"),
@@ -83,38 +83,38 @@ function createEndpoints(
 		domain: config.dns.domain,
 		datacenters,
 		...acl,
-		enrollment: () => secureSettings(parts, core, () => own),
+		enrollment: () => secureSettings(deps, core, () => own),
 		sessionTtlMinMs: config.cluster.sessionTtlMinMs,
 		leaderAddress: () => cluster.leaderAddress(),
 		peerAddresses: () => cluster.peerAddresses(),
 		serverPool: cluster.serverPool,
-		agents: agentPool({ node: config.nodeName, pool: parts.pool, onOwnActions: parts.onActions }),
-		sendEvent: parts.sendEvent,
+		agents: agentPool({ node: config.nodeName, pool: deps.pool, onOwnActions: deps.onActions }),
+		sendEvent: deps.sendEvent,
 		sendEventElsewhere: (event, { datacenter, token }) =>
 			datacenters.spreadEvent(datacenter, { name: event.name, payload: encodeUserEvent(event).payload, token }),
 		keyring: askKeyrings({
 			datacenter: config.datacenter,
 			nodeName: config.nodeName,
-			pool: parts.pool,
+			pool: deps.pool,
 			datacenters: () => datacenters.names(),
 			removedNodes: () => removedNodes(engine.store),
 			operatorOf: (name) => datacenters.endpointsOf(name).operator,
 		}),
-		eventAudience: parts.eventAudience,
+		eventAudience: deps.eventAudience,
 		timeWrite: timeWrites(metrics),
 		offerWaiting: (waiting) => metrics.gauge("rpc.queries_blocking", waiting),
 	});
 	return own;
 }
 
-function secureSettings(parts: ServerParts, { cluster, datacenters }: ServerCore, own: () => Endpoints) {
-	return enrollmentSettings(parts.active.current().config, {
+function secureSettings(deps: ServerDependencies, { cluster, datacenters }: ServerCore, own: () => Endpoints) {
+	return enrollmentSettings(deps.active.current().config, {
 		servers: () => cluster.peerAddresses(),
-		members: () => parts.pool()?.members() ?? [],
+		members: () => deps.pool()?.members() ?? [],
 		keyring: () => own().operator?.keyring,
-		pool: parts.pool,
-		wanMembers: () => parts.pool()?.wan?.members() ?? [],
-		replicationToken: parts.tokens.forReplication,
+		pool: deps.pool,
+		wanMembers: () => deps.pool()?.wan?.members() ?? [],
+		replicationToken: deps.tokens.forReplication,
 		enrollmentOf: (name) => datacenters.endpointsOf(name).enrollment,
 	});
 }

@@ -6,40 +6,40 @@ import type { ClusterStage } from "../../lib/api/index.ts";
 import type { Identity } from "../security/identity/index.ts";
 import { requireLog } from "./lost-log.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "disco-log-"));
+	dir = mkdtempSync(join(tmpdir(), "disco-log-"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(dir, { recursive: true }));
 
 /** `stage` is that of a secure cluster that was open before. */
 const start = (nodeId: string, datacenter: string, stage?: ClusterStage) =>
-	requireLog(folder, { nodeId, datacenter, identity: stage && ({ stage } as Identity) });
+	requireLog(dir, { nodeId, datacenter, identity: stage && ({ stage } as Identity) });
 
 it("refuses to start a server whose log is gone, unless it has a new identity", async () => {
 	// A new server, and one whose folder is from an older version.
 	const { begun } = await start("a", "dc1");
-	mkdirSync(join(folder, "raft"));
-	writeFileSync(join(folder, "raft/vote"), "");
+	mkdirSync(join(dir, "raft"));
+	writeFileSync(join(dir, "raft/vote"), "");
 	await begun();
 	await start("a", "dc1");
-	rmSync(join(folder, "raft/vote"));
+	rmSync(join(dir, "raft/vote"));
 	await expect(start("a", "dc1")).rejects.toThrow(
 		/raft is missing or empty, .* to start a single server with an empty state, remove /,
 	);
-	rmSync(join(folder, "raft"), { recursive: true });
+	rmSync(join(dir, "raft"), { recursive: true });
 	await expect(start("a", "dc1")).rejects.toMatchObject({ code: "LOG_MISSING" });
 	await (await start("b", "dc1")).begun();
 	await expect(start("b", "dc1")).rejects.toMatchObject({ code: "LOG_MISSING" });
-	rmSync(join(folder, "raft-id"));
+	rmSync(join(dir, "raft-id"));
 	await start("b", "dc1");
 });
 
 it("refuses to start a server with the log of another datacenter", async () => {
-	mkdirSync(join(folder, "raft"));
-	writeFileSync(join(folder, "raft/vote"), "");
+	mkdirSync(join(dir, "raft"));
+	writeFileSync(join(dir, "raft/vote"), "");
 	// An older version did not store the datacenter.
-	writeFileSync(join(folder, "raft-id"), "a\n");
+	writeFileSync(join(dir, "raft-id"), "a\n");
 	await (await start("a", "dc1")).begun();
 	await expect(start("a", "dc2")).rejects.toMatchObject({
 		code: "DATACENTER_CHANGED",
@@ -47,14 +47,14 @@ it("refuses to start a server with the log of another datacenter", async () => {
 	});
 	await start("a", "dc1");
 	// The datacenter gets another name.
-	rmSync(join(folder, "raft-id"));
+	rmSync(join(dir, "raft-id"));
 	await (await start("a", "dc2")).begun();
 	await start("a", "dc2");
 });
 
 it("does not open the data of a secure cluster without access control", async () => {
-	mkdirSync(join(folder, "raft"));
-	writeFileSync(join(folder, "raft/vote"), "");
+	mkdirSync(join(dir, "raft"));
+	writeFileSync(join(dir, "raft/vote"), "");
 	await (await start("a", "dc1", "required")).begun();
 	await start("a", "dc1");
 	await (await start("a", "dc1", "enforced")).begun();
@@ -65,6 +65,6 @@ it("does not open the data of a secure cluster without access control", async ()
 		message: expect.stringMatching(/identity.json is missing.*Bring the file back/),
 	});
 	// The way out of the message.
-	rmSync(join(folder, "raft-id"));
+	rmSync(join(dir, "raft-id"));
 	await start("a", "dc1");
 });

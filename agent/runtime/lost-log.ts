@@ -17,33 +17,33 @@ const fileName = "raft-id";
  * the server has a log.
  */
 export async function requireLog(
-	dataFolder: string,
+	dataDir: string,
 	server: Pick<RuntimeConfig, "datacenter" | "identity"> & { readonly nodeId: string },
 ): Promise<{ readonly begun: () => Promise<void> }> {
 	const { nodeId, datacenter, identity } = server;
 	const isSecure =
 		identity !== undefined && (identity.stage === undefined || includesStage(identity.stage, "enforced"));
-	const file = join(dataFolder, fileName);
-	const folder = join(dataFolder, "raft");
+	const file = join(dataDir, fileName);
+	const dir = join(dataDir, "raft");
 	const present = `${nodeId}\n${datacenter}\n${isSecure ? "secure\n" : ""}`;
 	const text = new TextDecoder().decode(await nodeDisk.read(file));
 	const [known, knownDatacenter = "", protection = ""] = text.trim().split("\n");
 	if (protection === "secure" && identity === undefined)
 		throw new DiscoError(
 			"IDENTITY_MISSING",
-			`${join(dataFolder, "cluster", "identity.json")} is missing, but this server belongs to a secure cluster. Without the file, everybody could read and change its data. ` +
+			`${join(dataDir, "cluster", "identity.json")} is missing, but this server belongs to a secure cluster. Without the file, everybody could read and change its data. ` +
 				"Bring the file back. If it is lost: in a cluster, run disco cluster remove NODE on another server, and join again with an empty data directory; " +
 				`to start a single server without protection, remove ${file}`,
 		);
 	if (known === nodeId && knownDatacenter !== "" && knownDatacenter !== datacenter)
 		throw new DiscoError(
 			"DATACENTER_CHANGED",
-			`${folder} has the data of datacenter ${knownDatacenter}, but this server is configured for ${datacenter}. Start it with -datacenter=${knownDatacenter}, or with an empty data directory. To rename the datacenter and keep its data, remove ${file} first`,
+			`${dir} has the data of datacenter ${knownDatacenter}, but this server is configured for ${datacenter}. Start it with -datacenter=${knownDatacenter}, or with an empty data directory. To rename the datacenter and keep its data, remove ${file} first`,
 		);
-	if (known === nodeId && (await nodeDisk.list(folder)).length === 0)
+	if (known === nodeId && (await nodeDisk.list(dir)).length === 0)
 		throw new DiscoError(
 			"LOG_MISSING",
-			`${folder} is missing or empty, but this server has had its log there. If it was moved, or its disk is not mounted, bring it back. If the data is lost: ` +
+			`${dir} is missing or empty, but this server has had its log there. If it was moved, or its disk is not mounted, bring it back. If the data is lost: ` +
 				"in a cluster, remove this server on another one (disco operator raft remove-peer) and start it with an empty data directory; " +
 				`to start a single server with an empty state, remove ${file}`,
 		);

@@ -14,10 +14,10 @@ import { type Server, storedServers } from "../raft/index.ts";
  */
 export async function lostNodeId(config: RuntimeConfig, logger: Logger): Promise<string | undefined> {
 	if (!config.server || config.dev) return undefined;
-	const folder = join(config.dataFolder, "raft");
+	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
-	const servers = await storedServers({ disk: nodeDisk, folder, random: nodeRandom, onRepaired });
-	return ownId(servers, hostPort(config.advertiseAddress, config.ports.server), join(config.dataFolder, "node-id"));
+	const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
+	return ownId(servers, hostPort(config.advertiseAddress, config.ports.server), join(config.dataDir, "node-id"));
 }
 
 export function ownId(servers: readonly Server[], address: string, file: string): string | undefined {

@@ -7,7 +7,7 @@ import type { RuntimeConfig } from "../config/index.ts";
 import type { DnsServer } from "../dns/index.ts";
 import { createHttpServer, type HttpListenAddress, type HttpServerOptions, type Judge } from "../http/index.ts";
 import type { LocalAgent } from "../local/index.ts";
-import type { ServerRights } from "../security/authorization/index.ts";
+import type { ServerPermissions } from "../security/authorization/index.ts";
 import { allowAll } from "../security/policy/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { AgentEnd } from "./agent-end.ts";
@@ -25,7 +25,7 @@ import { selfBody } from "./self.ts";
 import { countProblems, createJudge, incidentRecorder } from "./verdict/index.ts";
 
 /** The parts of the agent that the HTTP API uses. */
-export interface HttpParts {
+export interface HttpDependencies {
 	readonly datacenter: OwnDatacenter;
 	/** The datacenter's endpoints as this agent's clients get them. */
 	readonly endpoints: OwnDatacenter["endpoints"];
@@ -41,13 +41,13 @@ export interface HttpParts {
  * Opens the HTTP API, and starts the configured watches and `disco exec`, which are clients of it. Returns the addresses with their actual
  * ports.
  */
-export async function openHttp(context: AgentContext, parts: HttpParts): Promise<readonly HttpListenAddress[]> {
+export async function openHttp(context: AgentContext, deps: HttpDependencies): Promise<readonly HttpListenAddress[]> {
 	const { config, active, tokens, clock, random, logger, opened } = context;
-	const { pool } = parts.datacenter;
+	const { pool } = deps.datacenter;
 	const audit = config.audit && openAudit(config.audit, { clock, logger: logger.named("agent.audit") });
 	if (audit !== undefined) opened.push(audit.close);
 	const notifyFailures = new Map<string, string>();
-	const judge = openVerdict(context, parts, () => [...notifyFailures.values()]);
+	const judge = openVerdict(context, deps, () => [...notifyFailures.values()]);
 	const notify = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
 	const server = createHttpServer({
 		config: Object.assign(
@@ -57,23 +57,23 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 			},
 		),
 		tls: active.current().httpTls,
-		rpcCertificate: parts.rpcTls.certificate,
-		endpoints: parts.endpoints,
-		local: parts.local,
+		rpcCertificate: deps.rpcTls.certificate,
+		endpoints: deps.endpoints,
+		local: deps.local,
 		tokens,
-		get rights() {
-			return parts.datacenter.rights;
+		get permissions() {
+			return deps.datacenter.permissions;
 		},
 		pool,
-		self: () => self(context, parts),
+		self: () => self(context, deps),
 		reload: active.reload,
-		leave: parts.end.leaveOverHttp,
-		cluster: clusterActions(context, parts.datacenter),
+		leave: deps.end.leaveOverHttp,
+		cluster: clusterActions(context, deps.datacenter),
 		ui: config.ui ? uiOptions(config) : undefined,
-		dnsLookup: parts.dns.lookUp,
+		dnsLookup: deps.dns.lookUp,
 		judge,
-		sendSample: await notify?.startNotifying(context, parts.datacenter, judge, notifyFailures),
-		devStatus: parts.devStatus,
+		sendSample: await notify?.startNotifying(context, deps.datacenter, judge, notifyFailures),
+		devStatus: deps.devStatus,
 		metrics: {
 			metrics: context.metrics,
 			prefix: config.telemetry.metricsPrefix,
@@ -81,7 +81,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 			isShown: metricFilter(config.telemetry.filter),
 			prometheus: config.telemetry.prometheusRetentionMs > 0,
 		},
-		cache: cacheOptions(parts.datacenter),
+		cache: cacheOptions(deps.datacenter),
 		consumers: context.consumers,
 		audit: audit?.record,
 		queue: context.queue,
@@ -89,7 +89,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 		clock,
 	});
 	opened.push(() => server.close());
-	parts.datacenter.server?.explainWith(server.explain);
+	deps.datacenter.server?.explainWith(server.explain);
 	active.onHttpTls((tls) => server.replaceTls(tls));
 	// Write the file before the first answer, because programs may look for it as soon as the agent answers.
 	if (config.pidFile !== "") {
@@ -100,7 +100,7 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 	const handlers = startHandlers({
 		config,
 		tokens,
-		onUserEvent: parts.datacenter.onUserEvent,
+		onUserEvent: deps.datacenter.onUserEvent,
 		http,
 		clock,
 		random,
@@ -117,17 +117,17 @@ export async function openHttp(context: AgentContext, parts: HttpParts): Promise
 }
 
 /** Returns the function that makes verdicts, and starts their metrics and the record of incidents on a server. */
-function openVerdict(context: AgentContext, parts: HttpParts, notifyFailures: () => readonly string[]): Judge {
+function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailures: () => readonly string[]): Judge {
 	const { config, active, consumers, metrics, clock, logger, opened } = context;
-	const { server } = parts.datacenter;
-	const readKeys = ownKeys(context, parts.datacenter);
+	const { server } = deps.datacenter;
+	const readKeys = ownKeys(context, deps.datacenter);
 	const judge = createJudge({
 		config,
-		self: () => self(context, parts),
-		local: parts.local,
+		self: () => self(context, deps),
+		local: deps.local,
 		consumers,
 		certificates: () => ({
-			rpc: parts.rpcTls.certificate(),
+			rpc: deps.rpcTls.certificate(),
 			https: config.https.port < 0 ? undefined : active.current().httpTls.files.cert,
 		}),
 		readKeys,
@@ -147,7 +147,7 @@ function openVerdict(context: AgentContext, parts: HttpParts, notifyFailures: ()
 	const verdict = async () => {
 		if (follows() && server.cluster.leaderAddress() !== "") return undefined;
 
-		const reader = { endpoints: server.unguarded(), token: "", rights: allowAll, mayReadAgent: true };
+		const reader = { endpoints: server.unguarded(), token: "", permissions: allowAll, mayReadAgent: true };
 		const made = await judge({ ...reader, datacenter: "", withRoutes: true });
 		// The metrics must not wait for a write.
 		if (!follows() && consumers !== undefined) void record(made);
@@ -171,15 +171,15 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 			leadership?.observe(changed);
 			server.onAccess(changed);
 		},
-		hasLastingRights: (token) => server.rights === undefined || isLasting(server.rights, token),
+		hasLastingPermissions: (token) => server.permissions === undefined || isLasting(server.permissions, token),
 	};
 }
 
-function isLasting(rights: ServerRights, token: string): boolean {
+function isLasting(permissions: ServerPermissions, token: string): boolean {
 	// The refusals of a cached answer would be counted only once.
-	if (rights.countsOnly === true) return false;
+	if (permissions.countsOnly === true) return false;
 	try {
-		const found = rights.rightsOf(token);
+		const found = permissions.permissionsOf(token);
 		if (!(found instanceof Promise)) return found.expiresMs === Number.POSITIVE_INFINITY;
 		// The request itself asks again, and reports the error.
 		found.catch(() => undefined);
@@ -191,25 +191,25 @@ function isLasting(rights: ServerRights, token: string): boolean {
 }
 
 function uiOptions({
-	uiFolder: usersFolder,
+	uiDir: usersDir,
 	uiPath: contentPath,
 	uiReadOnly: isReadOnly,
 	uiMetrics: metrics,
 	uiDashboards: dashboards,
 	primaryDatacenter,
 }: RuntimeConfig) {
-	if (usersFolder === "") return { folder: uiFolder(), contentPath, isReadOnly, dashboards, metrics };
-	return { folder: usersFolder, contentPath, users: { primaryDatacenter }, metrics };
+	if (usersDir === "") return { dir: uiDir(), contentPath, isReadOnly, dashboards, metrics };
+	return { dir: usersDir, contentPath, users: { primaryDatacenter }, metrics };
 }
 
 /** Returns the folder with the built web UI, which is next to the program. When the sources run, it is in dist/. */
-function uiFolder(): string {
+function uiDir(): string {
 	const here = dirname(fileURLToPath(import.meta.url));
 	return basename(here) === "runtime" ? join(here, "../../dist/ui") : join(here, "ui");
 }
 
 /** Returns the body of `/v1/agent/self`. */
-function self({ config, active, nodeId }: AgentContext, { datacenter, local }: HttpParts) {
+function self({ config, active, nodeId }: AgentContext, { datacenter, local }: HttpDependencies) {
 	const { server, pool } = datacenter;
 	const etcd = server?.engine.etcd;
 	return selfBody({

@@ -25,9 +25,9 @@ const firstSyncMsMax = 5_000;
 export async function readRegistrations(context: AgentContext) {
 	const { config, logger } = context;
 	const plain =
-		config.dev || config.dataFolder === ""
+		config.dev || config.dataDir === ""
 			? memoryStore
-			: createDiskStore(nodeDisk, config.dataFolder, logger.named("agent.local"), consulRecords);
+			: createDiskStore(nodeDisk, config.dataDir, logger.named("agent.local"), consulRecords);
 	const { store, isConfirmed } = await withHandedChecks(context, plain);
 	const rule = {
 		trustsContainers: config.compat || isConfirmed,

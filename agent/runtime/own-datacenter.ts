@@ -5,7 +5,7 @@ import type { EventAudience } from "../datacenter/index.ts";
 import type { GuardedEndpoints, UserEvent } from "../endpoints/index.ts";
 import type { AgentMemberRecord, LocalAgent } from "../local/index.ts";
 import { changeIdentity } from "../security/identity/index.ts";
-import { type RightsSource, UseLog } from "../security/policy/index.ts";
+import { type PermissionsSource, UseLog } from "../security/policy/index.ts";
 import { observesUses } from "./access.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { type ClientConnection, clientEndpoints } from "./client-endpoints.ts";
@@ -22,7 +22,7 @@ export interface OwnDatacenter {
 	/** Read and write the datacenter's state: this server's own, or that of a server. */
 	readonly endpoints: GuardedEndpoints;
 	/** The rights of tokens at this agent; undefined while ACLs are off. */
-	readonly rights: RightsSource | undefined;
+	readonly permissions: PermissionsSource | undefined;
 	/** Undefined on a client agent. */
 	readonly server: RunningServer | undefined;
 	/** Undefined if gossip is off. */
@@ -111,7 +111,7 @@ export async function openOwnDatacenter(
 	pool = await openPool({
 		config,
 		self,
-		dataFolder: config.dev ? "" : config.dataFolder,
+		dataDir: config.dev ? "" : config.dataDir,
 		clock,
 		random,
 		network: nodeNetwork,
@@ -123,7 +123,7 @@ export async function openOwnDatacenter(
 		// A copy of the identity file is then enough to return to the cluster.
 		onKey: async (key) => {
 			if (config.identity !== undefined)
-				await changeIdentity(config.dataFolder, (now) => (now.gossipKey === key ? now : { ...now, gossipKey: key }));
+				await changeIdentity(config.dataDir, (now) => (now.gossipKey === key ? now : { ...now, gossipKey: key }));
 		},
 		onWanChange: () => server?.datacenters.serversChanged(),
 		onUserEvent: (event) => endpoints.event?.receive(event),
@@ -154,12 +154,12 @@ export async function openOwnDatacenter(
 				clock,
 				logger: logger.named("agent.acl"),
 				noteOthers: async () => {
-					const { rights } = connection;
+					const { permissions } = connection;
 					const local = parts.local();
-					if (rights === undefined || local === undefined || !observesUses(active.current().config.acl)) return;
+					if (permissions === undefined || local === undefined || !observesUses(active.current().config.acl)) return;
 					await withSource(
 						() => config.advertiseAddress,
-						() => noteRegistrations(local, { rights, tokens, nodeName: config.nodeName }),
+						() => noteRegistrations(local, { permissions, tokens, nodeName: config.nodeName }),
 					);
 				},
 			}),
@@ -178,8 +178,8 @@ export async function openOwnDatacenter(
 	});
 	return {
 		endpoints,
-		get rights() {
-			return connection.rights;
+		get permissions() {
+			return connection.permissions;
 		},
 		server,
 		pool,

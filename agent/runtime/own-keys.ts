@@ -1,16 +1,16 @@
-import type { Answer, ReadOptions } from "../endpoints/index.ts";
+import type { ReadOptions, Result } from "../endpoints/index.ts";
 import { anonymousToken } from "../security/policy/index.ts";
 import type { KvRecord } from "../state/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
 /** Lists keys in which disco records its own state, with the agent's permissions and without a leader. */
-export type OwnKeys = (prefix: string, signal: ReadOptions["signal"]) => Promise<Answer<readonly KvRecord[]>>;
+export type OwnKeys = (prefix: string, signal: ReadOptions["signal"]) => Promise<Result<readonly KvRecord[]>>;
 
 /** A server reads its own state. A client needs a token that may read the keys. */
-export function ownKeys(context: AgentContext, { server, endpoints, rights }: OwnDatacenter): OwnKeys {
+export function ownKeys(context: AgentContext, { server, endpoints, permissions }: OwnDatacenter): OwnKeys {
 	return (prefix, signal) => {
-		const token = server === undefined && rights !== undefined ? clientToken(context) : "";
+		const token = server === undefined && permissions !== undefined ? clientToken(context) : "";
 
 		const options = { datacenter: "", token, consistency: "stale", minIndex: 0, maxWaitMs: 0, signal } as const;
 		return (server?.unguarded() ?? endpoints).kv.list(prefix, options);

@@ -7,7 +7,7 @@ import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { type Server, storedServers } from "../raft/index.ts";
-import { openDataFolder } from "./data-folder.ts";
+import { openDataDir } from "./data-folder.ts";
 import { lostNodeId } from "./lost-node-id.ts";
 
 const connectMsMax = 3_000;
@@ -24,7 +24,7 @@ export interface RecoveredServer {
  * Makes a server the only one of its cluster when it starts next, after all others were lost. Its log is copied first, because it may be the last
  * copy of the data. Returns undefined if it is the only one already.
  *
- * Errors: `SERVER_DATA_MISSING`, `SERVERS_ALIVE` if another server can be reached (not with `force`), those of `openDataFolder`, which fails while
+ * Errors: `SERVER_DATA_MISSING`, `SERVERS_ALIVE` if another server can be reached (not with `force`), those of `openDataDir`, which fails while
  * the agent runs, and those of `storedServers`.
  */
 export async function recoverServer(
@@ -37,26 +37,26 @@ export async function recoverServer(
 			"SERVER_DATA_MISSING",
 			"there is nothing to recover: the state is in etcd (engine), and any server can lead; run this one with disco agent",
 		);
-	const folder = join(config.dataFolder, "raft");
+	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
-	const dataFolder = await openDataFolder(config.dataFolder, config.nodeId, () => lostNodeId(config, logger), logger);
+	const dataDir = await openDataDir(config.dataDir, config.nodeId, () => lostNodeId(config, logger), logger);
 	try {
-		const servers = await storedServers({ disk: nodeDisk, folder, random: nodeRandom, onRepaired });
+		const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
 		if (servers.length === 0)
 			throw new DiscoError(
 				"SERVER_DATA_MISSING",
-				`${config.dataFolder} has no data of a server; restore a backup with disco cluster init -restore=FILE`,
+				`${config.dataDir} has no data of a server; restore a backup with disco cluster init -restore=FILE`,
 			);
-		const id = dataFolder.nodeId;
+		const id = dataDir.nodeId;
 		const others = servers.filter((each) => each.id !== id);
 		if (others.length === 0) return undefined;
 		if (!force) await requireLost(others, network);
-		const copy = await copyOf(folder);
+		const copy = await copyOf(dir);
 		const own = { id, address: hostPort(config.advertiseAddress, config.ports.server), non_voter: false };
-		await nodeDisk.writeAtomic(join(folder, "peers.json"), new TextEncoder().encode(JSON.stringify([own])));
+		await nodeDisk.writeAtomic(join(dir, "peers.json"), new TextEncoder().encode(JSON.stringify([own])));
 		return { lost: others.map(({ address }) => address), copy };
 	} finally {
-		dataFolder.release();
+		dataDir.release();
 	}
 }
 
@@ -91,11 +91,11 @@ export async function reachableServers(
 }
 
 /** Copies the folder next to itself, and returns the copy's path. */
-async function copyOf(folder: string): Promise<string> {
-	const copy = `${folder}-before-recovery-${new Date(nodeClock.nowMs()).toISOString().replaceAll(/[:.]/g, "-")}`;
-	const partial = `${folder}-before-recovery.partial`;
+async function copyOf(dir: string): Promise<string> {
+	const copy = `${dir}-before-recovery-${new Date(nodeClock.nowMs()).toISOString().replaceAll(/[:.]/g, "-")}`;
+	const partial = `${dir}-before-recovery.partial`;
 	await rm(partial, { recursive: true, force: true });
-	await cp(folder, partial, { recursive: true });
+	await cp(dir, partial, { recursive: true });
 	await rename(partial, copy);
 	return copy;
 }

@@ -17,17 +17,17 @@ import { serfHealth } from "./node-entry.ts";
  * again, it would have other data.
  */
 export async function restoreCluster(
-	{ dataFolder, advertiseAddress, ports }: RuntimeConfig,
+	{ dataDir, advertiseAddress, ports }: RuntimeConfig,
 	{
 		snapshot,
 		nodeId,
 		keepsAgents,
 	}: { readonly snapshot: SnapshotContent; readonly nodeId: string; readonly keepsAgents: boolean },
 ): Promise<void> {
-	const folder = join(dataFolder, "raft");
-	await rm(folder, { recursive: true, force: true });
+	const dir = join(dataDir, "raft");
+	await rm(dir, { recursive: true, force: true });
 	await beginWithState(
-		{ disk: nodeDisk, folder, random: nodeRandom },
+		{ disk: nodeDisk, dir, random: nodeRandom },
 		{
 			server: { id: nodeId, address: hostPort(advertiseAddress, ports.server), voter: true },
 			pieces: encodeSnapshot({

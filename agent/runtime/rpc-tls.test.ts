@@ -12,7 +12,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeNetwork } from "../../lib/node/index.ts";
 import { connectTls as connectOverTls } from "../../lib/tls/index.ts";
-import { type TestPair, testAuthority } from "../../lib/x509/testing/test-authority.ts";
+import { type TestPair, testCa } from "../../lib/x509/testing/test-authority.ts";
 import { loadAgentConfig } from "../config/index.ts";
 import { ConnectionStream } from "../rpc/wire/connection-stream.ts";
 import { firstBytes, listenOnServerPort } from "../rpc/wire/first-byte.ts";
@@ -23,30 +23,30 @@ import { RpcStream } from "../rpc/wire/rpc-stream.ts";
 import { createDeadlines } from "../util/deadlines.ts";
 import { createRpcTls, type RpcTls } from "./rpc-tls.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-rpc-tls-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-rpc-tls-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 const ends: (() => Promise<unknown>)[] = [];
 afterEach(async () => {
 	for (const end of ends.splice(0).reverse()) await end();
 });
 
-const ours = testAuthority("ours");
-const others = testAuthority("others");
+const ours = testCa("ours");
+const others = testCa("others");
 const serverPair = ours.issue(["server.dc1.consul", "localhost"]);
 const clientPair = ours.issue(["client.dc1.consul", "localhost"]);
 
 let fileCount = 0;
 function file(text: string): string {
-	const path = join(folder, `${++fileCount}.pem`);
+	const path = join(dir, `${++fileCount}.pem`);
 	writeFileSync(path, text, { mode: 0o600 });
 	return path;
 }
 
 const verifyAll = "verify_incoming = true verify_outgoing = true verify_server_hostname = true";
 
-function configOf(pair: TestPair | undefined, more: string, authority = ours.cert) {
+function configOf(pair: TestPair | undefined, more: string, ca = ours.cert) {
 	const files = pair === undefined ? "" : `cert_file = "${file(pair.cert)}" key_file = "${file(pair.key)}"`;
-	const hcl = `tls { internal_rpc { ca_file = "${file(authority)}" ${files} ${more} } }`;
+	const hcl = `tls { internal_rpc { ca_file = "${file(ca)}" ${files} ${more} } }`;
 	return configOfHcl(hcl);
 }
 
@@ -179,8 +179,8 @@ describe("TLS between agents", () => {
 		if (text === "") {
 			// The server answers a yamux ping.
 			socket.write(Buffer.from("000200010000000000000007", "hex"));
-			const [answer] = await once(socket, "data");
-			expect(answer.toString("hex")).toBe("000200020000000000000007");
+			const [response] = await once(socket, "data");
+			expect(response.toString("hex")).toBe("000200020000000000000007");
 		} else {
 			socket.write(text);
 			expect((await once(socket, "data")).toString()).toBe(text);

@@ -54,7 +54,7 @@ export interface RpcTls {
 	/** Returns the settings that a client agent needs to verify this server. */
 	verification(): { readonly authorities: readonly string[]; readonly verifyServerHostname: boolean };
 	/** Also accepts agents whose certificates these authorities (PEM) have signed. None of them can act as a server. */
-	acceptClientsOf(authorities: readonly string[]): void;
+	acceptClientsOf(caCerts: readonly string[]): void;
 	/**
 	 * Reads the files again and returns a function that activates them for new connections. Connections to servers are
 	 * replaced one by one if this agent has another certificate, begins to use TLS, or does not trust an authority any more; all others stay open.
@@ -183,8 +183,8 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			authorities: current.files.ca ?? [],
 			verifyServerHostname: current.tls.verifyServerHostname,
 		}),
-		acceptClientsOf(authorities) {
-			clientAuthorities = authorities.map((each) => new X509Certificate(each));
+		acceptClientsOf(caCerts) {
+			clientAuthorities = caCerts.map((each) => new X509Certificate(each));
 			acceptor.replace(accepting(current.files));
 		},
 		prepare(next) {

@@ -10,7 +10,7 @@ import { nodeMeta } from "./node-entry.ts";
 
 const addressesAtStart = ownAddresses();
 
-export interface SelfParts {
+export interface SelfDependencies {
 	readonly config: RuntimeConfig;
 	readonly nodeId: string;
 	readonly local: LocalAgent;
@@ -35,8 +35,8 @@ export interface SelfParts {
 }
 
 /** Returns the body of `/v1/agent/self`, which `disco info` prints, too. The names and texts are those of the API. */
-export function selfBody(parts: SelfParts) {
-	const { config, nodeId, local } = parts;
+export function selfBody(deps: SelfDependencies) {
+	const { config, nodeId, local } = deps;
 	const [member] = local.members();
 	return {
 		Config: {
@@ -65,7 +65,7 @@ export function selfBody(parts: SelfParts) {
 			DelegateMax: 5,
 			DelegateCur: 4,
 		},
-		Stats: stats(parts),
+		Stats: stats(deps),
 		Meta: nodeMeta(config),
 	};
 }
@@ -87,7 +87,7 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 		DNSOnlyPassing: config.dns.onlyPassing,
 		DNSPort: config.dnsListen.port,
 		DNSUDPAnswerLimit: config.dns.udpAnswerLimit,
-		DataDir: config.dataFolder,
+		DataDir: config.dataDir,
 		DevMode: config.dev,
 		DisableRemoteExec: !config.remoteExec,
 		AllowWriteHTTPFrom: config.httpSettings.allowWriteFrom,
@@ -113,12 +113,12 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 	};
 }
 
-function stats(parts: SelfParts): Readonly<Record<string, Readonly<Record<string, string>>>> {
-	const { config, local, leaderAddress, peerAddresses } = parts;
-	const log = parts.logState?.();
+function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<string, string>>>> {
+	const { config, local, leaderAddress, peerAddresses } = deps;
+	const log = deps.logState?.();
 	const checks = [...local.checks().values()];
 	const acl = config.acl.enabled ? "enabled" : "disabled";
-	const failure = parts.joinFailure();
+	const failure = deps.joinFailure();
 	const serf = (members: readonly AgentMemberRecord[]) => {
 		const inState = (wanted: string) => String(members.filter(({ status }) => status === wanted).length);
 		return {
@@ -138,17 +138,17 @@ function stats(parts: SelfParts): Readonly<Record<string, Readonly<Record<string
 		build: { prerelease: "", revision: `disco-${version}`, version: apiVersion },
 		consul:
 			log === undefined
-				? { acl, known_servers: String(parts.knownServerCount()), server: "false" }
+				? { acl, known_servers: String(deps.knownServerCount()), server: "false" }
 				: {
 						acl,
 						bootstrap: String(config.bootstrap),
-						known_datacenters: String(parts.knownDatacenterCount?.() ?? 1),
+						known_datacenters: String(deps.knownDatacenterCount?.() ?? 1),
 						leader: String(log.role === "leader"),
 						leader_addr: leaderAddress?.() ?? "",
-						leader_changes: String(parts.leaderChangeCount?.() ?? 0),
+						leader_changes: String(deps.leaderChangeCount?.() ?? 0),
 						server: "true",
 					},
-		...(parts.etcd === undefined ? {} : { etcd: etcdStats(parts.etcd()) }),
+		...(deps.etcd === undefined ? {} : { etcd: etcdStats(deps.etcd()) }),
 		...(log === undefined ? {} : { raft: raftStats(log, peerAddresses?.() ?? []) }),
 		runtime: {
 			arch: arch(),
@@ -160,12 +160,12 @@ function stats(parts: SelfParts): Readonly<Record<string, Readonly<Record<string
 		serf_lan: {
 			...serf(local.members()),
 			...(hasLostAddress(config.advertiseAddress) ? { address_gone: "true" } : {}),
-			name_conflicts: parts.nameConflicts().join("; "),
+			name_conflicts: deps.nameConflicts().join("; "),
 			...(failure === undefined
 				? {}
 				: { join_failure: failure.code, join_failure_text: failure.text, join_failure_advice: failure.advice }),
 		},
-		...(log === undefined ? {} : { serf_wan: serf(parts.wanMembers?.() ?? local.members().slice(0, 1)) }),
+		...(log === undefined ? {} : { serf_wan: serf(deps.wanMembers?.() ?? local.members().slice(0, 1)) }),
 	};
 }
 

@@ -42,7 +42,7 @@ import {
 import { type Command, type CommandResult, encodeCommand, type StateQuota } from "../fsm/index.ts";
 import { paced, type ReplicatedLog } from "../raft/index.ts";
 import { type AclSettings, aclEndpoints } from "../security/authorization/index.ts";
-import { authorityEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../security/enrollment/index.ts";
+import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../security/enrollment/index.ts";
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
 
@@ -224,7 +224,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 				leadership: options.leadership,
 			}),
 		),
-		authority: authorityEndpoints(server, {
+		authority: caEndpoints(server, {
 			clock,
 			random,
 			datacenter,

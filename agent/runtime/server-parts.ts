@@ -17,7 +17,7 @@ import type { LanPool } from "./pool/index.ts";
 import type { RpcTls } from "./rpc-tls.ts";
 import type { StateEngine } from "./state-engine.ts";
 
-export interface ServerParts {
+export interface ServerDependencies {
 	readonly config: RuntimeConfig;
 	readonly active: Pick<ActiveConfig, "current">;
 	readonly tokens: AgentTokens;

@@ -1,12 +1,12 @@
 import type { Listener } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Explain, GuardedEndpoints } from "../endpoints/index.ts";
-import { answerFilters } from "../http/index.ts";
+import { responseFilters } from "../http/index.ts";
 import { createServedMethods, type GrpcService, listenOnServerPort, serveSnapshots } from "../rpc/index.ts";
 import type { Access } from "./access.ts";
 import { currentSealKey, removedIds, serveJoin } from "./credentials/index.ts";
 import { countServedCalls } from "./metrics/index.ts";
-import type { ServerCore, ServerParts } from "./server-parts.ts";
+import type { ServerCore, ServerDependencies } from "./server-parts.ts";
 
 interface Served {
 	readonly endpoints: GuardedEndpoints;
@@ -17,7 +17,7 @@ interface Served {
 
 /** Opens the server port. Returns undefined if the port is off and not needed, or if another agent uses it in dev mode. */
 export async function openServerPort(
-	{ config, active, pool, network, rpcTls, queue, metrics, clock, logger }: ServerParts,
+	{ config, active, pool, network, rpcTls, queue, metrics, clock, logger }: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
 	{ endpoints, grpc, access, explain }: Served,
 ): Promise<Listener | undefined> {
@@ -40,7 +40,7 @@ export async function openServerPort(
 			methods: countServedCalls(
 				createServedMethods(endpoints, {
 					datacenter: config.datacenter,
-					filters: answerFilters,
+					filters: responseFilters,
 					logState: () => engine.log.state(),
 					raftServers: () => engine.raft?.serverIds() ?? [],
 					removedAgents: () => removedIds(engine.store),

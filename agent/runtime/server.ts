@@ -8,14 +8,14 @@ import type { AclEndpoints, Endpoints, Explain, GuardedEndpoints } from "../endp
 import { encodeCommand } from "../fsm/index.ts";
 import type { Server } from "../raft/index.ts";
 import { callServer, createForwardingEndpoints, createGrpcService, methods, routeToDatacenters } from "../rpc/index.ts";
-import { type ServerRights, tokenElsewhere } from "../security/authorization/index.ts";
+import { type ServerPermissions, tokenElsewhere } from "../security/authorization/index.ts";
 import type { StateStore } from "../state/index.ts";
 import { type ChangingAccess, openAccess } from "./access.ts";
 import { aclStored } from "./acl-settings.ts";
 import { guardMemory, watchCapacity } from "./capacity/index.ts";
 import { bounded } from "./closers.ts";
 import { aliveServers, type Cluster, type CommonClock, commonClock, openCluster } from "./cluster/index.ts";
-import { addManagementToken, followAuthority, followRemovals, foundCluster } from "./credentials/index.ts";
+import { addManagementToken, followCa, followRemovals, foundCluster } from "./credentials/index.ts";
 import { leaveLeadership } from "./credentials/stages/leave-leadership.ts";
 import { openDatacenters } from "./datacenters.ts";
 import { checkExternalServices } from "./external-checks.ts";
@@ -24,7 +24,7 @@ import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
 import { requireLog } from "./lost-log.ts";
 import { registerServerGauges, traceChanges } from "./metrics/index.ts";
 import type { LanPool } from "./pool/index.ts";
-import type { ServerCore, ServerParts } from "./server-parts.ts";
+import type { ServerCore, ServerDependencies } from "./server-parts.ts";
 import { openServerPort } from "./server-port.ts";
 import { openEngine, type StateEngine } from "./state-engine.ts";
 
@@ -40,7 +40,7 @@ export interface RunningServer extends ServerCore {
 	/** Returns endpoints that answer from this server's state, and check no token. */
 	unguarded(): Endpoints;
 	/** The rights of tokens; undefined while ACLs are off. */
-	readonly rights: ServerRights | undefined;
+	readonly permissions: ServerPermissions | undefined;
 	/** Checks requests as another configuration says, and admits agents if it has an identity. */
 	replaceAccess(config: RuntimeConfig): void;
 	/** Calls `changed` whenever `replaceAccess` was called. */
@@ -60,21 +60,21 @@ export interface RunningServer extends ServerCore {
 /**
  * Opens the state and the server port. Fails with `LOG_*`, `PEERS_INVALID`, `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`.
  */
-export async function startServer(parts: ServerParts): Promise<RunningServer> {
-	const { config, tokens, clock, metrics, logger, opened } = parts;
-	const self = { id: parts.nodeId, address: hostPort(config.advertiseAddress, config.ports.server) };
-	const engine = await startEngine(parts, self);
-	const core = openCore(parts, { self, engine, endpoints: () => local.current() });
+export async function startServer(deps: ServerDependencies): Promise<RunningServer> {
+	const { config, tokens, clock, metrics, logger, opened } = deps;
+	const self = { id: deps.nodeId, address: hostPort(config.advertiseAddress, config.ports.server) };
+	const engine = await startEngine(deps, self);
+	const core = openCore(deps, { self, engine, endpoints: () => local.current() });
 	const { cluster } = core;
-	followIdentities(parts, core);
-	const poolOpened = await followRemovals(parts, engine.store);
-	const common = openCommonClock(parts, cluster);
-	const local: LocalEndpoints = openLocalEndpoints(parts, core, common);
+	followIdentities(deps, core);
+	const poolOpened = await followRemovals(deps, engine.store);
+	const common = openCommonClock(deps, cluster);
+	const local: LocalEndpoints = openLocalEndpoints(deps, core, common);
 	const { consumers, kv } = local.current();
 	const leads = () => engine.log.state().role === "leader";
 	opened.push(checkExternalServices({ endpoints: local.current, leads, clock, logger: logger.named("agent.server") }));
 	if (consumers !== undefined) {
-		opened.push(traceChanges({ consumers, leads, metrics, send: parts.sendTraces, clock: common, logger }));
+		opened.push(traceChanges({ consumers, leads, metrics, send: deps.sendTraces, clock: common, logger }));
 	}
 	const found = (present: RuntimeConfig) =>
 		foundIfAclsOn(present, { engine, acl: local.current().acl, clock: common, logger });
@@ -84,17 +84,17 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 		tokens,
 		clock: common,
 		store: engine.store,
-		uses: parts.uses,
+		uses: deps.uses,
 		logger: logger.named("agent.acl"),
 	});
-	const endpoints = routedEndpoints(parts, core, access.endpoints);
+	const endpoints = routedEndpoints(deps, core, access.endpoints);
 	const grpc = createGrpcService(endpoints);
 	engine.store.observe({ restored: () => grpc.restored() });
 	opened.push(() => grpc.close());
 	let explain: Explain = async () => {
 		throw new DiscoError("ACL_EXPLAIN_ELSEWHERE", "the server is starting; try again", { retryable: true });
 	};
-	const listener = await openServerPort(parts, core, {
+	const listener = await openServerPort(deps, core, {
 		endpoints,
 		grpc,
 		access,
@@ -105,8 +105,8 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 	return {
 		endpoints,
 		unguarded: local.current,
-		get rights() {
-			return access.rights;
+		get permissions() {
+			return access.permissions;
 		},
 		replaceAccess(next) {
 			if (local.reconfigure(next)) found(next);
@@ -134,14 +134,14 @@ export async function startServer(parts: ServerParts): Promise<RunningServer> {
 type Self = Pick<Server, "id" | "address">;
 
 /** Opens the log, and waits until the state is read from it. */
-async function startEngine(parts: ServerParts, self: Self): Promise<StateEngine> {
-	const { config, nodeId, network, logger, opened } = parts;
-	const hasLog = !config.dev && config.dataFolder !== "" && config.engine === undefined;
-	const ownLog = hasLog ? await requireLog(config.dataFolder, { ...config, nodeId }) : undefined;
+async function startEngine(deps: ServerDependencies, self: Self): Promise<StateEngine> {
+	const { config, nodeId, network, logger, opened } = deps;
+	const hasLog = !config.dev && config.dataDir !== "" && config.engine === undefined;
+	const ownLog = hasLog ? await requireLog(config.dataDir, { ...config, nodeId }) : undefined;
 	const engine = await openEngine(config, self, {
 		network,
 		logger: logger.named("agent.log"),
-		onNewerData: parts.onUnusable,
+		onNewerData: deps.onUnusable,
 	});
 	const { log, raft } = engine;
 	opened.push(() => log.close());
@@ -149,7 +149,7 @@ async function startEngine(parts: ServerParts, self: Self): Promise<StateEngine>
 	guardMemory(engine.store, ownMemory(), logger.named("agent.server"));
 	let isStarting = true;
 	// A log in etcd waits until etcd answers. Closing it ends the start with an error.
-	if (engine.etcd !== undefined) void parts.stopping?.then(() => (isStarting ? log.close() : undefined));
+	if (engine.etcd !== undefined) void deps.stopping?.then(() => (isStarting ? log.close() : undefined));
 	await log.start();
 	await ownLog?.begun();
 	isStarting = false;
@@ -157,20 +157,20 @@ async function startEngine(parts: ServerParts, self: Self): Promise<StateEngine>
 }
 
 function openCore(
-	parts: ServerParts,
+	deps: ServerDependencies,
 	{
 		self,
 		engine,
 		endpoints,
 	}: { readonly self: Self; readonly engine: StateEngine; readonly endpoints: () => Endpoints },
 ): ServerCore {
-	const { config, clock, network, metrics, logger, opened } = parts;
+	const { config, clock, network, metrics, logger, opened } = deps;
 	const cluster = openCluster({
 		config,
 		self,
 		engine,
-		members: () => parts.pool()?.members() ?? [],
-		forceLeave: async (name) => parts.pool()?.forceLeave(name, { prune: false }),
+		members: () => deps.pool()?.members() ?? [],
+		forceLeave: async (name) => deps.pool()?.forceLeave(name, { prune: false }),
 		endpoints,
 		clock,
 		network,
@@ -180,20 +180,20 @@ function openCore(
 	registerServerGauges(metrics, { engine, cluster, clock });
 	engine.store.observe({ restored: () => cluster.restored() });
 	const datacenters = openDatacenters({
-		...parts,
-		networkTo: parts.rpcTls.networkTo,
+		...deps,
+		networkTo: deps.rpcTls.networkTo,
 		tokenElsewhere: tokenElsewhere(() => engine.store.acl),
 	});
 	opened.push(() => datacenters.close());
-	const members = () => parts.pool()?.members() ?? [];
+	const members = () => deps.pool()?.members() ?? [];
 	const capacity = watchCapacity({ config, engine, members, metrics, clock, logger: logger.named("agent.server") });
 	opened.push(capacity.close);
 	return { engine, cluster, datacenters, capacity };
 }
 
 /** Accepts the certificates of the cluster's authority, and leaves the leadership to servers that can sign. */
-function followIdentities(parts: ServerParts, { engine, cluster }: ServerCore): void {
-	const { config, clock, logger, opened } = parts;
+function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerCore): void {
+	const { config, clock, logger, opened } = deps;
 	const { leadership } = engine;
 	if (leadership !== undefined) {
 		const stop = leaveLeadership({
@@ -201,14 +201,14 @@ function followIdentities(parts: ServerParts, { engine, cluster }: ServerCore): 
 			leadership,
 			clock,
 			logger: logger.named("agent.server"),
-			hasKey: () => parts.active.current().config.identity?.authorityKey !== undefined,
+			hasKey: () => deps.active.current().config.identity?.authorityKey !== undefined,
 			isAlive: (id) => cluster.servers().some((each) => each.id === id && each.status === "alive"),
 			transfer: async (id) => cluster.serverPool?.transferLeadership(id),
 		});
 		opened.push(stop);
 	}
 	if (config.givesCertificates) {
-		opened.push(followAuthority({ store: engine.store, clock }, parts.rpcTls.acceptClientsOf));
+		opened.push(followCa({ store: engine.store, clock }, deps.rpcTls.acceptClientsOf));
 	}
 }
 
@@ -239,19 +239,22 @@ function foundIfAclsOn(
 
 /** Returns endpoints that send each request to the leader or datacenter that has to answer it. */
 function routedEndpoints(
-	parts: ServerParts,
+	deps: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
 	own: GuardedEndpoints,
 ): GuardedEndpoints {
 	return routeToDatacenters({
-		own: engine.leadership === undefined ? own : answeringAmongOthers(parts, { own, cluster, store: engine.store }),
-		datacenter: parts.config.datacenter,
+		own: engine.leadership === undefined ? own : answeringAmongOthers(deps, { own, cluster, store: engine.store }),
+		datacenter: deps.config.datacenter,
 		endpointsOf: (name) => datacenters.endpointsOf(name),
 	});
 }
 
 /** Returns the clock for everything that the servers share, such as the ages of tokens. */
-function openCommonClock({ config, network, clock, logger, opened }: ServerParts, cluster: Cluster): CommonClock {
+function openCommonClock(
+	{ config, network, clock, logger, opened }: ServerDependencies,
+	cluster: Cluster,
+): CommonClock {
 	const common = commonClock({
 		clock,
 		others: () => aliveServers(cluster.servers(), config.nodeName),
@@ -269,7 +272,7 @@ function openCommonClock({ config, network, clock, logger, opened }: ServerParts
 
 /** Returns endpoints that forward to the leader what this server cannot answer as a follower. */
 function answeringAmongOthers(
-	{ config, network, clock, random, logger, opened }: ServerParts,
+	{ config, network, clock, random, logger, opened }: ServerDependencies,
 	{ own, cluster, store }: { readonly own: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
 ): GuardedEndpoints {
 	// Indexes of the primary datacenter mean nothing in others.

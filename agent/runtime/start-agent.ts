@@ -4,7 +4,7 @@ import { createMetrics } from "../../lib/metrics/index.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { ConsumerLog } from "../datacenter/index.ts";
-import { createDnsServer, type DnsServer, type DnsServerParts } from "../dns/index.ts";
+import { createDnsServer, type DnsServer, type DnsServerDependencies } from "../dns/index.ts";
 import type { HttpListenAddress } from "../http/index.ts";
 import type { AgentTokens, LocalAgent, RunningLocalAgent } from "../local/index.ts";
 import { withoutOtherIncarnations } from "../security/identity/index.ts";
@@ -28,13 +28,13 @@ import {
 	startAutoEncrypt,
 	watchCertificates,
 } from "./credentials/index.ts";
-import { type DataFolder, openDataFolder } from "./data-folder.ts";
+import { type DataDirectory, openDataDir } from "./data-folder.ts";
 import { derivedNodeId } from "./derived-node-id.ts";
-import { guardFolder } from "./guard-folder.ts";
+import { guardDir } from "./guard-folder.ts";
 import { dnsAddresses } from "./listening.ts";
 import { lostNodeId } from "./lost-node-id.ts";
 import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft, watchServer } from "./metrics/index.ts";
-import { type HttpParts, openHttp } from "./open-http.ts";
+import { type HttpDependencies, openHttp } from "./open-http.ts";
 import { openLocalAgent, readRegistrations } from "./open-local-agent.ts";
 import { type OwnDatacenter, openOwnDatacenter } from "./own-datacenter.ts";
 import { sendCoordinates, startJoining } from "./pool/index.ts";
@@ -48,7 +48,7 @@ import { catchUnhandled } from "./unhandled.ts";
 /** An agent that renews its certificate by itself normally does so within this time after its start. */
 const renewedWithinMs = 60_000;
 
-export interface AgentParts {
+export interface AgentDependencies {
 	readonly logger: Logger;
 	/** Reads the configuration again. Undefined if there is nothing to read; a reload then changes nothing. */
 	readonly reloadConfig?: () => Promise<RuntimeConfig>;
@@ -86,28 +86,28 @@ export interface RunningAgent {
  * Errors: `TLS_FILE_INVALID`, `DATA_FOLDER_*`, `LOG_*`, `LOCAL_STATE_CORRUPT`, `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`,
  * `KEYRING_FILE_INVALID`, `JOIN_FAILED`, and the errors of invalid services and checks in the configuration.
  */
-export async function startAgent(config: RuntimeConfig, parts: AgentParts): Promise<RunningAgent> {
+export async function startAgent(config: RuntimeConfig, deps: AgentDependencies): Promise<RunningAgent> {
 	const opened: Closer[] = [];
 	try {
-		return await start(config, parts, opened);
+		return await start(config, deps, opened);
 	} catch (error) {
-		await closeAll(opened, parts.logger);
+		await closeAll(opened, deps.logger);
 		throw error;
 	}
 }
 
 /** Opens the parts of the agent in order. This is the only function that knows every part. */
-async function start(config: RuntimeConfig, parts: AgentParts, opened: Closer[]): Promise<RunningAgent> {
-	const { logger } = parts;
+async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Closer[]): Promise<RunningAgent> {
+	const { logger } = deps;
 	opened.push(catchUnhandled(logger));
 	// The scripts of checks, watches and `disco exec` must not inherit this secret.
 	delete process.env["DISCO_NOTIFY"];
-	const active = createActiveConfig(config, parts.reloadConfig, logger);
+	const active = createActiveConfig(config, deps.reloadConfig, logger);
 	const rpcTls = createRpcTls(config, logger.named("agent.tls"));
-	const folder = config.dataFolder === "" ? undefined : await openFolder(config, logger, opened);
-	const nodeId = folder?.nodeId ?? idWithoutFolder(config);
-	parts.onIdentity?.(nodeId);
-	logger.debug("starting", { node: config.nodeName, id: nodeId, data: config.dataFolder || "memory" });
+	const dir = config.dataDir === "" ? undefined : await openDir(config, logger, opened);
+	const nodeId = dir?.nodeId ?? idWithoutDir(config);
+	deps.onIdentity?.(nodeId);
+	logger.debug("starting", { node: config.nodeName, id: nodeId, data: config.dataDir || "memory" });
 	const tokens = await openTokens(config, active, logger);
 	const metrics = createMetrics(nodeClock, agentMetrics);
 	const context: AgentContext = {
@@ -121,7 +121,7 @@ async function start(config: RuntimeConfig, parts: AgentParts, opened: Closer[])
 		metrics,
 		queue: createRequestQueue({ compat: config.compat, metrics, clock: nodeClock, logger: logger.named("agent") }),
 		logger,
-		stopping: parts.stopping,
+		stopping: deps.stopping,
 		opened,
 	};
 
@@ -150,15 +150,15 @@ async function start(config: RuntimeConfig, parts: AgentParts, opened: Closer[])
 	const dns = await openDns(context, endpoints);
 	const end = createAgentEnd(context, datacenter);
 	registerMetrics(context, { datacenter, local, dns, rpcTls });
-	if (parts.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, parts.writeMetrics));
-	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, end, devStatus: parts.devStatus });
+	if (deps.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, deps.writeMetrics));
+	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, end, devStatus: deps.devStatus });
 	active.allowReloads();
 	startIdentity(context, datacenter, rpcTls);
 	startTaggedParts(context, datacenter);
 	startCertificateWatch(context, rpcTls);
 	startCoordinates(context, datacenter);
 	startConsumerReports(context, datacenter);
-	if (folder !== undefined) startGuard(context, folder, { local, datacenter, onTaken: giveUp });
+	if (dir !== undefined) startGuard(context, dir, { local, datacenter, onTaken: giveUp });
 	opened.push(await sendMetrics(context));
 	const onTried = () => datacenter.server?.cluster.joinTried?.();
 	opened.push(await startJoining(datacenter.pool, { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried }));
@@ -256,26 +256,26 @@ function startCertificateWatch({ config, active, clock, logger, opened }: AgentC
 	opened.push(watch.stop);
 }
 
-function idWithoutFolder(config: RuntimeConfig): string {
+function idWithoutDir(config: RuntimeConfig): string {
 	if (config.nodeId !== "") return config.nodeId;
 	return config.engine === undefined ? uuid(nodeRandom) : derivedNodeId(config.datacenter, config.nodeName);
 }
 
-async function openFolder(config: RuntimeConfig, logger: Logger, opened: Closer[]): Promise<DataFolder> {
-	const folder = await openDataFolder(config.dataFolder, config.nodeId, () => lostNodeId(config, logger), logger);
-	opened.push(() => folder.release());
-	return folder;
+async function openDir(config: RuntimeConfig, logger: Logger, opened: Closer[]): Promise<DataDirectory> {
+	const dir = await openDataDir(config.dataDir, config.nodeId, () => lostNodeId(config, logger), logger);
+	opened.push(() => dir.release());
+	return dir;
 }
 
 /** Writes files again that are deleted while the agent runs. */
 function startGuard(
 	{ clock, logger, opened }: AgentContext,
-	{ path, lock }: DataFolder,
+	{ path, lock }: DataDirectory,
 	parts: { readonly local: RunningLocalAgent; readonly datacenter: OwnDatacenter; readonly onTaken: () => void },
 ): void {
 	const { local, datacenter, onTaken } = parts;
-	const guard = guardFolder({
-		folder: path,
+	const guard = guardDir({
+		dir: path,
 		lock,
 		disk: nodeDisk,
 		restoreLog: async () => (await datacenter.server?.engine.raft?.log.restoreFiles()) ?? [],
@@ -290,8 +290,8 @@ function startGuard(
 
 /** Opens the agent's own tokens, which a reload may change. */
 async function openTokens(config: RuntimeConfig, active: ActiveConfig, logger: Logger): Promise<AgentTokens> {
-	const isKept = config.acl.tokenPersistence && config.dataFolder !== "";
-	const file = isKept ? openTokensFile(config.dataFolder, nodeDisk) : undefined;
+	const isKept = config.acl.tokenPersistence && config.dataDir !== "";
+	const file = isKept ? openTokensFile(config.dataDir, nodeDisk) : undefined;
 	const tokens = await openAgentTokens(config.acl, file, logger.named("agent"));
 	active.onReload((next) => () => tokens.reload(next.config.acl));
 	return tokens;
@@ -304,7 +304,7 @@ function namesAndTags(local: LocalAgent) {
 async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoints"]): Promise<DnsServer> {
 	const { config, active, tokens, consumers, clock, random, logger, opened } = context;
 	const queries = preparedQueries(endpoints, config.nodeName);
-	const parts: DnsServerParts = {
+	const deps: DnsServerDependencies = {
 		endpoints,
 		...(queries === undefined ? {} : { queries }),
 		options: () => active.current().config.dns,
@@ -318,18 +318,18 @@ async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoint
 		compat: config.compat,
 		...(consumers === undefined ? {} : { consumers }),
 	};
-	const dns = createDnsServer(parts);
+	const dns = createDnsServer(deps);
 	opened.push(() => dns.close());
 	await dns.start();
-	await openContainerDns(context, parts);
+	await openContainerDns(context, deps);
 	return dns;
 }
 
 function registerMetrics(
 	{ metrics, active, clock, opened }: AgentContext,
-	parts: Pick<HttpParts, "datacenter" | "local" | "dns" | "rpcTls">,
+	deps: Pick<HttpDependencies, "datacenter" | "local" | "dns" | "rpcTls">,
 ): void {
-	const { datacenter, local, dns, rpcTls } = parts;
+	const { datacenter, local, dns, rpcTls } = deps;
 	metrics.gauge("dns.stale_total", dns.staleCount);
 	metrics.gauge("dns.dropped_total", dns.droppedCount);
 	metrics.gauge("agent.tls.cert.expiry", secondsLeft(rpcTls.certificate, clock));

@@ -50,19 +50,19 @@ export async function openEngine(
 		const etcd = await etcdEngine({ ...common, config: engine, cluster, datacenter });
 		return { store: etcd.store, log: etcd.log, leadership: etcd.leadership, etcd };
 	}
-	if (config.dev || config.dataFolder === "") return memoryEngine();
+	if (config.dev || config.dataDir === "") return memoryEngine();
 	if (config.identity?.founding?.isRestoring === true)
 		throw new DiscoError(
 			"RESTORE_INCOMPLETE",
-			`the data in ${config.dataFolder} is incomplete, because disco cluster init -restore=FILE was interrupted; run it again`,
+			`the data in ${config.dataDir} is incomplete, because disco cluster init -restore=FILE was interrupted; run it again`,
 		);
-	const folder = join(config.dataFolder, "raft");
+	const dir = join(config.dataDir, "raft");
 	const memory = ownMemory();
-	requireRoomForSnapshots(folder, memory);
+	requireRoomForSnapshots(dir, memory);
 	const engine = raftEngine({
 		...common,
 		config: config.cluster,
-		folder,
+		dir,
 		logBytes: logBytesOf(memory),
 		disk: nodeDisk,
 		network,
@@ -71,17 +71,17 @@ export async function openEngine(
 }
 
 /** Reports a state in the data folder that a server with another engine does not use. Fails with `RESTORE_REFUSED` if it has just been restored. */
-function checkOwnLog({ dataFolder, identity }: RuntimeConfig, logger: Logger): void {
-	const folder = join(dataFolder, "raft");
-	if (dataFolder === "" || !existsSync(folder)) return;
+function checkOwnLog({ dataDir, identity }: RuntimeConfig, logger: Logger): void {
+	const dir = join(dataDir, "raft");
+	if (dataDir === "" || !existsSync(dir)) return;
 	// A new cluster has such a folder before its first start only if it begins with a snapshot.
 	if (identity?.founding !== undefined && identity.stage === undefined)
 		throw new DiscoError(
 			"RESTORE_REFUSED",
-			`-restore does not write to etcd (engine); remove ${dataFolder}, run the command without -restore, and then disco snapshot restore`,
+			`-restore does not write to etcd (engine); remove ${dataDir}, run the command without -restore, and then disco snapshot restore`,
 		);
 	logger.warn(
-		`${folder} has the state of a server with its own log, which is not used, because the state is in etcd; docs/operate/etcd-engine.md describes how to move it`,
+		`${dir} has the state of a server with its own log, which is not used, because the state is in etcd; docs/operate/etcd-engine.md describes how to move it`,
 	);
 }
 

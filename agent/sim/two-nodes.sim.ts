@@ -33,7 +33,7 @@ async function startNode(
 				for (const name of JSON.parse(new TextDecoder().decode(piece))) stored.add(name);
 		},
 	};
-	const log = new LocalLog({ disk, folder: "raft", random, machine, snapshotAfterEntries: 25 });
+	const log = new LocalLog({ disk, dir: "raft", random, machine, snapshotAfterEntries: 25 });
 	await log.start();
 	simulation.trace(`${self} has ${stored.size} parcels`);
 

@@ -8,15 +8,15 @@ import { startServer, write } from "../datacenter/testing/test-server.ts";
 import { stateMachine } from "../fsm/index.ts";
 import { decodeArchive } from "./archive.ts";
 import { readBackupFile } from "./backup-file.ts";
-import { backupFolder } from "./backup-folder.ts";
+import { backupDir } from "./backup-folder.ts";
 import { snapshotContent } from "./content.ts";
 import { summarizeSnapshot } from "./summary.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(async () => {
-	folder = await mkdtemp(join(tmpdir(), "disco-backups-"));
+	dir = await mkdtemp(join(tmpdir(), "disco-backups-"));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 const valueBytes = 300_000;
 
@@ -33,17 +33,17 @@ async function snapshots() {
 /** A disk that contains only the folder. */
 const diskOf = (sizeBytes: () => number) => async () => ({
 	sizeBytes: sizeBytes(),
-	freeBytes: sizeBytes() - readdirSync(folder).reduce((sum, name) => sum + statSync(join(folder, name)).size, 0),
+	freeBytes: sizeBytes() - readdirSync(dir).reduce((sum, name) => sum + statSync(join(dir, name)).size, 0),
 });
 
 it("keeps the newest backups, which can be restored and only their owner can read, and leaves other files alone", async () => {
 	const at = await snapshots();
 	const others = ["dc1-s1-2-19700101T000000Z.snap", "dc1-s1-mine.snap"];
-	for (const name of [...others, ".dc1-s1-partial"]) await writeFile(join(folder, name), "");
-	const backups = backupFolder(folder, "dc1-s1");
+	for (const name of [...others, ".dc1-s1-partial"]) await writeFile(join(dir, name), "");
+	const backups = backupDir(dir, "dc1-s1");
 	for (const hour of [1, 2]) await backups.add(at(hour), 2);
 	const { path } = await backups.add(at(3), 2);
-	expect(await readdir(folder)).toEqual(["dc1-s1-19700101T020000Z.snap", basename(path), ...others]);
+	expect(await readdir(dir)).toEqual(["dc1-s1-19700101T020000Z.snap", basename(path), ...others]);
 	expect(statSync(path).mode & 0o777).toBe(0o600);
 	expect(summarizeSnapshot(await snapshotContent(createReadStream(path))).Keys).toBe(1);
 });
@@ -51,8 +51,8 @@ it("keeps the newest backups, which can be restored and only their owner can rea
 it("removes old backups when space is short, but never the newest, and then fails without leaving a file", async () => {
 	const at = await snapshots();
 	let sizeBytes = 10 * valueBytes;
-	const backups = backupFolder(
-		folder,
+	const backups = backupDir(
+		dir,
 		"s1",
 		diskOf(() => sizeBytes),
 	);
@@ -63,17 +63,17 @@ it("removes old backups when space is short, but never the newest, and then fail
 	expect(kept.at(-1)?.timeMs).toBe(8 * 3_600_000);
 	sizeBytes = 2 * valueBytes;
 	await expect(backups.add(at(9), 24)).rejects.toMatchObject({ code: "BACKUP_NO_SPACE" });
-	expect(await readdir(folder)).toContain("s1-19700101T080000Z.snap");
-	expect((await readdir(folder)).filter((name) => !/^s1-19700101T0[1-8]/.test(name))).toEqual([]);
+	expect(await readdir(dir)).toContain("s1-19700101T080000Z.snap");
+	expect((await readdir(dir)).filter((name) => !/^s1-19700101T0[1-8]/.test(name))).toEqual([]);
 });
 
 it("does not count a file that cannot be read back", async () => {
 	const snapshot = (await snapshots())(1);
-	const backups = backupFolder(folder, "s1");
+	const backups = backupDir(dir, "s1");
 	await expect(
 		backups.add({ ...snapshot, state: [...snapshot.state].slice(0, 1).map((piece) => piece.subarray(0, 9)) }, 1),
 	).rejects.toThrow("cannot be read back");
-	expect(await readdir(folder)).toEqual([]);
+	expect(await readdir(dir)).toEqual([]);
 	const { path } = await backups.add((await snapshots())(1), 1);
 	const bytes = await readFile(path);
 	const sum = { sizeBytes: (await decodeArchive([bytes])).state.length, sha256: "other" };

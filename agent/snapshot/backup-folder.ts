@@ -22,7 +22,7 @@ export interface DiskSpace {
 }
 
 /** The backups of one server. Other files in the folder are never touched, so several servers can share it. */
-export interface BackupFolder {
+export interface BackupDirectory {
 	/** Returns the backups, the oldest first. */
 	list(): Promise<readonly Backup[]>;
 	/**
@@ -33,19 +33,19 @@ export interface BackupFolder {
 }
 
 /** `owner` is the beginning of the files' names. */
-export function backupFolder(folder: string, owner: string, spaceOf = diskSpace): BackupFolder {
+export function backupDir(dir: string, owner: string, spaceOf = diskSpace): BackupDirectory {
 	const prefix = `${owner.replaceAll(/[^\w.-]/g, "_")}-`;
 
 	async function list(): Promise<readonly Backup[]> {
-		return (await nodeDisk.list(folder)).flatMap((name) => {
+		return (await nodeDisk.list(dir)).flatMap((name) => {
 			const timeMs = name.startsWith(prefix) ? timeOf(name.slice(prefix.length)) : Number.NaN;
-			return Number.isNaN(timeMs) ? [] : [{ path: join(folder, name), timeMs }];
+			return Number.isNaN(timeMs) ? [] : [{ path: join(dir, name), timeMs }];
 		});
 	}
 
 	/** Fails with `BACKUP_NO_SPACE` unless the disk has room for these bytes and the part that stays free. */
 	async function makeRoom(wantedBytes: number): Promise<void> {
-		const { freeBytes, sizeBytes } = await spaceOf(folder);
+		const { freeBytes, sizeBytes } = await spaceOf(dir);
 		const keptBytes = Math.min(sizeBytes / 2, freeBytesMax);
 		let lackingBytes = wantedBytes + keptBytes - freeBytes;
 		const expendable: string[] = [];
@@ -57,7 +57,7 @@ export function backupFolder(folder: string, owner: string, spaceOf = diskSpace)
 		if (lackingBytes > 0)
 			throw new DiscoError(
 				"BACKUP_NO_SPACE",
-				`the disk of ${folder} is nearly full, and backups leave ${Math.ceil(keptBytes / 1024 ** 2)} MiB free; make room, or set backup.path`,
+				`the disk of ${dir} is nearly full, and backups leave ${Math.ceil(keptBytes / 1024 ** 2)} MiB free; make room, or set backup.path`,
 			);
 		for (const path of expendable) await nodeDisk.remove(path);
 	}
@@ -80,10 +80,10 @@ export function backupFolder(folder: string, owner: string, spaceOf = diskSpace)
 		list,
 		async add(snapshot, retain) {
 			const timeMs = Math.floor(snapshot.head.nowMs / 1000) * 1000;
-			const path = join(folder, `${prefix}${new Date(timeMs).toISOString().replaceAll(/[-:]|\.000/g, "")}.snap`);
-			const partial = { path: join(folder, `.${prefix}partial`), scratch: join(folder, `.${prefix}scratch`) };
+			const path = join(dir, `${prefix}${new Date(timeMs).toISOString().replaceAll(/[-:]|\.000/g, "")}.snap`);
+			const partial = { path: join(dir, `.${prefix}partial`), scratch: join(dir, `.${prefix}scratch`) };
 			const clear = () => Promise.all(Object.values(partial).map((each) => rm(each, { force: true })));
-			await nodeDisk.makeFolder(folder);
+			await nodeDisk.makeDir(dir);
 			// A server that was killed may have left them.
 			await clear();
 			try {
@@ -106,7 +106,7 @@ function timeOf(end: string): number {
 	return pattern.test(end) ? Date.parse(end.replace(pattern, "$1-$2-$3T$4:$5:$6Z")) : Number.NaN;
 }
 
-async function diskSpace(folder: string): Promise<DiskSpace> {
-	const { bavail, blocks, bsize } = await statfs(folder);
+async function diskSpace(dir: string): Promise<DiskSpace> {
+	const { bavail, blocks, bsize } = await statfs(dir);
 	return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
 }

@@ -1,22 +1,22 @@
-import type { AuthorityContent, AuthorityRecord, QueryResult } from "./records.ts";
+import type { CaContent, CaRecord, QueryResult } from "./records.ts";
 
 /** The certificate authority's only record. It is written once and never changes. */
-export class AuthorityTable {
-	#record: AuthorityRecord | undefined;
+export class CaTable {
+	#record: CaRecord | undefined;
 
-	get(): QueryResult<AuthorityRecord | undefined> {
+	get(): QueryResult<CaRecord | undefined> {
 		return { index: Math.max(this.#record?.modifyIndex ?? 0, 1), value: this.#record };
 	}
 
 	/** Returns false, and changes nothing, if an authority exists. */
-	create(index: number, content: AuthorityContent): boolean {
+	create(index: number, content: CaContent): boolean {
 		if (this.#record !== undefined) return false;
 		this.#record = Object.freeze({ ...content, createIndex: index, modifyIndex: index });
 		return true;
 	}
 
 	/** Restores the record into a new, empty table. */
-	load(record: AuthorityRecord): void {
+	load(record: CaRecord): void {
 		this.#record = Object.freeze(record);
 	}
 }

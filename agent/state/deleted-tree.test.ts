@@ -32,7 +32,7 @@ function filled(): { readonly store: StateStore; readonly slices: (() => void)[]
 	return { store, slices };
 }
 
-const answers = (store: StateStore) => [
+const results = (store: StateStore) => [
 	...["", "a", "app", "app/", "app/1", "app/7", "b/"].map((prefix) => withoutPause(store.kvList(prefix))),
 	...["", "app/"].map((prefix) => withoutPause(store.kvKeys(prefix, "/"))),
 	...["b", "app/0", "app/3", "app/7", "app/1999", "app/none"].map((key) => [store.kvGet(key), store.kvHistory(key)]),
@@ -44,12 +44,12 @@ it("has the same answers and snapshot as a store that deletes one key after anot
 	const other = filled().store;
 	store.kvWrite(9_000, { operation: "delete-tree", prefix: "app/" }, origin);
 	other.txn(9_000, [deleteAll], origin);
-	expect(answers(store)).toEqual(answers(other));
+	expect(results(store)).toEqual(results(other));
 	let count = 0;
 	for (; (store.completeWrite() ?? store.settled()) !== undefined; count++) {
 		for (const slice of slices.splice(0)) slice();
 		await new Promise((resolve) => setImmediate(resolve));
-		expect(answers(store)).toEqual(answers(other));
+		expect(results(store)).toEqual(results(other));
 	}
 	expect(count).toBeGreaterThan(3);
 	expect([...store.snapshot().records]).toEqual([...other.snapshot().records]);

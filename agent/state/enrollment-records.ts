@@ -84,7 +84,7 @@ export interface AdmissionRecord {
 	readonly admittedMs: number;
 	/** When its certificate expires. */
 	readonly expiresMs: number;
-	/** `authorityId` of the key that signed its certificate; absent in data format 3, where a cluster had only one. */
+	/** `caId` of the key that signed its certificate; absent in data format 3, where a cluster had only one. */
 	readonly signerId?: string;
 	/** PEM. Only for servers, and absent in data format 3. */
 	readonly publicKey?: string;

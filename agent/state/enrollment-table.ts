@@ -98,7 +98,7 @@ export class EnrollmentTable {
 
 	snapshot(): readonly EnrollmentSnapshotRecord[] {
 		return [
-			...(this.#record === undefined ? [] : [{ kind: "membership", value: withFormerFields(this.#record) } as const]),
+			...(this.#record === undefined ? [] : [{ kind: "membership", value: withPreviousFields(this.#record) } as const]),
 			...this.tokens().map((value) => ({ kind: "join-token", value }) as const),
 			...this.admissions().map((value) => ({ kind: "admission", value }) as const),
 		];
@@ -122,7 +122,7 @@ function completed(content: FormerEnrollmentContent | EnrollmentContent): Enroll
 	return { authorities: [authority], signer, ...present };
 }
 
-function withFormerFields(record: EnrollmentRecord) {
+function withPreviousFields(record: EnrollmentRecord) {
 	const { certificate, sealedKey } = record.signer;
 	return { ...record, authority: certificate, sealedKey };
 }

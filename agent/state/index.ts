@@ -32,10 +32,10 @@ export { sameContent } from "./freeze.ts";
 export type { KeptEnrollment } from "./kept-enrollment.ts";
 export type { Tombstone } from "./kv/tombstones.ts";
 export type {
-	AuthorityContent,
-	AuthorityRecord,
 	AutopilotContent,
 	AutopilotRecord,
+	CaContent,
+	CaRecord,
 	CatalogUsage,
 	CheckContent,
 	CheckRecord,

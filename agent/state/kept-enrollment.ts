@@ -15,8 +15,8 @@ export interface KeptEnrollment {
  */
 export function withKeptEnrollment(restored: Tables, present: Tables, { accessorId }: KeptEnrollment): Tables {
 	if (present.enrollment.get().value === undefined) return restored;
-	const formerAgents = [...restored.enrollment.admissions(), ...present.enrollment.admissions()];
-	for (const id of formerAgents.flatMap((each) => each.accessorIds)) restored.acl.tokens.unload(id);
+	const previousAgents = [...restored.enrollment.admissions(), ...present.enrollment.admissions()];
+	for (const id of previousAgents.flatMap((each) => each.accessorIds)) restored.acl.tokens.unload(id);
 	const agents = present.enrollment.admissions().filter(({ isRemoved }) => !isRemoved);
 	const kept = [...agents.flatMap((each) => each.accessorIds), ...(accessorId === "" ? [] : [accessorId])];
 	for (const id of kept) {
@@ -24,8 +24,8 @@ export function withKeptEnrollment(restored: Tables, present: Tables, { accessor
 		if (token !== undefined) replaceToken(restored, token);
 	}
 	restored.acl.keepBootstrap(present.acl.bootstrapIndex);
-	const hasAuthority = present.authority.get().value !== undefined;
-	return { ...restored, enrollment: present.enrollment, ...(hasAuthority ? { authority: present.authority } : {}) };
+	const hasCa = present.authority.get().value !== undefined;
+	return { ...restored, enrollment: present.enrollment, ...(hasCa ? { authority: present.authority } : {}) };
 }
 
 function replaceToken({ acl }: Tables, token: AclTokenRecord): void {

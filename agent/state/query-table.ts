@@ -52,10 +52,10 @@ export class QueryTable {
 
 	/** Creates or replaces a query. The caller has checked its session. Fails with `QUERY_INVALID` if another query has the name. */
 	set(index: number, content: PreparedQueryContent): void {
-		const former = this.#record(content.id);
+		const previous = this.#record(content.id);
 		this.#assertNameFree(content);
-		if (former !== undefined) this.#unindex(former);
-		this.#add({ ...content, createIndex: former?.createIndex ?? index, modifyIndex: index });
+		if (previous !== undefined) this.#unindex(previous);
+		this.#add({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index });
 		this.#table.changed(index);
 	}
 

@@ -300,7 +300,7 @@ export interface WithLostServers {
 }
 
 /** The datacenter's certificate authority. The private key must never leave the servers, except in snapshots. */
-export interface AuthorityContent {
+export interface CaContent {
 	/** The cluster's UUID followed by `.consul`. It is the host in the URIs of certificates. */
 	readonly trustDomain: string;
 	/** The certificate in PEM, like the key. */
@@ -308,7 +308,7 @@ export interface AuthorityContent {
 	readonly privateKey: string;
 }
 
-export interface AuthorityRecord extends AuthorityContent, Indexed {}
+export interface CaRecord extends CaContent, Indexed {}
 
 /** Numbers of records in the catalog. */
 export interface CatalogUsage {

@@ -104,7 +104,7 @@ export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 	const coordinates = tables.coordinates.snapshot();
 	const history = tables.history.snapshot();
 	const autopilot = tables.autopilot.get().value;
-	const authority = tables.authority.get().value;
+	const ca = tables.authority.get().value;
 	const acl = tables.acl.snapshot();
 	const timeline = tables.timeline.snapshot();
 	const enrollment = tables.enrollment.snapshot();
@@ -132,7 +132,7 @@ export function snapshotRecords(tables: Tables): Iterable<SnapshotRecord> {
 		for (const value of history.rules) yield { kind: "kv-history-rule", value };
 		for (const value of history.revisions) yield { kind: "kv-revision", value };
 		if (autopilot !== undefined) yield { kind: "autopilot", value: autopilot };
-		if (authority !== undefined) yield { kind: "authority", value: authority };
+		if (ca !== undefined) yield { kind: "authority", value: ca };
 		yield* acl;
 		yield* enrollment;
 	})();

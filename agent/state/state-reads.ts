@@ -4,8 +4,8 @@ import type { AclTables } from "./acl/tables.ts";
 import { catalogUsage } from "./catalog/usage.ts";
 import type { EnrollmentTable } from "./enrollment-table.ts";
 import type {
-	AuthorityRecord,
 	AutopilotRecord,
+	CaRecord,
 	CatalogUsage,
 	CheckRecord,
 	CoordinateRecord,
@@ -222,7 +222,7 @@ export abstract class StateReads {
 		return catalogUsage(this.tables.catalog);
 	}
 
-	authority(watchSet?: WatchSet): QueryResult<AuthorityRecord | undefined> {
+	authority(watchSet?: WatchSet): QueryResult<CaRecord | undefined> {
 		watchSet?.addTable(this.watches, "authority");
 		return this.tables.authority.get();
 	}

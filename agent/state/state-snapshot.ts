@@ -3,8 +3,8 @@ import type { CatalogIndexes, CatalogRecord } from "./catalog/tables.ts";
 import type { EnrollmentSnapshotRecord } from "./enrollment-records.ts";
 import type { Tombstone } from "./kv/tombstones.ts";
 import type {
-	AuthorityRecord,
 	AutopilotRecord,
+	CaRecord,
 	CoordinateRecord,
 	KvHistoryRule,
 	KvRecord,
@@ -42,7 +42,7 @@ export type SnapshotRecord =
 	| { readonly kind: "kv-history-rule"; readonly value: KvHistoryRule }
 	| { readonly kind: "kv-revision"; readonly value: KvRevision }
 	| { readonly kind: "autopilot"; readonly value: AutopilotRecord }
-	| { readonly kind: "authority"; readonly value: AuthorityRecord }
+	| { readonly kind: "authority"; readonly value: CaRecord }
 	| AclSnapshotRecord
 	| EnrollmentSnapshotRecord;
 

@@ -7,8 +7,8 @@ import type { EnrollmentChange } from "./enrollment-records.ts";
 import { type KeptEnrollment, withKeptEnrollment } from "./kept-enrollment.ts";
 import { deletedPerSlice, uncountedPerSlice } from "./kv/table.ts";
 import type {
-	AuthorityContent,
 	AutopilotContent,
+	CaContent,
 	CoordinateRecord,
 	Deregistration,
 	KvHistoryRule,
@@ -273,7 +273,7 @@ export class StateStore extends StateReads {
 	}
 
 	/** Stores the certificate authority. Returns false and keeps the existing one if there is one. */
-	authorityCreate(index: number, content: AuthorityContent): boolean {
+	authorityCreate(index: number, content: CaContent): boolean {
 		const isNew = this.tables.authority.create(index, content);
 		if (isNew) this.watches.changed("table", "authority");
 		return isNew;

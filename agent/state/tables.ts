@@ -1,6 +1,6 @@
 import { AclTables } from "./acl/tables.ts";
 import type { HashSecret } from "./acl/token-table.ts";
-import { AuthorityTable } from "./authority-table.ts";
+import { CaTable } from "./authority-table.ts";
 import { AutopilotTable } from "./autopilot-table.ts";
 import { CatalogReads } from "./catalog/reads.ts";
 import { CatalogTables } from "./catalog/tables.ts";
@@ -28,7 +28,7 @@ export interface Tables {
 	readonly queries: QueryTable;
 	readonly coordinates: CoordinateTable;
 	readonly autopilot: AutopilotTable;
-	readonly authority: AuthorityTable;
+	readonly authority: CaTable;
 	readonly acl: AclTables;
 	readonly timeline: Timeline;
 	readonly enrollment: EnrollmentTable;
@@ -88,7 +88,7 @@ export function newTables(watches: Watches, hashSecret: HashSecret, onSessionEnd
 		queries,
 		coordinates,
 		autopilot: new AutopilotTable(),
-		authority: new AuthorityTable(),
+		authority: new CaTable(),
 		acl: new AclTables(watches, journal, hashSecret),
 		timeline,
 		enrollment: new EnrollmentTable(watches),

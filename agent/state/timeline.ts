@@ -38,7 +38,7 @@ interface Entry {
 	readonly previous: number;
 }
 
-interface ReadParts {
+interface ReadDependencies {
 	/** Returns whether a change may be in the answer. */
 	readonly mayRead: (change: ChangeRecord) => boolean;
 	/** Returns whether a node has an instance of the service that the question names. */
@@ -56,7 +56,7 @@ interface ReadParts {
 export class Timeline {
 	/** The list, oldest first, with gaps. The entry at position p is `#entries[p - #dropped]`. */
 	#entries: (Entry | undefined)[] = [];
-	readonly #answers = new WeakMap<TimelineQuestion, { end: number; readonly answer: TimelineRecord }>();
+	readonly #results = new WeakMap<TimelineQuestion, { end: number; readonly answer: TimelineRecord }>();
 	/** Number of positions that were removed from the beginning of the array. */
 	#dropped = 0;
 	/** Position of the oldest entry, unless it is a gap. */
@@ -117,7 +117,7 @@ export class Timeline {
 	/** Adds the deletion of many keys. `ends` are the first and the last one in byte order. */
 	addDeleted(ends: readonly [string, string], count: number): void {
 		const changes = ends.map((key): Change => ({ kind: "key", key, before: null }));
-		this.add({ ...folderChange(changes), changes: count });
+		this.add({ ...dirChange(changes), changes: count });
 	}
 
 	/** Notes that the current write changed a service or node, or a check that counts for it. */
@@ -154,16 +154,16 @@ export class Timeline {
 	 * Selects changes. A blocking query passes the same question again after each write, and gets the same answer until a new change
 	 * matches.
 	 */
-	read(question: TimelineQuestion, parts: ReadParts): TimelineRecord {
+	read(question: TimelineQuestion, deps: ReadDependencies): TimelineRecord {
 		const end = this.#dropped + this.#entries.length;
-		const matches = matcher(question, parts);
-		const known = this.#answers.get(question);
+		const matches = matcher(question, deps);
+		const known = this.#results.get(question);
 		if (known !== undefined && !this.#hasMatch(known.end, matches)) {
 			known.end = end;
 			return known.answer;
 		}
-		const answer = this.#select(question, matches, parts.complete);
-		this.#answers.set(question, { end, answer });
+		const answer = this.#select(question, matches, deps.complete);
+		this.#results.set(question, { end, answer });
 		return answer;
 	}
 
@@ -179,7 +179,7 @@ export class Timeline {
 	#select(
 		{ before, limit }: TimelineQuestion,
 		matches: (record: ChangeRecord) => boolean,
-		complete: ReadParts["complete"],
+		complete: ReadDependencies["complete"],
 	): TimelineRecord {
 		const changes: ChangeRecord[] = [];
 		let next: string | undefined;
@@ -356,19 +356,19 @@ function withoutImplied(changes: readonly Change[]): readonly Change[] {
 		kind === "check" && (before === undefined || after === undefined) && owners.has(`${node}\0${serviceId}`);
 	const left = owners.size === 0 ? changes : changes.filter((change) => !isImplied(change));
 	if (keys.length <= keysPerWriteMax) return left;
-	return [...left.filter(({ kind }) => kind !== "key"), folderChange(keys)];
+	return [...left.filter(({ kind }) => kind !== "key"), dirChange(keys)];
 }
 
 /** Returns one change for many keys: their common folder, and how many there are. */
-function folderChange(changes: readonly Change[]): Change {
+function dirChange(changes: readonly Change[]): Change {
 	let prefix = changes[0]?.key ?? "";
 	for (const { key = "" } of changes) while (!key.startsWith(prefix)) prefix = prefix.slice(0, -1);
-	const folder = prefix.slice(0, prefix.lastIndexOf("/") + 1);
+	const dir = prefix.slice(0, prefix.lastIndexOf("/") + 1);
 	const existed = changes.some(({ before }) => before !== undefined);
 	const exist = changes.some(({ after }) => after !== undefined);
 	return {
 		kind: "key",
-		key: `${folder}*`,
+		key: `${dir}*`,
 		...(existed ? { before: null } : {}),
 		...(exist ? { after: null } : {}),
 		changes: changes.length,
@@ -377,7 +377,7 @@ function folderChange(changes: readonly Change[]): Change {
 
 function matcher(
 	question: TimelineQuestion,
-	{ hosts, mayRead }: Pick<ReadParts, "hosts" | "mayRead">,
+	{ hosts, mayRead }: Pick<ReadDependencies, "hosts" | "mayRead">,
 ): (record: ChangeRecord) => boolean {
 	const { sinceMs = 0, service, node, key, session, kinds, search = "" } = question;
 	const hidesBookkeeping = !asksForBookkeeping(question);
@@ -397,7 +397,7 @@ function matcher(
 	};
 }
 
-function concernsService(record: ChangeRecord, serviceName: string, hosts: ReadParts["hosts"]): boolean {
+function concernsService(record: ChangeRecord, serviceName: string, hosts: ReadDependencies["hosts"]): boolean {
 	if (record.serviceName !== undefined) return isNamed(record.serviceName, serviceName);
 	return (record.kind === "check" || record.kind === "node") && hosts(record.node ?? "");
 }

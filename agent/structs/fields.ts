@@ -110,13 +110,13 @@ type ShownNames<Table extends Fields> = {
 }[keyof Table];
 
 /** Returns the table. It does not compile if the type that clients have for this answer (`lib/api`) has other fields. */
-export function shownAs<Answer>() {
+export function shownAs<Response>() {
 	return <Table extends Fields>(
 		table: Table & {
-			readonly [Name in Exclude<ShownNames<Table>, keyof Answer> as `${Name} is not in the clients' type`]: never;
+			readonly [Name in Exclude<ShownNames<Table>, keyof Response> as `${Name} is not in the clients' type`]: never;
 		} & {
 			readonly [Name in Exclude<
-				keyof Answer & string,
+				keyof Response & string,
 				ShownNames<Table>
 			> as `${Name} is only in the clients' type`]: never;
 		},

@@ -34,13 +34,13 @@ export interface FollowOptions {
 export async function followWatch(options: FollowOptions): Promise<void> {
 	const { client, definition, clock, random, signal } = options;
 	let last: string | undefined;
-	const answers = watch((query) => readWatched(client, definition, { ...options.read, ...query }), {
+	const responses = watch((query) => readWatched(client, definition, { ...options.read, ...query }), {
 		clock,
 		random,
 		signal,
 		onError: (failure) => options.onError(failure, last !== undefined),
 	});
-	for await (const { value, index } of answers) {
+	for await (const { value, index } of responses) {
 		const json = watchJson(value);
 		// The index also grows with changes of other data, so a new index can come with the same result.
 		if (json === last) continue;

@@ -12,12 +12,12 @@ export async function readWatched(
 	const options = filter === undefined ? given : { ...given, filter };
 	switch (definition.type) {
 		case "key": {
-			const answer = await client.kv.get(definition.key, options);
-			return { ...answer, value: answer.value === undefined ? null : entryFields(answer.value) };
+			const response = await client.kv.get(definition.key, options);
+			return { ...response, value: response.value === undefined ? null : entryFields(response.value) };
 		}
 		case "keyprefix": {
-			const answer = await client.kv.list(definition.prefix, options);
-			return { ...answer, value: answer.value.length === 0 ? null : answer.value.map(entryFields) };
+			const response = await client.kv.list(definition.prefix, options);
+			return { ...response, value: response.value.length === 0 ? null : response.value.map(entryFields) };
 		}
 		case "services":
 			return client.catalog.services(options);

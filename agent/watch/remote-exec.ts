@@ -127,11 +127,11 @@ async function runCommand(
 	onOutput: (piece: Buffer) => Promise<void>,
 ): Promise<number> {
 	const script = job.Script ?? "";
-	const folder = script === "" ? undefined : await mkdtemp(join(tmpdir(), "disco-exec-"));
+	const dir = script === "" ? undefined : await mkdtemp(join(tmpdir(), "disco-exec-"));
 	try {
 		let words: readonly string[] = job.Args ?? [];
-		if (folder !== undefined) {
-			words = [join(folder, "script")];
+		if (dir !== undefined) {
+			words = [join(dir, "script")];
 			await writeFile(words[0] as string, Buffer.from(script, "base64"), { mode: 0o700 });
 		} else if (words.length === 0) words = ["/bin/sh", "-c", job.Command ?? ""];
 		const [program = "", ...args] = words;
@@ -158,6 +158,6 @@ async function runCommand(
 		signal.removeEventListener("abort", end);
 		return code ?? exitCodeNotStarted;
 	} finally {
-		if (folder !== undefined) await rm(folder, { recursive: true, force: true });
+		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
 	}
 }

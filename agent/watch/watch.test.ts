@@ -19,8 +19,8 @@ afterEach(() => {
 	for (const close of closers.splice(0)) close();
 });
 
-async function serve(answer: (request: IncomingMessage, response: ServerResponse) => void): Promise<string> {
-	const server = createServer(answer);
+async function serve(response: (request: IncomingMessage, response: ServerResponse) => void): Promise<string> {
+	const server = createServer(response);
 	server.listen(0, "127.45.0.1");
 	await once(server, "listening");
 	closers.push(() => {

@@ -15,10 +15,10 @@ export interface Contender {
 const node = (program: string, ...args: string[]) => background(process.execPath, [`dist/${program}.js`, ...args]);
 
 /** The programs of the image disco-edge, with its version of HAProxy. `certificates` is a folder with site.pem. */
-export function startDisco(folder: string, certificates: string): Contender {
-	const agent = ["-server", "-bootstrap", `-data-dir=${folder}/agent`, "-bind=127.0.0.1"];
+export function startDisco(dir: string, certificates: string): Contender {
+	const agent = ["-server", "-bootstrap", `-data-dir=${dir}/agent`, "-bind=127.0.0.1"];
 	const balancer = [
-		`-data-dir=${folder}/balancer`,
+		`-data-dir=${dir}/balancer`,
 		`-program=${programPath("haproxy-3.2")}`,
 		"-http-port=8080",
 		"-https-port=8443",
@@ -36,9 +36,9 @@ export function startDisco(folder: string, certificates: string): Contender {
 	};
 }
 
-export function startTraefik(folder: string, certificates: string): Contender {
+export function startTraefik(dir: string, certificates: string): Contender {
 	const pem = join(certificates, "site.pem");
-	const file = join(folder, "traefik.yaml");
+	const file = join(dir, "traefik.yaml");
 	const dynamic = {
 		tls: { certificates: [{ certFile: pem, keyFile: pem }] },
 		http: { middlewares: { again: { retry: { attempts: 4, initialInterval: "100ms" } } } },
@@ -60,15 +60,15 @@ export function startTraefik(folder: string, certificates: string): Contender {
 }
 
 /** Caddy does not follow Docker, so it gets the address of one container. */
-export function startCaddy(folder: string, certificates: string, host: string, upstream: string): Contender {
+export function startCaddy(dir: string, certificates: string, host: string, upstream: string): Contender {
 	const pem = join(certificates, "site.pem");
-	const file = join(folder, "Caddyfile");
+	const file = join(dir, "Caddyfile");
 	const proxy = `\treverse_proxy ${upstream}\n`;
 	writeFileSync(
 		file,
 		`{\n\tadmin off\n\tauto_https off\n\tocsp_stapling off\n}\nhttp://${host}:7080 {\n${proxy}}\nhttps://${host}:7443 {\n\ttls ${pem} ${pem}\n${proxy}}\n`,
 	);
-	const env = { XDG_DATA_HOME: folder, XDG_CONFIG_HOME: folder };
+	const env = { XDG_DATA_HOME: dir, XDG_CONFIG_HOME: dir };
 	return {
 		name: "Caddy",
 		httpPort: 7080,

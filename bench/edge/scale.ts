@@ -9,9 +9,9 @@ import { Agent, get } from "node:http";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { createClient } from "../../client/index.ts";
-import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import { freePort } from "../../test/agent/support.ts";
-import { newFolder, send, startApplication } from "../../test/routes/support.ts";
+import { newDir, send, startApplication } from "../../test/routes/support.ts";
 import { newHost } from "../../test/support/addresses.ts";
 import { type Background, background, whileRunning } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
@@ -36,10 +36,10 @@ interface Prepared {
 }
 
 const host = newHost();
-const folder = newFolder();
-const certificates = join(folder.path, "certificates");
+const dir = newDir();
+const certificates = join(dir.path, "certificates");
 const validity = { days: 30, nowMs: Date.now() };
-const authority = createAuthority({ commonName: "Benchmark" }, validity);
+const ca = createCa({ commonName: "Benchmark" }, validity);
 const { Address, Port, close } = await startApplication(host, "app");
 const client = createClient({ address: `${host}:8500` });
 const connections = new Agent({ keepAlive: true });
@@ -61,7 +61,7 @@ try {
 	await stopAll();
 	client.close();
 	await close();
-	folder.remove();
+	dir.remove();
 }
 
 async function stopAll(): Promise<void> {
@@ -80,7 +80,7 @@ function writePairs(count: number): void {
 	for (const number of upTo(count)) {
 		const { publicKey, privateKey } = createKeyPair();
 		const subject = { commonName: nameOf(number), dnsNames: [nameOf(number)] };
-		writeFileSync(pairOf(number), signCertificate(authority, { publicKey, subject, ...validity }) + privateKey);
+		writeFileSync(pairOf(number), signCertificate(ca, { publicKey, subject, ...validity }) + privateKey);
 	}
 }
 
@@ -93,7 +93,7 @@ async function forAll(numbers: readonly number[], work: (number: number) => Prom
 }
 
 async function prepareDisco(count: number, isSecure: boolean): Promise<Prepared> {
-	const data = mkdtempSync(join(folder.path, "disco-"));
+	const data = mkdtempSync(join(dir.path, "disco-"));
 	const words = ["-server", "-bootstrap", `-data-dir=${data}/agent`, `-bind=${host}`, `-client=${host}`];
 	const agent = run("node-shipped", ["dist/disco.js", "agent", ...words]);
 	await whileRunning([agent], "a leader", async () => (await client.catalog.nodes()).value.length > 0);
@@ -118,8 +118,8 @@ async function prepareDisco(count: number, isSecure: boolean): Promise<Prepared>
 }
 
 function prepareTraefik(count: number, isSecure: boolean): Prepared {
-	const file = join(mkdtempSync(join(folder.path, "traefik-")), "routes.yaml");
-	const staged = join(folder.path, "routes.yaml");
+	const file = join(mkdtempSync(join(dir.path, "traefik-")), "routes.yaml");
+	const staged = join(dir.path, "routes.yaml");
 	const pairs = upTo(count + additions).map((number) => ({ certFile: pairOf(number), keyFile: pairOf(number) }));
 	const adding = (last: number) => {
 		const each = (value: (number: number) => object) =>
@@ -151,7 +151,7 @@ function prepareTraefik(count: number, isSecure: boolean): Prepared {
 /** Asks until the route answers with 200. */
 async function answered(contender: Contender, number: number, isSecure: boolean): Promise<void> {
 	const secure = async () =>
-		(await send({ host, ...contender }, `https://${nameOf(number)}/`, { ca: authority.certificate })).status;
+		(await send({ host, ...contender }, `https://${nameOf(number)}/`, { ca: ca.certificate })).status;
 	const plain = () =>
 		new Promise((resolve, reject) => {
 			const options = { host, port: contender.httpPort, headers: { host: nameOf(number) }, agent: connections };

@@ -67,7 +67,7 @@ async function startMachine(...images: readonly string[]): Promise<EdgeMachine> 
 	engines.push(engine);
 
 	await succeed("sh", ["-ec", `docker save ${images.join(" ")} | ${engine.inside.join(" ")} docker load`], slow);
-	return edgeMachine(engine.inside, join(engine.folder, "docker.sock"));
+	return edgeMachine(engine.inside, join(engine.dir, "docker.sock"));
 }
 
 async function stopEngine({ inside: [program, ...args], stop }: DockerEngine): Promise<void> {

@@ -75,7 +75,7 @@ export function runLoad(name: LoadName, target: Target): Promise<LoadResult> {
 }
 
 async function wrk(target: Target, connections: number, text: string, header: string): Promise<LoadResult> {
-	return inFolder("load.lua", text, async (file) => {
+	return inDir("load.lua", text, async (file) => {
 		const length = [`-c${connections}`, `-d${target.seconds}s`, "--timeout", "20s"];
 		const { stdout } = await run("wrk", ["-t1", ...length, "-H", header, "-s", file, `http://${target.host}:8500/`]);
 		const refused = numberIn(stdout, /refused (\d+)/);
@@ -85,7 +85,7 @@ async function wrk(target: Target, connections: number, text: string, header: st
 
 async function dnsperf({ host, seconds }: Target, more: readonly string[]): Promise<LoadResult> {
 	const questions = Array.from({ length: 5_000 }, (_, at) => `s${at}.service.consul A\n`).join("");
-	return inFolder("questions", questions, async (file) => {
+	return inDir("questions", questions, async (file) => {
 		const length = ["-l", String(seconds), "-q", "5000", "-t", "1"];
 		const { stdout } = await run("dnsperf", ["-s", host, "-p", "8600", "-d", file, ...length, ...more], {
 			maxBuffer: 1024 ** 3,
@@ -95,13 +95,13 @@ async function dnsperf({ host, seconds }: Target, more: readonly string[]): Prom
 	});
 }
 
-async function inFolder<Value>(name: string, text: string, use: (file: string) => Promise<Value>): Promise<Value> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-overload-"));
+async function inDir<Value>(name: string, text: string, use: (file: string) => Promise<Value>): Promise<Value> {
+	const dir = mkdtempSync(join(tmpdir(), "bench-overload-"));
 	try {
-		writeFileSync(join(folder, name), text);
-		return await use(join(folder, name));
+		writeFileSync(join(dir, name), text);
+		return await use(join(dir, name));
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }
 

@@ -8,11 +8,11 @@ import { inTurns, type Row, type Sample, type Stage, shortTimeFactor } from "./r
 /** Measures one agent with a load of this many seconds. */
 type Measure = (agent: Agent, seconds: number) => Promise<Sample>;
 
-interface AnswerRow extends Row {
+interface ResponseRow extends Row {
 	readonly measure: Measure;
 }
 
-function rate(name: string, label: string, perSecond: (host: string, seconds: number) => Promise<number>): AnswerRow {
+function rate(name: string, label: string, perSecond: (host: string, seconds: number) => Promise<number>): ResponseRow {
 	return {
 		...{ name, label, unit: "per second", durationS: 15 },
 		async measure({ host, process: { pid } }, seconds) {
@@ -26,7 +26,7 @@ function rate(name: string, label: string, perSecond: (host: string, seconds: nu
 const connections = [1, 16, 64] as const;
 const plural = (count: number) => `${count} connection${count === 1 ? "" : "s"}`;
 
-function woken(count: number): AnswerRow {
+function woken(count: number): ResponseRow {
 	return {
 		name: `wake-${count}`,
 		label: `a PUT wakes ${count.toLocaleString("en-US")} blocking queries, until the last one`,
@@ -39,7 +39,7 @@ function woken(count: number): AnswerRow {
 	};
 }
 
-const rows: readonly AnswerRow[] = [
+const rows: readonly ResponseRow[] = [
 	...connections.map((count) =>
 		rate(`kv-get-${count}`, `GET of a key of 1 KB, ${plural(count)}`, (host, seconds) =>
 			getsPerSecond(host, "/v1/kv/bench-1k", seconds, { connections: count }),
@@ -69,7 +69,7 @@ const rows: readonly AnswerRow[] = [
 ];
 
 /** Answers of one server with a data folder. */
-export const answers: Stage = {
+export const responses: Stage = {
 	rows,
 	pinned: true,
 	async measure(wanted, run) {

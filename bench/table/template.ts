@@ -105,10 +105,10 @@ export const template: Stage = {
 };
 
 async function measureTrial(trial: Trial, wanted: readonly Row[], agent: Agent, run: Run): Promise<void> {
-	const folder = mkdtempSync(join(tmpdir(), "bench-template-"));
+	const dir = mkdtempSync(join(tmpdir(), "bench-template-"));
 	try {
 		const { text, lines } = sources[trial.source];
-		const files = { source: join(folder, "t.ctmpl"), destination: join(folder, "out"), lines };
+		const files = { source: join(dir, "t.ctmpl"), destination: join(dir, "out"), lines };
 		writeFileSync(files.source, text);
 		let measured: Promise<Figures<Samples>> | undefined;
 		for (const row of trial.rows.filter((each) => wanted.includes(each))) {
@@ -123,7 +123,7 @@ async function measureTrial(trial: Trial, wanted: readonly Row[], agent: Agent, 
 			});
 		}
 	} finally {
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }
 

@@ -45,7 +45,7 @@ async function startDisco(sites: readonly Site[], directory: string): Promise<Ru
 		host,
 		httpPort: port,
 		agent: agent.address,
-		dataFolder: join(directory, "data"),
+		dataDir: join(directory, "data"),
 		args,
 	});
 	return { programs: [balancer, agent], client: agent.client };

@@ -5,7 +5,7 @@
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { newFolder, register, send, startBalancer } from "../../test/routes/support.ts";
+import { newDir, register, send, startBalancer } from "../../test/routes/support.ts";
 import { discoWords, startDevAgent } from "../../test/support/dev-agents.ts";
 import { type Background, background, eventually, succeed } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
@@ -17,7 +17,7 @@ const rounds = 7;
 const requests = 15_000;
 const route = "http://shop.test/";
 const haproxy = programPath("haproxy-3.2");
-const directory = newFolder();
+const directory = newDir();
 const running: Pick<Background, "stop">[] = [];
 
 try {
@@ -48,16 +48,16 @@ async function renderConfiguration(): Promise<string> {
 	for (const id of ["a", "b", "c"])
 		await register(agent.client, `shop/${id}`, { Address: host, Port: 8000 }, { route });
 
-	const dataFolder = join(directory.path, "data");
+	const dataDir = join(directory.path, "data");
 	const balancer = await startBalancer({
 		host,
 		httpPort: 8080,
 		agent: agent.address,
-		dataFolder,
+		dataDir,
 		args: [`-program=${haproxy}`],
 	});
 	await balancer.until(route, 200).finally(() => balancer.stop());
-	return readFileSync(join(dataFolder, "run/haproxy.cfg"), "utf8");
+	return readFileSync(join(dataDir, "run/haproxy.cfg"), "utf8");
 }
 
 /** Returns a function that sends the requests of one round, and returns HAProxy's CPU time for them. */

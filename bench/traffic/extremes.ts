@@ -8,7 +8,7 @@ import { loadavg } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { faults } from "../../test/routes/faulty-replica.ts";
-import { newFolder, register, startBalancer } from "../../test/routes/support.ts";
+import { newDir, register, startBalancer } from "../../test/routes/support.ts";
 import { discoWords, startDevAgent } from "../../test/support/dev-agents.ts";
 import { eventually } from "../../test/support/programs.ts";
 import { programPath } from "../../test/support/tools.ts";
@@ -19,13 +19,13 @@ const routeCount = 1_000;
 const observeMs = 30_000;
 const patienceMs = 120_000;
 
-const directory = newFolder();
+const directory = newDir();
 const agent = await startDevAgent(discoWords, host);
 const balancer = await startBalancer({
 	host,
 	httpPort: port,
 	agent: agent.address,
-	dataFolder: join(directory.path, "data"),
+	dataDir: join(directory.path, "data"),
 	args: [`-program=${programPath("haproxy-3.2")}`],
 });
 const busy = await startSite({ title: "busy", perSecond: 300 }, 0);

@@ -7,7 +7,7 @@
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Client } from "../../client/index.ts";
-import { newFolder } from "../../test/routes/support.ts";
+import { newDir } from "../../test/routes/support.ts";
 import { eventually } from "../../test/support/programs.ts";
 import { contenders, port, type Running } from "./contenders.ts";
 import { openWebSockets, type Site, scenarios, sendLoad, startSite, type Visit, visit } from "./scenarios.ts";
@@ -19,7 +19,7 @@ for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys
 	const start = contenders[name];
 	if (start === undefined) throw new Error(`unknown balancer ${name}; give ${Object.keys(contenders).join(", ")}`);
 
-	const directory = newFolder();
+	const directory = newDir();
 	const sites = await Promise.all(scenarios.map(startSite));
 	const running = await start(sites, directory.path);
 	try {

@@ -127,7 +127,12 @@ export async function whileCatalogChanges<Result>(target: Target, work: () => Pr
 const connections = new Agent({ keepAlive: true, timeout: 10_000 });
 
 /** Sends a request on a kept connection, and returns the parsed answer. Fails if the status is not 200. */
-export function call<Answer>({ host, token }: Target, method: string, path: string, body?: unknown): Promise<Answer> {
+export function call<Response>(
+	{ host, token }: Target,
+	method: string,
+	path: string,
+	body?: unknown,
+): Promise<Response> {
 	return new Promise((resolve, reject) => {
 		const options = { host, port: 8500, method, path, agent: connections, headers: { "X-Consul-Token": token } };
 		const outgoing = request(options, (response) => {
@@ -136,7 +141,7 @@ export function call<Answer>({ host, token }: Target, method: string, path: stri
 				text += chunk;
 			});
 			response.on("error", reject).on("end", () => {
-				if (response.statusCode === 200) resolve(JSON.parse(text) as Answer);
+				if (response.statusCode === 200) resolve(JSON.parse(text) as Response);
 				else reject(new Error(`${method} ${host}${path}: ${response.statusCode} ${text}`));
 			});
 		});

@@ -29,32 +29,32 @@ export async function startServer(name: Agent["name"]): Promise<SetUp> {
 export async function startSecureCluster(name: Agent["name"]): Promise<SetUp> {
 	const first = name === "disco" ? 11 : 21;
 	const [serverHost, host] = [`127.31.4.${first}`, `127.31.4.${first + 1}`];
-	const folder = mkdtempSync(join(tmpdir(), `bench-secure-${name}-`));
+	const dir = mkdtempSync(join(tmpdir(), `bench-secure-${name}-`));
 	const [program = "", ...before] = name === "disco" ? [process.execPath, resolve("dist/disco.js")] : ["consul"];
 	// The profile that `cluster init` writes must not replace the user's own.
-	const options = { cwd: folder, env: { ...process.env, HOME: folder, XDG_CONFIG_HOME: "" } };
+	const options = { cwd: dir, env: { ...process.env, HOME: dir, XDG_CONFIG_HOME: "" } };
 	const processes: ChildProcess[] = [];
 	const machines: Machines = {
-		folder,
+		dir,
 		serverHost,
 		run: async (...words) => (await promisify(execFile)(program, [...before, ...words], options)).stdout,
 		start(node, ...words) {
 			const address = node === "server" ? serverHost : host;
-			const own = [`-node=${node}`, `-data-dir=${join(folder, node)}`, `-bind=${address}`, `-client=${address}`];
-			const log = openSync(join(folder, `${node}.log`), "w");
+			const own = [`-node=${node}`, `-data-dir=${join(dir, node)}`, `-bind=${address}`, `-client=${address}`];
+			const log = openSync(join(dir, `${node}.log`), "w");
 			const args = [...before, ...words, ...own, "-log-level=error"];
 			processes.push(spawn(program, args, { ...options, stdio: ["ignore", log, log] }));
 		},
 	};
 	try {
 		const managementToken = await (name === "disco" ? startDisco : startConsul)(machines);
-		await until(`the client agent of ${name} is in the catalog; its log is in ${folder}`, async () => {
+		await until(`the client agent of ${name} is in the catalog; its log is in ${dir}`, async () => {
 			const { status, text } = await exchange(host, "GET", `/v1/catalog/node/client?token=${managementToken}`);
 			return status === 200 && text.includes(host);
 		});
 		const close = async () => {
 			await Promise.all(processes.map(kill));
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		};
 		return { host, serverHost, managementToken, processes, close };
 	} catch (error) {
@@ -64,7 +64,7 @@ export async function startSecureCluster(name: Agent["name"]): Promise<SetUp> {
 }
 
 interface Machines {
-	readonly folder: string;
+	readonly dir: string;
 	readonly serverHost: string;
 	/** Runs a command of the program, and returns its output. */
 	run(...words: readonly string[]): Promise<string>;
@@ -73,11 +73,11 @@ interface Machines {
 
 /** Returns the management token. */
 async function startDisco(machines: Machines): Promise<string> {
-	const { folder } = machines;
+	const { dir } = machines;
 	machines.start("server", "cluster", "init");
 	let token = "";
-	await until(`disco cluster init writes the profile; its log is in ${folder}`, async () => {
-		({ token } = JSON.parse(readFileSync(join(folder, ".config/disco/profile.json"), "utf8")) as { token: string });
+	await until(`disco cluster init writes the profile; its log is in ${dir}`, async () => {
+		({ token } = JSON.parse(readFileSync(join(dir, ".config/disco/profile.json"), "utf8")) as { token: string });
 		return true;
 	});
 	const line = await machines.run("cluster", "token", "create", "client");
@@ -107,7 +107,7 @@ async function startConsul(machines: Machines): Promise<string> {
 			tls: { internal_rpc: { ...files, verify_incoming: true, verify_outgoing: true, verify_server_hostname: true } },
 			acl: { enabled: true, default_policy: "deny", tokens: { initial_management: token, agent: token } },
 		};
-		writeFileSync(join(machines.folder, `${node}.json`), JSON.stringify(settings));
+		writeFileSync(join(machines.dir, `${node}.json`), JSON.stringify(settings));
 		machines.start(node, "agent", `-config-file=${node}.json`);
 	}
 	return token;

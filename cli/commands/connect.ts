@@ -161,7 +161,7 @@ async function follow(options: {
 	const { client, route, balancer, io, signal } = options;
 	const { name, tag, datacenter, text } = route.service;
 	const refusals = createRefusals();
-	const answers = watch(
+	const responses = watch(
 		(query) =>
 			client.health.service(name, {
 				...query,
@@ -184,7 +184,7 @@ async function follow(options: {
 		},
 	);
 	let listening = false;
-	for await (const { value } of answers) {
+	for await (const { value } of responses) {
 		refusals.answered(text);
 		balancer.update(targetsOf(value));
 		if (!listening) await options.onFirst();

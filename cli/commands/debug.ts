@@ -122,8 +122,12 @@ async function followLog(client: Client, durationMs: number): Promise<Uint8Array
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
 	try {
-		const answer = await client.stream({ path: "/v1/agent/monitor", query: { loglevel: "debug" }, signal: end.signal });
-		for await (const chunk of answer.body) {
+		const response = await client.stream({
+			path: "/v1/agent/monitor",
+			query: { loglevel: "debug" },
+			signal: end.signal,
+		});
+		for await (const chunk of response.body) {
 			sizeBytes += chunk.length;
 			if (sizeBytes <= logBytesMax) chunks.push(chunk);
 		}

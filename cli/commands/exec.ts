@@ -50,12 +50,12 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 		return withClient(values, io, async (client) => {
 			const prefix = values.prefix ?? "_rexec";
 			const session = await client.session.create({ Name: "disco exec", TTL: sessionTtl, Behavior: "delete" });
-			const folder = `${prefix}/${session}/`;
+			const dir = `${prefix}/${session}/`;
 			const renewing = setInterval(() => void client.session.renew(session).catch(() => undefined), renewMs);
 			const signals = untilSignals();
 			try {
 				tell(`Session ${session} owns the job`);
-				await client.kv.put(`${folder}job`, JSON.stringify(job), { acquire: session });
+				await client.kv.put(`${dir}job`, JSON.stringify(job), { acquire: session });
 				await sleep(values["wait-repl"] ?? 200);
 				const announcement: ExecAnnouncement = { Prefix: prefix, Session: session };
 				await client.event.fire(execEvent, {
@@ -65,13 +65,11 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 					tag,
 				});
 				tell("The agents are notified");
-				return await gather(client, folder, { waitMs, signal: signals.signal, io, tell });
+				return await gather(client, dir, { waitMs, signal: signals.signal, io, tell });
 			} finally {
 				signals.release();
 				clearInterval(renewing);
-				await client.kv
-					.delete(folder, { recurse: true })
-					.catch((error: unknown) => io.stderr(`${errorMessage(error)}\n`));
+				await client.kv.delete(dir, { recurse: true }).catch((error: unknown) => io.stderr(`${errorMessage(error)}\n`));
 				await client.session.destroy(session).catch(() => undefined);
 			}
 		});
@@ -81,7 +79,7 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 /** Prints the agents' output until none has arrived for a while. */
 async function gather(
 	client: Client,
-	folder: string,
+	dir: string,
 	parts: {
 		readonly waitMs: number;
 		readonly signal: AbortSignal;
@@ -96,10 +94,10 @@ async function gather(
 	let quietSince = performance.now();
 	while (!signal.aborted) {
 		const askedAt = performance.now();
-		for (const pair of (await client.kv.list(folder)).value) {
+		for (const pair of (await client.kv.list(dir)).value) {
 			if (seen.has(pair.Key)) continue;
 			seen.add(pair.Key);
-			const [node = "", kind] = pair.Key.slice(folder.length).split("/");
+			const [node = "", kind] = pair.Key.slice(dir.length).split("/");
 			if (kind === undefined) continue;
 			quietSince = performance.now();
 			if (kind === "ack") {

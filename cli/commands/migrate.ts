@@ -166,22 +166,22 @@ async function losses(
 	{ from, to }: { readonly from: Side; readonly to: Side },
 ): Promise<{ readonly leftOut: LeftOut; readonly unusable: readonly Unusable[] }> {
 	const isForConsul = !from.isConsul && to.isConsul;
-	const answer = await client.snapshot.save({ stale: true, ...(isForConsul ? { format: "consul" } : {}) });
+	const response = await client.snapshot.save({ stale: true, ...(isForConsul ? { format: "consul" } : {}) });
 	const pieces: Buffer[] = [];
-	for await (const piece of answer.body) pieces.push(piece);
-	const named = answer.headers["x-disco-left-out"];
+	for await (const piece of response.body) pieces.push(piece);
+	const named = response.headers["x-disco-left-out"];
 	if (typeof named === "string" || to.isConsul) {
 		const counts = typeof named === "string" ? named.split(",").map((each) => each.split("=")) : [];
 		return { leftOut: new Map(counts.map(([kind = "", count]) => [kind, Number(count)])), unusable: [] };
 	}
-	const folder = await mkdtemp(join(tmpdir(), "disco-migrate-"));
+	const dir = await mkdtemp(join(tmpdir(), "disco-migrate-"));
 	try {
-		const file = join(folder, "state.snap");
+		const file = join(dir, "state.snap");
 		await writeFile(file, Buffer.concat(pieces), { mode: 0o600 });
 		const { state } = await readSnapshot(file);
 		return { leftOut: leftOutOf(state), unusable: unusableOf(state) };
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	}
 }
 

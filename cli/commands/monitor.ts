@@ -31,12 +31,12 @@ export const monitor = simpleCommand({
 			const signals = untilSignals();
 			try {
 				const query = { loglevel: level, logjson: values["log-json"] };
-				const answer = await client.stream({ path, query, signal: signals.signal });
-				for await (const chunk of answer.body) {
-					if (answer.status !== 200) {
-						answer.cancel();
-						const what = `the agent at ${client.address} answered ${answer.status} to GET ${path}`;
-						throw new HttpStatusError(answer.status, chunk.toString("utf8"), what);
+				const response = await client.stream({ path, query, signal: signals.signal });
+				for await (const chunk of response.body) {
+					if (response.status !== 200) {
+						response.cancel();
+						const what = `the agent at ${client.address} answered ${response.status} to GET ${path}`;
+						throw new HttpStatusError(response.status, chunk.toString("utf8"), what);
 					}
 					io.stdout(chunk);
 				}

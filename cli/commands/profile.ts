@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises";
 import { dirname } from "node:path";
 import { type Client, type Profile, profilePath, readProfile } from "../../client/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { makeFolders, writeFileAtomic } from "../../lib/node/index.ts";
+import { makeDirs, writeFileAtomic } from "../../lib/node/index.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -11,7 +11,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 export async function writeProfile(env: Environment, profile: Profile, advice = "set HOME"): Promise<string> {
 	const path = profilePath(env);
 	try {
-		makeFolders(dirname(path), 0o700);
+		makeDirs(dirname(path), 0o700);
 		if (profile.login === undefined) await keepOtherProfile(path, profile.token);
 		await writeFileAtomic(path, `${JSON.stringify(profile, undefined, "\t")}\n`, { mode: 0o600 });
 	} catch (error) {
@@ -31,7 +31,7 @@ async function keepOtherProfile(path: string, token: string): Promise<void> {
  * Returns a function that stores the present authorities of the client's cluster in the user's profile. It does nothing if the profile belongs to
  * another cluster, which is decided by the authorities at the time of this call.
  */
-export async function followAuthorities({ authority }: Client, env: Environment): Promise<() => Promise<void>> {
+export async function followCaCerts({ authority }: Client, env: Environment): Promise<() => Promise<void>> {
 	const present = async () => (await authority.roots()).value.Roots.map(({ RootCert: certificate }) => certificate);
 	const profile = readProfile(env);
 	const before = new Set(await present());

@@ -23,8 +23,8 @@ browser. On a machine without a desktop, such as a server, print the line for ss
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const { address, status, location } = await withClient(values, io, async (client) => {
-			const answer = await client.request({ path: "/" });
-			return { address: client.address, status: answer.status, location: String(answer.headers["location"] ?? "") };
+			const response = await client.request({ path: "/" });
+			return { address: client.address, status: response.status, location: String(response.headers["location"] ?? "") };
 		});
 		if (address.startsWith("unix:")) {
 			throw new DiscoError("UI_UNREACHABLE", `browsers cannot open ${address}; give a host and port with -http-addr`);
@@ -77,7 +77,7 @@ function hasBrowser(env: Environment): boolean {
 
 	// Servers often have xdg-open as a dependency of another package. WSL opens the browser of Windows without a display.
 	const hasDesktop = ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"].some((name) => (env[name] ?? "") !== "");
-	const isInstalled = (env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)));
+	const isInstalled = (env["PATH"] ?? "").split(delimiter).some((dir) => existsSync(join(dir, program)));
 	return hasDesktop && isInstalled;
 }
 
@@ -97,9 +97,9 @@ async function openWithToken(url: string, env: Environment): Promise<void> {
 					new DiscoError("BROWSER_SILENT", "the browser did not open the page; disco ui -print shows its address"),
 				);
 			}, browserMaxMs);
-			server.on("request", (request, answer) => {
-				if (request.url !== path) answer.writeHead(404).end();
-				else answer.writeHead(302, { Location: url, "Cache-Control": "no-store", Connection: "close" }).end(resolve);
+			server.on("request", (request, response) => {
+				if (request.url !== path) response.writeHead(404).end();
+				else response.writeHead(302, { Location: url, "Cache-Control": "no-store", Connection: "close" }).end(resolve);
 			});
 			server.on("close", () => clearTimeout(late));
 		});

@@ -14,7 +14,7 @@ export interface Exchange {
 	/** The request as it is sent. */
 	readonly text: string;
 	readonly bytesMax: number;
-	readonly resolve: (answer: Answer | undefined) => void;
+	readonly resolve: (response: Answer | undefined) => void;
 	readonly reject: (error: Error) => void;
 	/** How many kept connections were closed when this request used them. */
 	stale: number;

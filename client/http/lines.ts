@@ -7,11 +7,11 @@ const lineLengthMax = 1024 * 1024;
 
 /** Yields the lines of a streamed answer without their ends. Calls `open` when the first line is read. Error: `ANSWER_TOO_LARGE`. */
 export async function* linesOf(open: () => Promise<StreamedAnswer>): AsyncGenerator<string, void, undefined> {
-	const answer = await open();
+	const response = await open();
 	const decoder = new StringDecoder("utf8");
 	let rest = "";
 	try {
-		for await (const chunk of answer.body) {
+		for await (const chunk of response.body) {
 			const parts = (rest + decoder.write(chunk)).split("\n");
 			rest = parts.pop() ?? "";
 			if (rest.length > lineLengthMax) {
@@ -21,6 +21,6 @@ export async function* linesOf(open: () => Promise<StreamedAnswer>): AsyncGenera
 		}
 		if (rest !== "") yield rest;
 	} finally {
-		answer.cancel();
+		response.cancel();
 	}
 }

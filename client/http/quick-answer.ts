@@ -12,7 +12,7 @@ const [lineFeed, headEnd] = [10, Buffer.from("\r\n\r\n")];
  * Reads the usual form of an HTTP/1.1 answer: each header once, and a body with a length or in chunks. Everything else is `unusual`, so that
  * `node:http` can read it instead.
  */
-export class QuickAnswer {
+export class QuickResponse {
 	status = 0;
 	readonly headers: Record<string, string> = Object.create(null);
 	/** Whether the connection can be used again. */

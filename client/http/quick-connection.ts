@@ -3,7 +3,7 @@ import { errorCode } from "../../lib/errors.ts";
 import type { AgentAddress } from "../address.ts";
 import { transportError } from "../errors.ts";
 import type { Exchange } from "./exchange.ts";
-import { QuickAnswer } from "./quick-answer.ts";
+import { QuickResponse } from "./quick-answer.ts";
 import { aborted, noConnection, timedOut, tooLarge } from "./transport-limits.ts";
 
 /** The owner of the connections. */
@@ -31,7 +31,7 @@ export class QuickConnection {
 	#connecting: NodeJS.Timeout | undefined;
 	/** The request in progress, with its answer and its time limit. */
 	#exchange: Exchange | undefined;
-	#answer: QuickAnswer | undefined;
+	#answer: QuickResponse | undefined;
 	#limit: NodeJS.Timeout | undefined;
 	#isKept = false;
 
@@ -84,22 +84,22 @@ export class QuickConnection {
 			this.close();
 			return;
 		}
-		this.#answer ??= new QuickAnswer(exchange.bytesMax);
-		const answer = this.#answer;
-		const progress = answer.push(data);
+		this.#answer ??= new QuickResponse(exchange.bytesMax);
+		const response = this.#answer;
+		const progress = response.push(data);
 		if (progress === "incomplete") return;
 		if (progress === "too large") {
 			this.#fail(tooLarge(exchange.request.target.split("?")[0] as string, exchange.bytesMax));
 			return;
 		}
 		this.#finish();
-		if (progress === "complete" && answer.keepsAlive) {
+		if (progress === "complete" && response.keepsAlive) {
 			this.#isKept = true;
 			this.#socket.unref();
 			this.#pool.keep(this);
 		} else this.close();
-		const { status, headers } = answer;
-		exchange.resolve(progress === "complete" ? { status, headers, body: answer.body() } : undefined);
+		const { status, headers } = response;
+		exchange.resolve(progress === "complete" ? { status, headers, body: response.body() } : undefined);
 	}
 
 	readonly #onAbort = () => this.#fail(aborted());

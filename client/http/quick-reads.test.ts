@@ -2,7 +2,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { type ClientOptions, createClient } from "../index.ts";
-import { QuickAnswer } from "./quick-answer.ts";
+import { QuickResponse } from "./quick-answer.ts";
 
 const open: { close(): void }[] = [];
 afterEach(() => {
@@ -21,9 +21,9 @@ async function serve(listener: RequestListener, options: ClientOptions = {}) {
 	return { client, address, server, seen };
 }
 
-function read(answer: string, cutAt: number, bytesMax = 100) {
-	const reader = new QuickAnswer(bytesMax);
-	const bytes = Buffer.from(answer, "latin1");
+function read(response: string, cutAt: number, bytesMax = 100) {
+	const reader = new QuickResponse(bytesMax);
+	const bytes = Buffer.from(response, "latin1");
 	const first = reader.push(bytes.subarray(0, cutAt));
 	const progress = first === "incomplete" ? reader.push(bytes.subarray(cutAt)) : first;
 	return { progress, reader };
@@ -32,9 +32,9 @@ function read(answer: string, cutAt: number, bytesMax = 100) {
 it.each([
 	["a length", "HTTP/1.1 200 OK\r\nX-A: b\r\nContent-Length: 5\r\n\r\nh\xe4llo"],
 	["chunks", "HTTP/1.1 200 OK\r\nX-A:b \r\nTransfer-Encoding: chunked\r\n\r\n2\r\nh\xe4\r\n3\r\nllo\r\n0\r\n\r\n"],
-])("reads a body with %s, wherever the answer is cut", (_, answer) => {
-	for (let cutAt = 0; cutAt <= answer.length; cutAt++) {
-		const { progress, reader } = read(answer, cutAt);
+])("reads a body with %s, wherever the answer is cut", (_, response) => {
+	for (let cutAt = 0; cutAt <= response.length; cutAt++) {
+		const { progress, reader } = read(response, cutAt);
 		expect([progress, reader.keepsAlive]).toEqual(["complete", true]);
 		expect([reader.status, reader.headers["x-a"], reader.body().toString("latin1")]).toEqual([200, "b", "h\xe4llo"]);
 	}
@@ -52,14 +52,14 @@ it.each([
 	["a compressed body", "HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n"],
 	["trailers", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n0\r\nX-A: b\r\n\r\n"],
 	["a chunk that is longer than it says", "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n0\r\n\r\n"],
-])("leaves %s to node:http", (_, answer) => {
-	for (const cutAt of [0, 12, answer.length]) expect(read(answer, cutAt).progress).toBe("unusual");
+])("leaves %s to node:http", (_, response) => {
+	for (const cutAt of [0, 12, response.length]) expect(read(response, cutAt).progress).toBe("unusual");
 });
 
 it("stops at the largest size, and does not keep a connection with more than one answer", () => {
-	const answer = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
-	expect(read(answer, 0, 4).progress).toBe("too large");
-	expect(read(`${answer}HTTP/1.1`, 0).reader.keepsAlive).toBe(false);
+	const response = "HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\nhello";
+	expect(read(response, 0, 4).progress).toBe("too large");
+	expect(read(`${response}HTTP/1.1`, 0).reader.keepsAlive).toBe(false);
 });
 
 it("returns the same answers as node:http, on one connection", async () => {

@@ -44,8 +44,8 @@ export async function read<T>(
 	options: ReadOptions = {},
 	query: Readonly<Record<string, QueryValue>> = {},
 ): Promise<ReadResult<T>> {
-	const answer = await readAnswer(requester, path, options, query);
-	return result(answer, parseJson<T>(answer.body.toString("utf8"), path));
+	const response = await readResponse(requester, path, options, query);
+	return result(response, parseJson<T>(response.body.toString("utf8"), path));
 }
 
 /** Like `read`, but returns undefined if the status is 404. */
@@ -56,12 +56,12 @@ export async function readOptional<T>(
 	query: Readonly<Record<string, QueryValue>> = {},
 	parse: (text: string) => T = (text) => parseJson<T>(text, path),
 ): Promise<ReadResult<T | undefined>> {
-	const answer = await readAnswer(requester, path, options, query, 404);
-	return result(answer, answer.status === 404 ? undefined : parse(answer.body.toString("utf8")));
+	const response = await readResponse(requester, path, options, query, 404);
+	return result(response, response.status === 404 ? undefined : parse(response.body.toString("utf8")));
 }
 
 /** Returns the answer if its status is 2xx or `alsoStatus`. */
-export async function readAnswer(
+export async function readResponse(
 	requester: Requester,
 	path: string,
 	options: ReadOptions,
@@ -71,9 +71,9 @@ export async function readAnswer(
 	const { token, datacenter, signal } = options;
 	const request = { path, query: queryOf(query, options), token, datacenter, signal, timeoutMs: timeoutOf(options) };
 	if (alsoStatus === undefined) return requester.call(request);
-	const answer = await requester.request(request);
-	if (answer.status === alsoStatus || (answer.status >= 200 && answer.status < 300)) return answer;
-	throw statusError(requester.address, "GET", path, answer);
+	const response = await requester.request(request);
+	if (response.status === alsoStatus || (response.status >= 200 && response.status < 300)) return response;
+	throw statusError(requester.address, "GET", path, response);
 }
 
 /** Parses the JSON of an answer. Error: `ANSWER_INVALID`. */
@@ -98,21 +98,21 @@ export function callOptions(options: CallOptions): CallOptions {
 }
 
 /** Returns the value together with the information in the answer's headers. */
-export function result<T>(answer: Answer, value: T): ReadResult<T> {
-	const effective = header(answer, "x-consul-effective-consistency");
+export function result<T>(response: Answer, value: T): ReadResult<T> {
+	const effective = header(response, "x-consul-effective-consistency");
 	return {
 		value,
-		index: number(header(answer, "x-consul-index")),
-		knownLeader: header(answer, "x-consul-knownleader") === "true",
-		lastContactMs: number(header(answer, "x-consul-lastcontact")),
+		index: number(header(response, "x-consul-index")),
+		knownLeader: header(response, "x-consul-knownleader") === "true",
+		lastContactMs: number(header(response, "x-consul-lastcontact")),
 		...(effective === undefined ? {} : { effectiveConsistency: effective }),
-		...(header(answer, "x-consul-results-filtered-by-acls") === "true" ? { filteredByAcls: true } : {}),
-		...(header(answer, "x-consul-default-acl-policy") === "deny" ? { deniesByDefault: true } : {}),
+		...(header(response, "x-consul-results-filtered-by-acls") === "true" ? { filteredByAcls: true } : {}),
+		...(header(response, "x-consul-default-acl-policy") === "deny" ? { deniesByDefault: true } : {}),
 	};
 }
 
-function header(answer: Answer, name: string): string | undefined {
-	const value = answer.headers[name];
+function header(response: Answer, name: string): string | undefined {
+	const value = response.headers[name];
 	return Array.isArray(value) ? value[0] : value;
 }
 

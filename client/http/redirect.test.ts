@@ -15,7 +15,7 @@ interface Seen {
 }
 
 /** Starts a server that answers with a status and headers, and records the requests. */
-async function serve(host: string, answer: (url: string) => readonly [number, Readonly<Record<string, string>>?]) {
+async function serve(host: string, reply: (url: string) => readonly [number, Readonly<Record<string, string>>?]) {
 	const seen: Seen[] = [];
 	const server = createServer((request, response) => {
 		const chunks: Buffer[] = [];
@@ -23,7 +23,7 @@ async function serve(host: string, answer: (url: string) => readonly [number, Re
 		request.on("end", () => {
 			const { method, url = "", headers } = request;
 			seen.push({ method, url, token: headers["x-consul-token"], body: Buffer.concat(chunks).toString() });
-			const [status, extra] = answer(url);
+			const [status, extra] = reply(url);
 			response.writeHead(status, extra).end("true");
 		});
 	});

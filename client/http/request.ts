@@ -55,9 +55,9 @@ export interface Requester {
 }
 
 const timeoutMsDefault = 60_000;
-const answerBytesMaxDefault = 256 * 1024 * 1024;
+const responseBytesMaxDefault = 256 * 1024 * 1024;
 
-const emptyAnswers: ReadonlySet<string> = new Set(["[]", "{}", "null"]);
+const emptyResponses: ReadonlySet<string> = new Set(["[]", "{}", "null"]);
 
 /** Returns whether the agent has left out entries that the token may not read. */
 function isFiltered({ headers }: Answer): boolean {
@@ -92,36 +92,36 @@ export function createRequester(options: ClientOptions): Requester {
 		if (quickReads === undefined || !request.isRead) return undefined;
 		const reading = quickReads.read(request, bytesMax);
 		if (reading === undefined) return undefined;
-		const answer = await reading;
-		if (answer !== undefined && !isRedirect(answer)) return answer;
+		const response = await reading;
+		if (response !== undefined && !isRedirect(response)) return response;
 		// This agent, or a proxy in front of it, will probably send the next answers in the same form.
 		quickReads = undefined;
 		return undefined;
 	};
 	const request = async (wanted: RequestOptions): Promise<Answer> => {
 		const whole = sent(wanted, options.timeoutMs ?? timeoutMsDefault);
-		const bytesMax = wanted.answerBytesMax ?? options.answerBytesMax ?? answerBytesMaxDefault;
+		const bytesMax = wanted.answerBytesMax ?? options.answerBytesMax ?? responseBytesMaxDefault;
 		const quick = await readQuickly(whole, bytesMax);
-		const answer = quick ?? (await wholeAnswer(await transport.send(whole), bytesMax, wanted.path));
-		const { status, body } = answer;
+		const response = quick ?? (await wholeAnswer(await transport.send(whole), bytesMax, wanted.path));
+		const { status, body } = response;
 		// Agents do not tell callers without a token whether they have left something out.
-		const lacksToken = whole.isRead && answer.headers["x-consul-default-acl-policy"] === "deny" && !hasToken(whole);
+		const lacksToken = whole.isRead && response.headers["x-consul-default-acl-policy"] === "deny" && !hasToken(whole);
 		if (
-			(isFiltered(answer) || lacksToken) &&
-			(status === 404 || emptyAnswers.has(body.toString("latin1", 0, 10).trim()))
+			(isFiltered(response) || lacksToken) &&
+			(status === 404 || emptyResponses.has(body.toString("latin1", 0, 10).trim()))
 		) {
-			options.onAllHidden?.(wanted.path, { lacksToken: !isFiltered(answer) });
+			options.onAllHidden?.(wanted.path, { lacksToken: !isFiltered(response) });
 		}
-		return answer;
+		return response;
 	};
 	return {
 		address: address.text,
 		request,
 		stream: (wanted) => transport.send(sent(wanted, 0)),
 		async call(wanted) {
-			const answer = await request(wanted);
-			if (answer.status >= 200 && answer.status < 300) return answer;
-			throw statusError(address.text, wanted.method ?? "GET", wanted.path, answer);
+			const response = await request(wanted);
+			if (response.status >= 200 && response.status < 300) return response;
+			throw statusError(address.text, wanted.method ?? "GET", wanted.path, response);
 		},
 		close() {
 			allQuick?.close();
@@ -134,19 +134,19 @@ function isRedirect({ status }: Answer): boolean {
 	return status >= 300 && status < 400;
 }
 
-async function wholeAnswer(answer: StreamedAnswer, bytesMax: number, path: string): Promise<Answer> {
+async function wholeAnswer(response: StreamedAnswer, bytesMax: number, path: string): Promise<Answer> {
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
-	for await (const chunk of answer.body) {
+	for await (const chunk of response.body) {
 		sizeBytes += chunk.length;
 		if (sizeBytes > bytesMax) {
-			answer.cancel();
+			response.cancel();
 			throw tooLarge(path, bytesMax);
 		}
 		chunks.push(chunk);
 	}
 	const body = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, sizeBytes);
-	return { status: answer.status, headers: answer.headers, body };
+	return { status: response.status, headers: response.headers, body };
 }
 
 function bodyOf(request: RequestOptions): { readonly body?: string | Uint8Array } {

@@ -14,9 +14,9 @@ test("repeats calls after temporary errors, with growing pauses that are shorten
 		if (at.length < 4) throw passing();
 		return "there";
 	};
-	const answer = retry(call, { clock, random: { next: () => 0 }, backoff: { firstMs: 100 } });
+	const response = retry(call, { clock, random: { next: () => 0 }, backoff: { firstMs: 100 } });
 	await clock.advanceAsync(10_000);
-	expect(await answer).toBe("there");
+	expect(await response).toBe("there");
 	expect(at).toEqual([0, 50, 150, 350]);
 });
 

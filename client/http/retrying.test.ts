@@ -71,10 +71,10 @@ test("repeats nothing by default", async () => {
 test("a signal ends the pause before the next try", async () => {
 	const ending = new AbortController();
 	const { client, asked } = await serve([500], { backoff: { firstMs: 1_000_000, maxMs: 1_000_000 }, attemptsMax: 2 });
-	const answer = client.catalog.nodes({ signal: ending.signal }).catch((thrown: unknown) => thrown);
+	const response = client.catalog.nodes({ signal: ending.signal }).catch((thrown: unknown) => thrown);
 	await expect.poll(() => asked.length).toBe(1);
 	ending.abort();
-	expect(isClientError(await answer, "HTTP_STATUS", "REQUEST_ABORTED")).toBe(true);
+	expect(isClientError(await response, "HTTP_STATUS", "REQUEST_ABORTED")).toBe(true);
 });
 
 test("each error has its own code", async () => {

@@ -13,24 +13,24 @@ export async function streamOf(
 	options: CallOptions = {},
 	query: Readonly<Record<string, QueryValue>> = {},
 ): Promise<StreamedAnswer> {
-	const answer = await requester.stream({ path, query, ...callOptions(options) });
-	if (answer.status === 200) return answer;
-	throw await streamError(requester, path, answer);
+	const response = await requester.stream({ path, query, ...callOptions(options) });
+	if (response.status === 200) return response;
+	throw await streamError(requester, path, response);
 }
 
 /** Returns the error for an answer with an unexpected status, and closes its connection. */
 export async function streamError(
 	requester: Requester,
 	path: string,
-	answer: StreamedAnswer,
+	response: StreamedAnswer,
 ): Promise<HttpStatusError> {
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
-	for await (const chunk of answer.body) {
+	for await (const chunk of response.body) {
 		chunks.push(chunk);
 		sizeBytes += chunk.length;
 		if (sizeBytes >= errorBytesMax) break;
 	}
-	answer.cancel();
-	return statusError(requester.address, "GET", path, { status: answer.status, body: Buffer.concat(chunks) });
+	response.cancel();
+	return statusError(requester.address, "GET", path, { status: response.status, body: Buffer.concat(chunks) });
 }

@@ -99,9 +99,9 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 	};
 	return {
 		async send(request) {
-			const answer = await sendTo(address, request);
-			const next = redirectedAddress(address, request, answer);
-			return next === undefined ? answer : follow(address, next, request, answer, sendTo);
+			const response = await sendTo(address, request);
+			const next = redirectedAddress(address, request, response);
+			return next === undefined ? response : follow(address, next, request, response, sendTo);
 		},
 		close() {
 			closings++;
@@ -121,21 +121,21 @@ async function follow(
 	redirect: StreamedAnswer,
 	sendTo: (to: AgentAddress, request: TransportRequest) => Promise<StreamedAnswer>,
 ): Promise<StreamedAnswer> {
-	let [to, answer] = [first, redirect];
+	let [to, response] = [first, redirect];
 	let { headers } = request;
 	for (let count = 0; count < redirectsMax; count++) {
-		answer.cancel();
+		response.cancel();
 		headers = headersFor(to, from, headers);
-		answer = await sendTo(to, { ...request, headers });
-		const next = redirectedAddress(to, request, answer);
+		response = await sendTo(to, { ...request, headers });
+		const next = redirectedAddress(to, request, response);
 		if (next === undefined) {
-			if (headers === request.headers || !isForToken(answer)) return answer;
-			answer.cancel();
+			if (headers === request.headers || !isForToken(response)) return response;
+			response.cancel();
 			throw withheldError(from, to);
 		}
 		to = next;
 	}
-	answer.cancel();
+	response.cancel();
 	throw new DiscoError("REDIRECTED_TOO_OFTEN", `the agent at ${from.text} redirects more than ${redirectsMax} times`);
 }
 

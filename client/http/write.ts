@@ -26,6 +26,6 @@ export async function writeJson<T>(
 	options: CallOptions = {},
 	content: Content = {},
 ): Promise<T> {
-	const answer = await requester.call({ method: "PUT", path, ...callOptions(options), ...content });
-	return parseJson<T>(answer.body.toString("utf8"), path);
+	const response = await requester.call({ method: "PUT", path, ...callOptions(options), ...content });
+	return parseJson<T>(response.body.toString("utf8"), path);
 }

@@ -6,8 +6,8 @@ import { afterAll, expect, test } from "vitest";
 
 /** A correct declaration. Each test changes it in one place and compares the output of as3-check.mjs. */
 const good = readFileSync("examples/f5/expected.json.txt", "utf8");
-const folder = mkdtempSync(join(tmpdir(), "disco-as3-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-as3-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function check(...files: readonly string[]): Promise<{ readonly status: number; readonly faults: string }> {
 	return new Promise((resolve) => {
@@ -17,7 +17,7 @@ function check(...files: readonly string[]): Promise<{ readonly status: number; 
 	});
 }
 function written(name: string, text: string): string {
-	const file = join(folder, name);
+	const file = join(dir, name);
 	writeFileSync(file, text);
 	return file;
 }
@@ -64,6 +64,6 @@ test("accepts the rendered declaration, and reports each fault with its place", 
 });
 
 test("fails for a missing file, and without a file", async () => {
-	expect(await check(join(folder, "none"))).toMatchObject({ status: 2 });
+	expect(await check(join(dir, "none"))).toMatchObject({ status: 2 });
 	expect(await check()).toMatchObject({ status: 2 });
 });

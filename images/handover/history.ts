@@ -16,11 +16,11 @@ export class History {
 	readonly #lastFile: string;
 	readonly #trialFile: string;
 
-	constructor(folder: string, id: string) {
+	constructor(dir: string, id: string) {
 		this.#id = id;
-		this.#orderFile = join(folder, "order");
-		this.#lastFile = join(folder, "last");
-		this.#trialFile = join(folder, `trial-${id}`);
+		this.#orderFile = join(dir, "order");
+		this.#lastFile = join(dir, "last");
+		this.#trialFile = join(dir, `trial-${id}`);
 	}
 
 	isNewerThan(other: string): boolean {

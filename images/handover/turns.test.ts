@@ -10,8 +10,8 @@ import { type Container, Turns } from "./turns.ts";
 
 /** Returns a volume with real locks and sockets, whose containers only record what they would do. */
 function volume() {
-	const folder = mkdtempSync(join(tmpdir(), "disco-turns-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
+	const dir = mkdtempSync(join(tmpdir(), "disco-turns-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
 	const events: string[] = [];
 	function start(id: string, changes: Partial<Container> = {}) {
 		const stop = new AbortController();
@@ -31,7 +31,7 @@ function volume() {
 			events.push(`${id} stops for ${turn.stop.reason}`);
 		};
 		const check = async () => void events.push(`${id} checks`);
-		const parts = { id, network: "host", folder, haproxies, serve, check, clock: nodeClock, log: () => {} };
+		const parts = { id, network: "host", dir, haproxies, serve, check, clock: nodeClock, log: () => {} };
 		const ended = new Turns({ ...parts, stop: stop.signal, ...changes }).run().catch(errorMessage);
 		onTestFinished(async () => {
 			stop.abort();
@@ -40,7 +40,7 @@ function volume() {
 		return ended;
 	}
 	const reached = (event: string) => expect.poll(() => events.at(-1), { timeout: 30_000 }).toBe(event);
-	return { folder, events, start, reached };
+	return { dir, events, start, reached };
 }
 
 test("only a container that passes its checks takes over, and the old listeners close last", async () => {
@@ -57,8 +57,8 @@ test("only a container that passes its checks takes over, and the old listeners 
 }, 60_000);
 
 test("a container stays the older one after it has served again", async () => {
-	const { folder } = volume();
-	const [first, second] = [new History(folder, "first"), new History(folder, "second")];
+	const { dir } = volume();
+	const [first, second] = [new History(dir, "first"), new History(dir, "second")];
 	for (const history of [first, second, first]) await history.recordHolder();
 	expect([first.isNewerThan("second"), second.isNewerThan("first")]).toEqual([false, true]);
 	expect([first.isReplaced, second.isReplaced]).toEqual([false, true]);

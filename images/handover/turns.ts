@@ -14,7 +14,7 @@ const pollMs = 100;
 const yieldMs = 3_000;
 /** `docker stop` may follow `docker run` before the new container has connected. */
 const successorMs = 1_000;
-const answerMs = 5_000;
+const responseMs = 5_000;
 
 /** The time in which a container holds the volume. */
 export interface Turn {
@@ -31,7 +31,7 @@ export interface Container {
 	/** Identifies its network namespace. */
 	readonly network: string;
 	/** The folder in the volume where containers meet. */
-	readonly folder: string;
+	readonly dir: string;
 	readonly haproxies: Pick<HaproxyProcesses, "isListening" | "stopListening">;
 	/** Fails if the container's options are wrong. `previous` is the ID of the last holder. Changes no data. */
 	readonly check: (previous: string) => Promise<void>;
@@ -56,15 +56,15 @@ export class Turns {
 
 	constructor(container: Container) {
 		this.#container = container;
-		this.#history = new History(container.folder, container.id);
-		this.#socket = join(container.folder, "holder.sock");
+		this.#history = new History(container.dir, container.id);
+		this.#socket = join(container.dir, "holder.sock");
 		container.stop.addEventListener("abort", this.#changed);
 	}
 
 	/** Resolves after `stop`, when no other container needs this one's listeners. Errors: `HANDOVER_FAILED`, and those of `serve`. */
 	async run(): Promise<void> {
-		const { folder, clock, stop } = this.#container;
-		mkdirSync(folder, { recursive: true, mode: 0o700 });
+		const { dir, clock, stop } = this.#container;
+		mkdirSync(dir, { recursive: true, mode: 0o700 });
 		if (this.#history.isOnTrial) this.#yield(2 * yieldMs);
 		else if (this.#history.isReplaced) this.#yield(yieldMs);
 		while (!this.#isDone()) {
@@ -82,7 +82,7 @@ export class Turns {
 	async #meet(holder: Peer): Promise<void> {
 		const { log, stop } = this.#container;
 		const hasAnswered = () => holder.heard("holder") !== undefined || !holder.isOpen || this.#isDone();
-		if (!(await this.#until(hasAnswered, answerMs))) {
+		if (!(await this.#until(hasAnswered, responseMs))) {
 			log("another container has the volume and does not answer; waiting until it answers or is stopped");
 			await this.#until(hasAnswered);
 		}
@@ -131,10 +131,10 @@ export class Turns {
 	}
 
 	async #serveIfFree(): Promise<void> {
-		const { folder, log } = this.#container;
+		const { dir, log } = this.#container;
 		const history = this.#history;
 		if (history.isOnTrial) await this.#check();
-		const lock = await tryFlock(folder);
+		const lock = await tryFlock(dir);
 		if (lock === "taken") return;
 		try {
 			if (history.isReplaced && !history.isOnTrial) log("no newer container runs, so this one serves again");
@@ -163,7 +163,7 @@ export class Turns {
 		const endWhenDue = async () => {
 			await this.#until(() => isAsked() || stop.aborted);
 			await this.#until(hasSuccessor, successorMs);
-			await this.#until(() => isAsked() || !hasSuccessor(), answerMs);
+			await this.#until(() => isAsked() || !hasSuccessor(), responseMs);
 			if (hasSuccessor()) log("handing over to a new container");
 			end.abort(hasSuccessor() || !stop.aborted || this.#history.isOnTrial ? handoverReason : undefined);
 		};
@@ -174,7 +174,7 @@ export class Turns {
 			await haproxies.stopListening();
 			await this.#until(
 				() => visitors.all().every((each) => each.heard("stopped") ?? each.heard("successor")),
-				answerMs,
+				responseMs,
 			);
 		};
 		try {

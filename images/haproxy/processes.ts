@@ -2,11 +2,11 @@ import { pause } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { type HaproxyClient, HaproxyMaster, ignoreSilence } from "../../lib/haproxy/index.ts";
 import type { HaproxyCommand } from "../../lib/process/edge-start.ts";
-import { edgeBalancerFolder } from "../../lib/routes/local-routes.ts";
+import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
 import type { HaproxySystem } from "./system.ts";
 
-export const haproxySocket = `${edgeBalancerFolder}/run/haproxy.sock`;
-const masterSocket = `${edgeBalancerFolder}/run/master.sock`;
+export const haproxySocket = `${edgeBalancerDir}/run/haproxy.sock`;
+const masterSocket = `${edgeBalancerDir}/run/master.sock`;
 
 /** Thousands of certificates take long to load on a small machine. */
 const startMs = 300_000;

@@ -2,7 +2,7 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import { readTextFileSync } from "../node/index.ts";
-import { type CloudAnswer, jsonOf, request, type Variables } from "./request.ts";
+import { type CloudResponse, jsonOf, request, type Variables } from "./request.ts";
 import type { ProviderSettings } from "./settings.ts";
 
 export interface AwsCredentials {
@@ -95,8 +95,8 @@ function optionalText(path: string): string {
 async function roleCredentials(variables: Variables): Promise<AwsCredentials | undefined> {
 	const relative = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
 	const container = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relative && `${taskCredentials}${relative}`);
-	const answer = container ? await get(container, containerHeaders(variables)) : await instanceRole(variables);
-	const keys = jsonOf<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(answer, "the role");
+	const response = container ? await get(container, containerHeaders(variables)) : await instanceRole(variables);
+	const keys = jsonOf<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(response, "the role");
 	return credentialsOf(keys.AccessKeyId, keys.SecretAccessKey, keys.Token);
 }
 
@@ -108,14 +108,14 @@ function containerHeaders(variables: Variables): Readonly<Record<string, string>
 	return token ? { authorization: token } : {};
 }
 
-async function instanceRole(variables: Variables): Promise<CloudAnswer> {
+async function instanceRole(variables: Variables): Promise<CloudResponse> {
 	const read = await openInstanceMetadata(variables);
 	const [role = ""] = (await read("meta-data/iam/security-credentials/")).text.split("\n");
 	return read(`meta-data/iam/security-credentials/${role.trim()}`);
 }
 
 /** Returns a function that reads a path of the instance's metadata, with a session (IMDSv2) if one can be opened. */
-async function openInstanceMetadata(variables: Variables): Promise<(path: string) => Promise<CloudAnswer>> {
+async function openInstanceMetadata(variables: Variables): Promise<(path: string) => Promise<CloudResponse>> {
 	if (variables["AWS_EC2_METADATA_DISABLED"]?.toLowerCase() === "true")
 		throw new Error("AWS_EC2_METADATA_DISABLED is set");
 	const base = `${(variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] || instanceMetadata).replace(/\/$/, "")}/latest`;
@@ -126,9 +126,12 @@ async function openInstanceMetadata(variables: Variables): Promise<(path: string
 	return (path) => get(`${base}/${path}`, headers);
 }
 
-async function get(address: string, headers: Readonly<Record<string, string | undefined>> = {}): Promise<CloudAnswer> {
+async function get(
+	address: string,
+	headers: Readonly<Record<string, string | undefined>> = {},
+): Promise<CloudResponse> {
 	const url = new URL(address);
-	const answer = await request(url, { headers, timeoutMs });
-	if (answer.status !== 200) throw new Error(`${url.host} answered with status ${answer.status}`);
-	return answer;
+	const response = await request(url, { headers, timeoutMs });
+	if (response.status !== 200) throw new Error(`${url.host} answered with status ${response.status}`);
+	return response;
 }

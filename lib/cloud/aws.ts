@@ -3,7 +3,7 @@ import aws4 from "aws4";
 import { DiscoError } from "../errors.ts";
 import { quoteShort } from "../text/index.ts";
 import { awsCredentials, awsRegion } from "./aws-identity.ts";
-import { type CloudAnswer, jsonOf, request, type Variables } from "./request.ts";
+import { type CloudResponse, jsonOf, request, type Variables } from "./request.ts";
 import { endpointUrl, type ProviderSettings } from "./settings.ts";
 
 const timeoutMs = 10_000;
@@ -12,7 +12,7 @@ const pageSize = 100;
 const pagesMax = 100;
 
 /** Sends a signed request to one service of AWS, and returns its successful answer. */
-type Call = (headers: Readonly<Record<string, string>>, body: string) => Promise<CloudAnswer>;
+type Call = (headers: Readonly<Record<string, string>>, body: string) => Promise<CloudResponse>;
 
 /**
  * Returns the addresses of the running EC2 instances or ECS tasks that have a tag. The settings are those of Consul's `provider=aws`.
@@ -35,9 +35,9 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 			body,
 		};
 		const signed = aws4.sign(unsigned, credentials).headers as Readonly<Record<string, string>>;
-		const answer = await request(url, { method: "POST", headers: signed, body, timeoutMs, variables });
-		if (answer.status !== 200) throw refusal(url, answer);
-		return answer;
+		const response = await request(url, { method: "POST", headers: signed, body, timeoutMs, variables });
+		if (response.status !== 200) throw refusal(url, response);
+		return response;
 	};
 	const found = await (service === "ecs" ? taskAddresses : instanceAddresses)(settings, call);
 	const addresses = found.filter((address) => isIP(address) !== 0);
@@ -51,7 +51,7 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 }
 
 /** Only the code of a refusal is shown, because the message about a wrong signature repeats the request with its session token. */
-function refusal(url: URL, { status, text }: CloudAnswer): DiscoError {
+function refusal(url: URL, { status, text }: CloudResponse): DiscoError {
 	const code = /(?:<Code>|"__type"\s*:\s*")([^<"]+)/.exec(text)?.[1];
 	return new DiscoError(
 		"CLOUD_REFUSED",
@@ -119,7 +119,7 @@ function textsAt(xml: string, path: string): readonly string[] {
 }
 
 /** The fields of ECS's answers that we use. */
-interface EcsAnswer {
+interface EcsResponse {
 	readonly clusterArns: readonly string[];
 	readonly taskArns: readonly string[];
 	readonly nextToken: string;
@@ -138,12 +138,12 @@ async function taskAddresses(settings: ProviderSettings, call: Call): Promise<re
 			"Content-Type": "application/x-amz-json-1.1",
 			"X-Amz-Target": `AmazonEC2ContainerServiceV20141113.${action}`,
 		};
-		return jsonOf<EcsAnswer>(await call(headers, JSON.stringify(body)), "ECS");
+		return jsonOf<EcsResponse>(await call(headers, JSON.stringify(body)), "ECS");
 	};
 	const list = (action: string, field: "clusterArns" | "taskArns", body: object) =>
 		allPages(async (nextToken) => {
-			const answer = await ask(action, { ...body, nextToken });
-			return { items: answer[field] ?? [], next: answer.nextToken };
+			const response = await ask(action, { ...body, nextToken });
+			return { items: response[field] ?? [], next: response.nextToken };
 		});
 	const named = settings.get("ecs_cluster");
 	const family = settings.get("ecs_family") || undefined;
@@ -163,7 +163,7 @@ async function taskAddresses(settings: ProviderSettings, call: Call): Promise<re
 }
 
 function addressOfTask(
-	{ desiredStatus, tags = [], attachments = [] }: EcsAnswer["tasks"][number],
+	{ desiredStatus, tags = [], attachments = [] }: EcsResponse["tasks"][number],
 	settings: ProviderSettings,
 ) {
 	const hasTag = tags.some(({ key, value }) => key === settings.get("tag_key") && value === settings.get("tag_value"));

@@ -40,9 +40,9 @@ export interface Disk {
 	/** Opens a file for appending. If it does not exist, creates an empty one (mode 0600) whose name survives a crash. */
 	openAppend(path: string): Promise<AppendFile>;
 	/** Returns the names in a folder, sorted; empty if the folder does not exist. */
-	list(folder: string): Promise<string[]>;
+	list(dir: string): Promise<string[]>;
 	/** Creates the folder and its missing parents with mode 0700. */
-	makeFolder(folder: string): Promise<void>;
+	makeDir(dir: string): Promise<void>;
 	/** Removes a file; does nothing if it does not exist. The change survives a crash when the promise has resolved. */
 	remove(path: string): Promise<void>;
 }

@@ -3,10 +3,10 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { afterEach, expect, it } from "vitest";
-import { testAuthority } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-authority.ts";
 import { type DocumentOptions, fetchDocument } from "./fetch-document.ts";
 
-const authority = testAuthority("company");
+const ca = testCa("company");
 const servers: Server[] = [];
 afterEach(() => {
 	for (const server of servers.splice(0)) server.close().closeAllConnections();
@@ -19,29 +19,29 @@ async function listen(server: Server): Promise<number> {
 }
 
 /** Redirects to the address in `?to=`, and otherwise answers with the host and the path. */
-const answer: RequestListener = ({ url = "", headers }, response) => {
+const response: RequestListener = ({ url = "", headers }, response) => {
 	const to = url === "/circle" ? url : url.split("?to=")[1];
 	if (to === undefined) response.end(`${headers.host} ${url}`);
 	else response.writeHead(302, { location: to }).end();
 };
 
 const get = async (url: string, options: Partial<DocumentOptions> = {}) =>
-	String(await fetchDocument(url, { timeoutMs: 20_000, bytesMax: 100, ca: [authority.cert], ...options }));
+	String(await fetchDocument(url, { timeoutMs: 20_000, bytesMax: 100, ca: [ca.cert], ...options }));
 
 it("follows redirects, but not for ever and not from HTTPS to HTTP", async () => {
-	const plain = `http://127.0.0.1:${await listen(createServer(answer))}`;
-	const secure = `https://127.0.0.1:${await listen(createSecureServer(authority.issue(["a"]), answer))}`;
+	const plain = `http://127.0.0.1:${await listen(createServer(response))}`;
+	const secure = `https://127.0.0.1:${await listen(createSecureServer(ca.issue(["a"]), response))}`;
 	expect(await get(`${plain}/?to=/keys`)).toMatch(/ \/keys$/);
 	expect(await get(`${plain}/?to=${secure}/keys`)).toBe(`${new URL(secure).host} /keys`);
 	await expect(get(`${secure}/?to=${plain}/keys`)).rejects.toThrow("from HTTPS to HTTP");
 	await expect(get(`${plain}/circle`)).rejects.toThrow("more than 10 times");
 	await expect(get(`${plain}/${"x".repeat(100)}`)).rejects.toThrow("more than 100 bytes");
-	await expect(get(secure, { ca: [testAuthority("other").cert] })).rejects.toThrow("unable to verify");
+	await expect(get(secure, { ca: [testCa("other").cert] })).rejects.toThrow("unable to verify");
 });
 
 it("uses the proxies in the variables, and checks the certificate behind them", async () => {
-	const port = await listen(createSecureServer(authority.issue(["keys.test"]), answer));
-	const proxy = createServer(answer).on("connect", (_, socket) => {
+	const port = await listen(createSecureServer(ca.issue(["keys.test"]), response));
+	const proxy = createServer(response).on("connect", (_, socket) => {
 		const behind = connect(port, "127.0.0.1").on("error", () => socket.destroy());
 		socket.on("error", () => behind.destroy()).write("HTTP/1.1 200 OK\r\n\r\n");
 		socket.pipe(behind).pipe(socket);

@@ -6,7 +6,7 @@ import { utilityVariables } from "../routes/secret-variables.ts";
 const timeoutMs = 5_000;
 
 /** Owner and mode of a Unix socket. Absent fields keep what the operating system sets. */
-export interface SocketRights {
+export interface SocketPermissions {
 	readonly mode?: number;
 	readonly userId?: number;
 	readonly groupId?: number;

@@ -59,8 +59,8 @@ export async function stageFile(
 	content: string | Uint8Array,
 	options: AtomicWriteOptions,
 ): Promise<StagedFile> {
-	const folder = dirname(path);
-	const temporary = join(folder, temporaryName(basename(path)));
+	const dir = dirname(path);
+	const temporary = join(dir, temporaryName(basename(path)));
 	const discard = () => unlink(temporary).catch(() => undefined);
 	try {
 		const file = await open(temporary, "wx", 0o600);
@@ -77,7 +77,7 @@ export async function stageFile(
 		await discard();
 		throw error;
 	}
-	const settle = () => syncFolder(folder);
+	const settle = () => syncDir(dir);
 	return {
 		temporary,
 		discard,
@@ -110,10 +110,10 @@ export async function writeFileAtomic(
 	await staged.swap();
 }
 
-/** Makes a rename or removal in `folder` survive a crash. Windows cannot sync folders; NTFS keeps renames in its journal. */
-export async function syncFolder(folder: string): Promise<void> {
+/** Makes a rename or removal in `dir` survive a crash. Windows cannot sync folders; NTFS keeps renames in its journal. */
+export async function syncDir(dir: string): Promise<void> {
 	if (process.platform === "win32") return;
-	const handle = await open(folder, "r");
+	const handle = await open(dir, "r");
 	try {
 		await handle.sync();
 	} finally {

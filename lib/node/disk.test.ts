@@ -26,31 +26,31 @@ afterAll(() => Promise.all(made.map((root) => rm(root, { recursive: true, force:
 
 describe.each(implementations)("$name disk", ({ make }) => {
 	let disk: Disk;
-	let folder: string;
+	let dir: string;
 	beforeEach(async () => {
 		const { disk: fresh, root } = await make();
 		disk = fresh;
-		folder = `${root}/raft/deep`;
-		await disk.makeFolder(folder);
+		dir = `${root}/raft/deep`;
+		await disk.makeDir(dir);
 	});
 
 	it("has nothing at first", async () => {
-		expect(await disk.read(`${folder}/none`)).toBeUndefined();
-		expect(await disk.list(folder)).toEqual([]);
-		expect(await disk.list(`${folder}/none`)).toEqual([]);
-		await disk.remove(`${folder}/none`);
-		await disk.makeFolder(folder);
+		expect(await disk.read(`${dir}/none`)).toBeUndefined();
+		expect(await disk.list(dir)).toEqual([]);
+		expect(await disk.list(`${dir}/none`)).toEqual([]);
+		await disk.remove(`${dir}/none`);
+		await disk.makeDir(dir);
 	});
 
 	it("replaces whole files", async () => {
-		await disk.writeAtomic(`${folder}/f`, bytes("long content"));
-		await disk.writeAtomic(`${folder}/f`, bytes("short"), 0o644);
-		expect(text(await disk.read(`${folder}/f`))).toBe("short");
-		expect(await disk.list(folder)).toEqual(["f"]);
+		await disk.writeAtomic(`${dir}/f`, bytes("long content"));
+		await disk.writeAtomic(`${dir}/f`, bytes("short"), 0o644);
+		expect(text(await disk.read(`${dir}/f`))).toBe("short");
+		expect(await disk.list(dir)).toEqual(["f"]);
 	});
 
 	it("appends, truncates, and goes on where it was closed", async () => {
-		const file = await disk.openAppend(`${folder}/log`);
+		const file = await disk.openAppend(`${dir}/log`);
 		expect(file.sizeBytes).toBe(0);
 		await file.append([bytes("one "), bytes(""), bytes("two ")]);
 		await file.append([]);
@@ -60,16 +60,16 @@ describe.each(implementations)("$name disk", ({ make }) => {
 		await file.append([bytes("three")]);
 		await file.close();
 		await file.close();
-		const again = await disk.openAppend(`${folder}/log`);
+		const again = await disk.openAppend(`${dir}/log`);
 		expect(again.sizeBytes).toBe(9);
 		await again.append([bytes("!")]);
 		await again.sync();
 		await again.close();
-		expect(text(await disk.read(`${folder}/log`))).toBe("one three!");
+		expect(text(await disk.read(`${dir}/log`))).toBe("one three!");
 	});
 
 	it("appends synced, between other appends", async () => {
-		const file = await disk.openAppend(`${folder}/log`);
+		const file = await disk.openAppend(`${dir}/log`);
 		await file.append([bytes("one ")]);
 		await file.appendSynced([bytes("two "), bytes("three ")]);
 		await file.appendSynced([]);
@@ -78,32 +78,32 @@ describe.each(implementations)("$name disk", ({ make }) => {
 		await file.appendSynced([bytes("four ")]);
 		await file.append([bytes("five")]);
 		await file.close();
-		expect(text(await disk.read(`${folder}/log`))).toBe("one two four five");
+		expect(text(await disk.read(`${dir}/log`))).toBe("one two four five");
 	});
 
 	it("takes many pieces at once", async () => {
-		const file = await disk.openAppend(`${folder}/log`);
+		const file = await disk.openAppend(`${dir}/log`);
 		await file.append(Array.from({ length: 3000 }, (_, at) => bytes(`${at},`)));
 		await file.close();
-		expect(text(await disk.read(`${folder}/log`))).toBe(Array.from({ length: 3000 }, (_, at) => `${at},`).join(""));
+		expect(text(await disk.read(`${dir}/log`))).toBe(Array.from({ length: 3000 }, (_, at) => `${at},`).join(""));
 	});
 
 	it("lists in order, renames over, removes", async () => {
-		for (const name of ["b", "a", "c"]) await disk.writeAtomic(`${folder}/${name}`, bytes(name));
-		await disk.rename(`${folder}/b`, `${folder}/c`);
-		await disk.remove(`${folder}/a`);
-		expect(await disk.list(folder)).toEqual(["c"]);
-		expect(text(await disk.read(`${folder}/c`))).toBe("b");
-		await expect(disk.rename(`${folder}/none`, `${folder}/x`)).rejects.toMatchObject({ code: "ENOENT" });
+		for (const name of ["b", "a", "c"]) await disk.writeAtomic(`${dir}/${name}`, bytes(name));
+		await disk.rename(`${dir}/b`, `${dir}/c`);
+		await disk.remove(`${dir}/a`);
+		expect(await disk.list(dir)).toEqual(["c"]);
+		expect(text(await disk.read(`${dir}/c`))).toBe("b");
+		await expect(disk.rename(`${dir}/none`, `${dir}/x`)).rejects.toMatchObject({ code: "ENOENT" });
 	});
 
 	it("gives bytes that nobody else writes to", async () => {
 		const content = bytes("mine");
-		await disk.writeAtomic(`${folder}/f`, content);
+		await disk.writeAtomic(`${dir}/f`, content);
 		content.fill(0);
-		const read = await disk.read(`${folder}/f`);
+		const read = await disk.read(`${dir}/f`);
 		read?.fill(1);
-		expect(text(await disk.read(`${folder}/f`))).toBe("mine");
+		expect(text(await disk.read(`${dir}/f`))).toBe("mine");
 	});
 });
 
@@ -111,7 +111,7 @@ describe("the Node disk", () => {
 	it("keeps files and folders to their owner", async () => {
 		const root = await mkdtemp(join(tmpdir(), "disco-disk-"));
 		made.push(root);
-		await nodeDisk.makeFolder(`${root}/d`);
+		await nodeDisk.makeDir(`${root}/d`);
 		await (await nodeDisk.openAppend(`${root}/d/log`)).close();
 		await nodeDisk.writeAtomic(`${root}/d/f`, bytes("x"));
 		const modes = await Promise.all(

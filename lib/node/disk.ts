@@ -4,8 +4,8 @@ import { dirname } from "node:path";
 import { promisify } from "node:util";
 import type { AppendFile, Disk } from "../env/index.ts";
 import { errorCode } from "../errors.ts";
-import { syncFolder, writeFileAtomic } from "./atomic-file.ts";
-import { makeFolders } from "./make-folders.ts";
+import { syncDir, writeFileAtomic } from "./atomic-file.ts";
+import { makeDirs } from "./make-folders.ts";
 
 /** The file system. Paths are absolute, or relative to the working directory. */
 export const nodeDisk: Disk = {
@@ -13,16 +13,16 @@ export const nodeDisk: Disk = {
 	writeAtomic: (path, content, mode = 0o600) => writeFileAtomic(path, content, { mode }),
 	rename: async (from, to) => {
 		await rename(from, to);
-		await syncFolder(dirname(to));
+		await syncDir(dirname(to));
 	},
 	openAppend,
-	list: (folder) => unlessMissing(async () => (await readdir(folder)).sort(), []),
-	makeFolder: async (folder) => {
-		const first = makeFolders(folder, 0o700);
+	list: (dir) => unlessMissing(async () => (await readdir(dir)).sort(), []),
+	makeDir: async (dir) => {
+		const first = makeDirs(dir, 0o700);
 		if (first === undefined) return;
 		// A new folder survives a power failure only after its parent was synced.
-		for (let made = folder; ; made = dirname(made)) {
-			await syncFolder(dirname(made));
+		for (let made = dir; ; made = dirname(made)) {
+			await syncDir(dirname(made));
 			if (made === first) return;
 		}
 	},
@@ -31,7 +31,7 @@ export const nodeDisk: Disk = {
 			await rm(path);
 			return true;
 		}, false);
-		if (removed) await syncFolder(dirname(path));
+		if (removed) await syncDir(dirname(path));
 	},
 };
 
@@ -56,7 +56,7 @@ async function openAppend(path: string): Promise<AppendFile> {
 	const file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
 	try {
 		const sizeBytes = (await file.stat()).size;
-		if (sizeBytes === 0) await syncFolder(dirname(path));
+		if (sizeBytes === 0) await syncDir(dirname(path));
 		return appendFile(path, file, sizeBytes);
 	} catch (error) {
 		await file.close();

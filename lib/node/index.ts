@@ -1,10 +1,10 @@
 /** Implements the interfaces of `lib/env` with Node. The core folders must not import this; the linter checks it. */
 
-export { findGroupId, findUserId, type SocketRights } from "./accounts.ts";
+export { findGroupId, findUserId, type SocketPermissions } from "./accounts.ts";
 export { leftBehind, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";
 export { nodeClock } from "./clock.ts";
 export { nodeDisk } from "./disk.ts";
-export { makeFolders } from "./make-folders.ts";
+export { makeDirs } from "./make-folders.ts";
 export { connectionOf, firstByteOf, nodeNetwork, socketOf } from "./network.ts";
 export { nodeRandom } from "./random.ts";
 export {

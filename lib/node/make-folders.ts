@@ -8,15 +8,15 @@ import { dirname } from "node:path";
  * Node's `recursive` option is not used, because it loops forever if a folder cannot be created although its parent exists (below
  * `/proc`).
  */
-export function makeFolders(folder: string, mode = 0o777): string | undefined {
-	const parent = dirname(folder);
-	const isMissing = parent !== folder && statSync(parent, { throwIfNoEntry: false }) === undefined;
-	const first = isMissing ? makeFolders(parent, mode) : undefined;
+export function makeDirs(dir: string, mode = 0o777): string | undefined {
+	const parent = dirname(dir);
+	const isMissing = parent !== dir && statSync(parent, { throwIfNoEntry: false }) === undefined;
+	const first = isMissing ? makeDirs(parent, mode) : undefined;
 	try {
-		mkdirSync(folder, { mode });
-		return first ?? folder;
+		mkdirSync(dir, { mode });
+		return first ?? dir;
 	} catch (error) {
-		if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === true) return first;
+		if (statSync(dir, { throwIfNoEntry: false })?.isDirectory() === true) return first;
 		throw error;
 	}
 }

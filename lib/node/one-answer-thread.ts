@@ -9,7 +9,7 @@ export function threadProgram(fileName: string): URL | undefined {
 }
 
 /** Starts a thread and resolves with its first message. Fails if it ends without one. */
-export function answerOfThread<Answer>(program: URL, options: WorkerOptions): Promise<Answer> {
+export function answerOfThread<Response>(program: URL, options: WorkerOptions): Promise<Response> {
 	return new Promise((resolve, reject) => {
 		const worker = new Worker(program, options);
 		worker.on("message", resolve);

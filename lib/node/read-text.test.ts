@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { readTextFile, readTextFileSync } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "read-text-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const file = join(folder, "f.txt");
+const dir = mkdtempSync(join(tmpdir(), "read-text-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+const file = join(dir, "f.txt");
 
 describe.each([
 	["readTextFile", readTextFile],
@@ -32,8 +32,8 @@ describe.each([
 	});
 
 	it("keeps the codes of Node's errors", async () => {
-		await expect(read(join(folder, "none"))).rejects.toMatchObject({ code: "ENOENT" });
-		await expect(read(folder)).rejects.toMatchObject({ code: "EISDIR" });
+		await expect(read(join(dir, "none"))).rejects.toMatchObject({ code: "ENOENT" });
+		await expect(read(dir)).rejects.toMatchObject({ code: "EISDIR" });
 		writeFileSync(file, Buffer.from([0x61, 0xfc]));
 		await expect(read(file)).rejects.toMatchObject({ code: "TEXT_ENCODING", message: expect.stringContaining(file) });
 	});

@@ -10,8 +10,8 @@ export function recordSources(isWanted: boolean): void {
 }
 
 /** Answers a request. Until its answer is ready, `requestSource` returns the address, if sources are recorded. */
-export function withSource<Result>(address: () => string, answer: () => Result): Result {
-	return isRecorded ? sources.run(address().replace(/^::ffff:/, ""), answer) : answer();
+export function withSource<Result>(address: () => string, response: () => Result): Result {
+	return isRecorded ? sources.run(address().replace(/^::ffff:/, ""), response) : response();
 }
 
 /** Returns the address of the present request; empty if it is not known. */

@@ -60,7 +60,7 @@ it.each([
 	[404, {}, "no /SECRET", undefined],
 	[302, { Location: "/other" }, "", undefined],
 ])("status %i with %j %s means a wait of %s ms", async (status, headers, body, waitMs) => {
-	const server = createServer((_request, answer) => answer.writeHead(status, headers).end(body));
+	const server = createServer((_request, response) => response.writeHead(status, headers).end(body));
 	await once(server.listen(0, "127.0.0.1"), "listening");
 	const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/SECRET`;
 	const failure = await sendMessage(

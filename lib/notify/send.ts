@@ -16,19 +16,19 @@ export interface SendFailure {
 	readonly waitMs: number | undefined;
 }
 
-type Surroundings = Pick<SendOptions, "variables" | "signal">;
+type Dependencies = Pick<SendOptions, "variables" | "signal">;
 
 /** Makes one attempt. Returns undefined if the receiver has accepted the message. */
 export async function sendMessage(
 	{ kind, url }: Receiver,
 	message: Message,
-	surroundings: Surroundings,
+	deps: Dependencies,
 ): Promise<SendFailure | undefined> {
 	const target = new URL(url);
 	// Discord otherwise reports success before it has stored the message.
 	if (kind === "discord") target.searchParams.set("wait", "true");
 	try {
-		const options = { ...surroundings, ...payloadOf(kind, message), method: "POST", timeoutMs, bytesMax: 4_096 };
+		const options = { ...deps, ...payloadOf(kind, message), method: "POST", timeoutMs, bytesMax: 4_096 };
 		return failureOf(await exchange(target, options));
 	} catch (error) {
 		if (error instanceof URIError) return { reason: "write % in its password as %25", waitMs: undefined };
@@ -54,11 +54,11 @@ function failureOf(reply: Reply): SendFailure | undefined {
 export function sendSample(
 	receivers: readonly Receiver[],
 	node: string,
-	surroundings: Surroundings,
+	deps: Dependencies,
 ): Promise<readonly NotifyResult[]> {
 	return Promise.all(
 		receivers.map(async (receiver) => {
-			const failure = await sendMessage(receiver, { Node: node, Changes: [], LeftOut: 0 }, surroundings);
+			const failure = await sendMessage(receiver, { Node: node, Changes: [], LeftOut: 0 }, deps);
 			return { Receiver: receiver.name, Error: failure?.reason ?? "" };
 		}),
 	);

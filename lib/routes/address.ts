@@ -34,8 +34,8 @@ export function parseRouteAddress(text: string): RouteAddress {
 	if (scheme !== "https" && scheme !== "http" && scheme !== "tls") {
 		throw invalid(text, "it must begin with a host name, http://, https://, tcp:// or tls://");
 	}
-	const [authority = "", ...segments] = rest.split("/");
-	const host = authority.replace(scheme === "http" ? /:80$/ : /:443$/, "");
+	const [ca = "", ...segments] = rest.split("/");
+	const host = ca.replace(scheme === "http" ? /:80$/ : /:443$/, "");
 	const names = segments.filter((name) => name !== "");
 	if (scheme === "tls" && names.length > 0) throw invalid(text, "tls:// has no path");
 	if (names.some((name) => !segment.test(name) || name === "." || name === "..")) {

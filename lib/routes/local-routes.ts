@@ -1,7 +1,7 @@
 import type { RouteReport, ToolProblem } from "../api/index.ts";
 
 /** The balancer's data folder in disco-edge. */
-export const edgeBalancerFolder = "/data/balancer";
+export const edgeBalancerDir = "/data/balancer";
 
 /** A server that starts without a majority knows no tokens, so `disco routes` then reads the balancer's report from this file. */
 export const localRoutesFile = "local-routes.json";

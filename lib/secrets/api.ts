@@ -5,7 +5,7 @@ import { parseExactJson } from "./exact-json.ts";
 export type Data = Readonly<Record<string, unknown>>;
 
 /** The body of Vault's answers. */
-export interface VaultAnswer {
+export interface VaultResponse {
 	readonly request_id?: string;
 	readonly lease_id?: string;
 	readonly lease_duration?: number;
@@ -59,7 +59,7 @@ export interface Call {
 }
 
 /** Sends one request to Vault. Returns undefined for an answer without content. Errors: `VaultError`, and those of the connection. */
-export type Api = (path: string, call: Call) => Promise<VaultAnswer | undefined>;
+export type Api = (path: string, call: Call) => Promise<VaultResponse | undefined>;
 
 export const requestMsMax = 60_000;
 
@@ -82,28 +82,28 @@ export function vaultApi(
 			body: data === undefined ? undefined : JSON.stringify(data),
 			timeoutMs,
 		});
-		const answer = answerOf(text);
-		if (status >= 200 && status < 300 && (answer !== undefined || text === "")) return answer;
-		const reason = reasonOf(answer, status, text);
+		const response = answerOf(text);
+		if (status >= 200 && status < 300 && (response !== undefined || text === "")) return response;
+		const reason = reasonOf(response, status, text);
 		const advice = status === 403 && token === "" ? "; no token is set: set VAULT_TOKEN or configure a login" : "";
 		throw new VaultError(status, reason + advice, `${method} ${path}`);
 	};
 }
 
-function answerOf(text: string): VaultAnswer | undefined {
+function answerOf(text: string): VaultResponse | undefined {
 	try {
-		const answer = parseExactJson(text);
-		return typeof answer === "object" && answer !== null ? answer : undefined;
+		const response = parseExactJson(text);
+		return typeof response === "object" && response !== null ? response : undefined;
 	} catch {
 		// The parser's error may quote a secret, so the caller reports only that the answer is not JSON.
 		return undefined;
 	}
 }
 
-function reasonOf(answer: VaultAnswer | undefined, status: number, text: string): string {
+function reasonOf(response: VaultResponse | undefined, status: number, text: string): string {
 	if (text.startsWith("Client sent an HTTP request to an HTTPS server")) return "it expects HTTPS; use https://";
-	if (answer === undefined) return status < 300 ? "the answer is not JSON; check the address" : "no reason given";
-	const words = [answer.errors, answer.warnings].flat().filter((each) => typeof each === "string");
+	if (response === undefined) return status < 300 ? "the answer is not JSON; check the address" : "no reason given";
+	const words = [response.errors, response.warnings].flat().filter((each) => typeof each === "string");
 	// Several errors come as a list with a heading.
 	const reason = words.join("; ").replace(/^\d+ errors? occurred:\s+\* /, "");
 	return reason.trim().replace(/\s+/g, " ").replaceAll(" * ", "; ").slice(0, 1000) || "no reason given";

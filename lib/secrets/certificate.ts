@@ -62,7 +62,7 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
 	const texts = new Map([...paths].map((path) => [path, ifValid(() => readTextFileSync(path))]));
 	const { certificates } = blocksIn(files.map(({ path }) => texts.get(path)).join("\n"));
 	const { keys, certificates: all } = blocksIn([...texts.values()].join("\n"));
-	const authorities = all.filter(({ ca }) => ca);
+	const caCerts = all.filter(({ ca }) => ca);
 	// A file that is missing may be the one for the key.
 	const needsKey =
 		data["csr"] === undefined && (files.some((file) => file.needsKey) || [...texts.values()].includes(undefined));
@@ -72,12 +72,12 @@ export function storedCertificates({ files = [], otherPaths = [], data = {} }: S
 		const chain = [leaf];
 		for (const child of chain) {
 			chain.push(
-				...authorities.filter((one) => !chain.includes(one) && child.checkIssued(one) && child.verify(one.publicKey)),
+				...caCerts.filter((one) => !chain.includes(one) && child.checkIssued(one) && child.verify(one.publicKey)),
 			);
 		}
 		const lacksKey = key === undefined && needsKey;
-		const lacksAuthority = chain.length === 1 && files.some(({ needsAuthority }) => needsAuthority);
-		return lacksKey || lacksAuthority ? [] : [certificateOf(leaf, key, chain.slice(1))];
+		const lacksCa = chain.length === 1 && files.some(({ needsAuthority }) => needsAuthority);
+		return lacksKey || lacksCa ? [] : [certificateOf(leaf, key, chain.slice(1))];
 	});
 }
 

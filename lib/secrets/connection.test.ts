@@ -3,11 +3,11 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { testAuthority } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-authority.ts";
 import { openConnection, type Variables } from "./connection.ts";
 import { connectionSettings } from "./settings.ts";
 
-const authority = testAuthority("root");
+const ca = testCa("root");
 const echo: RequestListener = ({ url, headers }, response) =>
 	response.end(`${url} ${String(headers["x-vault-token"])}`);
 
@@ -23,13 +23,13 @@ async function listening(
 }
 
 function send(address: string, variables: Variables = {}, timeoutMs = 20_000) {
-	const layer = { address, ssl: { ca_cert_bytes: authority.cert }, transport: { disable_keep_alives: true } };
+	const layer = { address, ssl: { ca_cert_bytes: ca.cert }, transport: { disable_keep_alives: true } };
 	const connection = openConnection(connectionSettings("Vault", layer, () => undefined, variables));
 	return connection.send({ method: "GET", target: "/v1/a?b=1", headers: { "x-vault-token": "t" }, timeoutMs });
 }
 
 it("goes through the proxy for its protocol, and checks the server's name in the tunnel", async () => {
-	const port = await listening(createTlsServer(authority.issue(["vault.test"]), echo));
+	const port = await listening(createTlsServer(ca.issue(["vault.test"]), echo));
 	const proxy = createServer(echo).on("connect", (_, client) => {
 		client.write("HTTP/1.1 200 OK\r\n\r\n");
 		const server = connect(port, "127.0.0.1");
@@ -49,7 +49,7 @@ it("follows a standby to the active server, but not from HTTPS to HTTP", async (
 	const standby: RequestListener = ({ url }, response) =>
 		response.writeHead(307, { location: `http://127.0.0.1:${active}${url}` }).end();
 	expect((await send(`http://127.0.0.1:${await listening(createServer(standby))}`)).text).toBe("/v1/a?b=1 t");
-	const secure = await listening(createTlsServer(authority.issue(["vault.test"]), standby));
+	const secure = await listening(createTlsServer(ca.issue(["vault.test"]), standby));
 	expect((await send(`https://127.0.0.1:${secure}`)).status).toBe(307);
 });
 

@@ -29,7 +29,7 @@ export interface Request {
 	readonly signal?: AbortSignal | undefined;
 }
 
-export interface Answer {
+export interface Response {
 	readonly status: number;
 	readonly headers: IncomingHttpHeaders;
 	readonly text: string;
@@ -38,13 +38,13 @@ export interface Answer {
 /** HTTP to Vault or Nomad. */
 export interface Connection {
 	/** Errors: `SERVER_UNREACHABLE`, `ADDRESS_INVALID`, `TLS_FILE_UNREADABLE`, `PROXY_INVALID`. */
-	send(request: Request): Promise<Answer>;
+	send(request: Request): Promise<Response>;
 	/** Closes the connections that are not in use. Requests in progress may create a lease, so they continue. */
 	close(): void;
 }
 
 /** Vault's own limit for requests, and so for secrets. */
-const answerBytesMax = 32 * 1024 * 1024;
+const responseBytesMax = 32 * 1024 * 1024;
 
 /** The way to one server. */
 interface Route {
@@ -57,7 +57,7 @@ interface Route {
 
 export function openConnection(settings: ConnectionSettings): Connection {
 	const routes = new Map<string, Promise<Route>>();
-	const sendTo = async (address: string, request: Request): Promise<Answer> => {
+	const sendTo = async (address: string, request: Request): Promise<Response> => {
 		const opening = routes.get(address) ?? openRoute(address, settings);
 		routes.set(address, opening);
 		const route = await opening.catch((error: unknown) => {
@@ -76,9 +76,9 @@ export function openConnection(settings: ConnectionSettings): Connection {
 	};
 	return {
 		async send(request) {
-			const answer = await sendTo(settings.address, request);
-			const active = activeServer(settings.address, request, answer);
-			return active === undefined ? answer : sendTo(active, request);
+			const response = await sendTo(settings.address, request);
+			const active = activeServer(settings.address, request, response);
+			return active === undefined ? response : sendTo(active, request);
 		},
 		close() {
 			for (const opening of routes.values()) opening.then(closeIdle, () => undefined);
@@ -98,7 +98,7 @@ function closeIdle({ options }: Route): void {
 }
 
 /** Returns the address to which a standby redirects. The request has the token, so it never goes from HTTPS to HTTP. */
-function activeServer(address: string, { target }: Request, { status, headers }: Answer): string | undefined {
+function activeServer(address: string, { target }: Request, { status, headers }: Response): string | undefined {
 	const location = headers.location ?? "";
 	if (![301, 302, 307, 308].includes(status) || !URL.canParse(location)) return undefined;
 	const { protocol, origin, pathname } = new URL(location);
@@ -152,7 +152,7 @@ function connectThrough(agent: http.Agent, proxy: HttpProxy, target: ProxyTarget
 	};
 }
 
-async function exchange(route: Route, request: Request, settings: ConnectionSettings): Promise<Answer> {
+async function exchange(route: Route, request: Request, settings: ConnectionSettings): Promise<Response> {
 	const { method, target, body, timeoutMs, signal } = request;
 	const outgoing = route.start({
 		...route.options,
@@ -179,8 +179,8 @@ async function exchange(route: Route, request: Request, settings: ConnectionSett
 		if (connecting !== undefined) socket.once("connect", () => clearTimeout(connecting));
 	});
 	try {
-		return await new Promise<Answer>((resolve, reject) => {
-			outgoing.on("error", reject).once("response", (incoming) => readAnswer(incoming, resolve, reject));
+		return await new Promise<Response>((resolve, reject) => {
+			outgoing.on("error", reject).once("response", (incoming) => readResponse(incoming, resolve, reject));
 			outgoing.end(body);
 		});
 	} catch (error) {
@@ -193,13 +193,17 @@ async function exchange(route: Route, request: Request, settings: ConnectionSett
 	}
 }
 
-function readAnswer(incoming: IncomingMessage, resolve: (answer: Answer) => void, reject: (error: Error) => void) {
+function readResponse(
+	incoming: IncomingMessage,
+	resolve: (response: Response) => void,
+	reject: (error: Error) => void,
+) {
 	const chunks: Buffer[] = [];
 	let bytes = 0;
 	incoming.on("error", reject).on("data", (chunk: Buffer) => {
 		chunks.push(chunk);
 		bytes += chunk.length;
-		if (bytes > answerBytesMax) incoming.destroy(new Error(`the answer has more than ${answerBytesMax} bytes`));
+		if (bytes > responseBytesMax) incoming.destroy(new Error(`the answer has more than ${responseBytesMax} bytes`));
 	});
 	incoming.once("end", () => {
 		resolve({ status: incoming.statusCode ?? 0, headers: incoming.headers, text: Buffer.concat(chunks).toString() });

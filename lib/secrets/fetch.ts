@@ -1,6 +1,6 @@
 import type { Clock, Random } from "../env/index.ts";
 import { DiscoError } from "../errors.ts";
-import { type Api, type Data, hasStatus, type VaultAnswer, VaultError } from "./api.ts";
+import { type Api, type Data, hasStatus, VaultError, type VaultResponse } from "./api.ts";
 import type { Certificate } from "./certificate.ts";
 import { type Lease, leaseOf } from "./lease.ts";
 import { enginePath, type Mount, type Mounts } from "./mounts.ts";
@@ -21,7 +21,7 @@ export interface Fetched {
 	readonly warnings?: readonly string[] | null | undefined;
 }
 
-export interface FetchWorld {
+export interface FetchDependencies {
 	readonly settings: VaultSettings;
 	readonly api: Api;
 	readonly mounts: Mounts;
@@ -30,8 +30,8 @@ export interface FetchWorld {
 }
 
 /** Asks Vault for a secret. Errors: `VAULT_SECRET_MISSING`, `VAULT_ANSWER_INVALID`, and those of the API. */
-export async function fetchSecret(request: SecretRequest, token: string, world: FetchWorld): Promise<Fetched> {
-	const { api, mounts, clock, settings } = world;
+export async function fetchSecret(request: SecretRequest, token: string, deps: FetchDependencies): Promise<Fetched> {
+	const { api, mounts, clock, settings } = deps;
 	const { kind, data } = request;
 	const mount = kind === "certificate" ? undefined : await mounts.of(request.path, token);
 	const path = enginePath(request.path, mount, kind === "list" ? "metadata" : "data");
@@ -39,12 +39,12 @@ export async function fetchSecret(request: SecretRequest, token: string, world: 
 	const polled = (value: unknown): Fetched => ({
 		value,
 		kind: "static",
-		lease: leaseOf({ seconds: settings.defaultLeaseMs / 1000, renewable: false }, askedAtMs, shareOf(world)),
+		lease: leaseOf({ seconds: settings.defaultLeaseMs / 1000, renewable: false }, askedAtMs, shareOf(deps)),
 	});
-	let answer: VaultAnswer | undefined;
+	let response: VaultResponse | undefined;
 	try {
 		const query = kind === "list" ? "list=true" : request.query;
-		answer = await api(path, { token, query, data: data && mount?.kv === 2 ? { data } : data });
+		response = await api(path, { token, query, data: data && mount?.kv === 2 ? { data } : data });
 	} catch (error) {
 		// An upgraded engine answers 404, too, although the secret exists.
 		const isAbsent = hasStatus(error, 404) && !/versioned K\/V/.test(error.reason);
@@ -53,45 +53,45 @@ export async function fetchSecret(request: SecretRequest, token: string, world: 
 		if (data !== undefined) throw withoutArguments(error, request);
 		if (!isAbsent) throw error;
 	}
-	if (kind === "list") return polled(namesIn(answer));
-	if (answer === undefined && kind === "read") {
+	if (kind === "list") return polled(namesIn(response));
+	if (response === undefined && kind === "read") {
 		if (request.optional === true) return polled(null);
 		throw new DiscoError("VAULT_SECRET_MISSING", `no secret exists at ${path}`);
 	}
-	const shared = { created: createdBy(answer), warnings: answer?.warnings };
+	const shared = { created: createdBy(response), warnings: response?.warnings };
 	if (kind === "certificate") {
 		const { issuedCertificate } = await import("./certificate.ts");
-		return { ...fetchedCertificate(issuedCertificate(answer?.data ?? {}, path), world, true), ...shared };
+		return { ...fetchedCertificate(issuedCertificate(response?.data ?? {}, path), deps, true), ...shared };
 	}
-	const value = answer === undefined ? null : secretOf(answer);
+	const value = response === undefined ? null : secretOf(response);
 	if (kind === "write" && mount?.kv && !settings.compat) return { value, kind: "static", lease: undefined };
-	return { ...polled(value), ...shared, ...lifetimeOf(answer ?? {}, mount, askedAtMs, world) };
+	return { ...polled(value), ...shared, ...lifetimeOf(response ?? {}, mount, askedAtMs, deps) };
 }
 
 /** Returns the share of a lifetime after which a secret is replaced. The jitter keeps programs from asking at the same time. */
-function shareOf({ settings: { threshold }, random }: FetchWorld): number {
+function shareOf({ settings: { threshold }, random }: FetchDependencies): number {
 	const share = threshold + (random.next() - 0.5) / 10;
 	return share > 0 && share < 1 ? share : threshold;
 }
 
 /** Returns how long an answer lasts; undefined if it does not say. */
 function lifetimeOf(
-	answer: VaultAnswer,
+	response: VaultResponse,
 	mount: Mount | undefined,
 	askedAtMs: number,
-	world: FetchWorld,
+	deps: FetchDependencies,
 ): Pick<Fetched, "kind" | "lease"> | undefined {
-	const { settings, clock } = world;
-	const { lease_duration: seconds = 0, renewable = false } = answer.auth ?? answer;
-	const lasting = (kind: Fetched["kind"], lifetime: number, share = shareOf(world)) =>
+	const { settings, clock } = deps;
+	const { lease_duration: seconds = 0, renewable = false } = response.auth ?? response;
+	const lasting = (kind: Fetched["kind"], lifetime: number, share = shareOf(deps)) =>
 		lifetime > 0 ? { kind, lease: leaseOf({ seconds: lifetime, renewable: false }, askedAtMs, share) } : undefined;
-	if (createdBy(answer) !== undefined) {
+	if (createdBy(response) !== undefined) {
 		// A token without a duration never ends.
-		if (seconds <= 0) return answer.auth ? { kind: "lease", lease: undefined } : undefined;
-		return { kind: "lease", lease: leaseOf({ seconds, renewable }, askedAtMs, shareOf(world)) };
+		if (seconds <= 0) return response.auth ? { kind: "lease", lease: undefined } : undefined;
+		return { kind: "lease", lease: leaseOf({ seconds, renewable }, askedAtMs, shareOf(deps)) };
 	}
 	// The names in a KV secret are the user's, so they mean nothing here.
-	const data: Data = (mount?.kv ? undefined : answer.data) ?? {};
+	const data: Data = (mount?.kv ? undefined : response.data) ?? {};
 	if ("rotation_period" in data || "rotation_schedule" in data) {
 		if (data["ttl"] === 0) throw new DiscoError("VAULT_ANSWER_INVALID", "Vault is rotating the secret (its ttl is 0)");
 		if (typeof data["ttl"] === "number") return lasting("static", data["ttl"] + 1, 1);
@@ -107,10 +107,10 @@ function lifetimeOf(
 /** Plans the replacement of a certificate. Vault backdates certificates, so a new one is kept for at least half of its remaining time. */
 export function fetchedCertificate(
 	{ value, fromMs, untilMs }: Certificate,
-	world: FetchWorld,
+	deps: FetchDependencies,
 	isNew: boolean,
 ): Fetched {
-	const { clock, settings } = world;
+	const { clock, settings } = deps;
 	const leftMs = Math.max(untilMs - clock.nowMs(), 1);
 	const share = 1 - ((untilMs - fromMs) * (1 - settings.threshold)) / leftMs;
 	const grant = { seconds: leftMs / 1000, renewable: false };
@@ -121,13 +121,13 @@ export function fetchedCertificate(
 	};
 }
 
-function createdBy(answer: VaultAnswer | undefined): Fetched["created"] {
-	if (answer?.auth?.client_token) return { token: answer.auth.client_token };
-	return answer?.lease_id ? { leaseId: answer.lease_id } : undefined;
+function createdBy(response: VaultResponse | undefined): Fetched["created"] {
+	if (response?.auth?.client_token) return { token: response.auth.client_token };
+	return response?.lease_id ? { leaseId: response.lease_id } : undefined;
 }
 
-function namesIn(answer: VaultAnswer | undefined): readonly string[] {
-	const keys = answer?.data?.["keys"];
+function namesIn(response: VaultResponse | undefined): readonly string[] {
+	const keys = response?.data?.["keys"];
 	return Array.isArray(keys) ? keys.map(String).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b))) : [];
 }
 
@@ -142,15 +142,15 @@ function withoutArguments(error: unknown, { data = {}, path }: SecretRequest): u
 	return new VaultError(error.status, redactor.redact(error.reason), `PUT ${path}`);
 }
 
-function secretOf(answer: VaultAnswer): Secret {
-	const { auth, wrap_info: wrap } = answer;
+function secretOf(response: VaultResponse): Secret {
+	const { auth, wrap_info: wrap } = response;
 	return {
-		RequestID: answer.request_id ?? "",
-		LeaseID: answer.lease_id ?? "",
-		LeaseDuration: answer.lease_duration ?? 0,
-		Renewable: answer.renewable ?? false,
-		Data: answer.data ?? null,
-		Warnings: answer.warnings ?? null,
+		RequestID: response.request_id ?? "",
+		LeaseID: response.lease_id ?? "",
+		LeaseDuration: response.lease_duration ?? 0,
+		Renewable: response.renewable ?? false,
+		Data: response.data ?? null,
+		Warnings: response.warnings ?? null,
 		Auth: auth
 			? {
 					ClientToken: auth.client_token,

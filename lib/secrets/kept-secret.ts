@@ -3,22 +3,22 @@ import type { Timer } from "../env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import type { Causes } from "./causes.ts";
-import { type Fetched, type FetchWorld, fetchSecret } from "./fetch.ts";
+import { type FetchDependencies, type Fetched, fetchSecret } from "./fetch.ts";
 import { type Grant, type Lease, LeaseKeeper } from "./lease.ts";
 import type { SecretRequest } from "./request.ts";
 import type { TokenKeeper } from "./token.ts";
 
 /** Receives the values of a secret. */
 export interface SecretListener {
-	/** `formerEndMs` is the monotonic time at which the previous value stops working, if it does. */
-	onValue(value: unknown, formerEndMs: number | undefined): void;
+	/** `previousEndMs` is the monotonic time at which the previous value stops working, if it does. */
+	onValue(value: unknown, previousEndMs: number | undefined): void;
 	/** Called after a failure that is retried. It has already been logged. */
 	onTrouble(error: DiscoError): void;
 	/** Called when the secret is given up. */
 	onFailure(error: DiscoError): void;
 }
 
-export interface SecretWorld extends FetchWorld {
+export interface SecretDependencies extends FetchDependencies {
 	readonly token: TokenKeeper;
 	readonly causes: Causes;
 	readonly log: Logger;
@@ -39,7 +39,7 @@ const fetchGapMs = 500;
 export class KeptSecret {
 	readonly request: SecretRequest;
 	readonly listeners = new Set<SecretListener>();
-	readonly #world: SecretWorld;
+	readonly #deps: SecretDependencies;
 	readonly #onFetched: (fetched: Fetched) => void;
 	/** The listeners that have a value. */
 	readonly #served = new WeakSet<SecretListener>();
@@ -55,9 +55,9 @@ export class KeptSecret {
 	#isClosed = false;
 
 	/** `onFetched` is called with each answer before the listeners. */
-	constructor(request: SecretRequest, world: SecretWorld, onFetched: (fetched: Fetched) => void) {
+	constructor(request: SecretRequest, deps: SecretDependencies, onFetched: (fetched: Fetched) => void) {
 		this.request = request;
-		this.#world = world;
+		this.#deps = deps;
 		this.#onFetched = onFetched;
 	}
 
@@ -76,9 +76,9 @@ export class KeptSecret {
 		else this.#serve(listener, undefined);
 	}
 
-	#serve(listener: SecretListener, formerEndMs: number | undefined): void {
+	#serve(listener: SecretListener, previousEndMs: number | undefined): void {
 		this.#served.add(listener);
-		listener.onValue(this.#fetched?.value, formerEndMs);
+		listener.onValue(this.#fetched?.value, previousEndMs);
 	}
 
 	/** Makes the next listener wait for a new answer, if reading again creates nothing. */
@@ -88,9 +88,9 @@ export class KeptSecret {
 	}
 
 	/** Fetches the secret again if it ends with the previous token, or if that token could not read it. */
-	tokenChanged(formerEndMs: number | undefined): void {
-		if (this.#fetched?.created !== undefined && !this.#world.settings.once) {
-			this.#tokenEndMs ??= formerEndMs;
+	tokenChanged(previousEndMs: number | undefined): void {
+		if (this.#fetched?.created !== undefined && !this.#deps.settings.once) {
+			this.#tokenEndMs ??= previousEndMs;
 			this.#isDue = true;
 		}
 		if (this.#isDue) this.#load();
@@ -101,13 +101,13 @@ export class KeptSecret {
 		this.#isClosed = true;
 		this.#timer?.cancel();
 		this.#lease?.stop();
-		this.#world.causes.forget(this.request.id);
+		this.#deps.causes.forget(this.request.id);
 		await this.#loading;
 	}
 
 	/** Uses an answer. */
 	accept(fetched: Fetched): void {
-		const { clock, settings, causes, log } = this.#world;
+		const { clock, settings, causes, log } = this.#deps;
 		const { id } = this.request;
 		const ends = [this.endMs, this.#tokenEndMs].filter((end) => end !== undefined);
 		const isFirst = this.#fetched === undefined;
@@ -127,7 +127,7 @@ export class KeptSecret {
 	}
 
 	#keep({ created, kind }: Fetched, lease: Lease): void {
-		const { clock, settings, causes, log } = this.#world;
+		const { clock, settings, causes, log } = this.#deps;
 		const { id } = this.request;
 		this.#lease = new LeaseKeeper(lease, {
 			clock,
@@ -149,8 +149,8 @@ export class KeptSecret {
 	}
 
 	async #renew(created: Fetched["created"], increment: number, timeoutMs: number): Promise<Grant> {
-		const { api, token } = this.#world;
-		const answer =
+		const { api, token } = this.#deps;
+		const response =
 			created !== undefined && "token" in created
 				? (await api("auth/token/renew-self", { token: created.token, data: { increment }, timeoutMs }))?.auth
 				: await api("sys/leases/renew", {
@@ -158,12 +158,12 @@ export class KeptSecret {
 						data: { lease_id: created?.leaseId, increment },
 						timeoutMs,
 					});
-		return { seconds: answer?.lease_duration ?? 0, renewable: answer?.renewable ?? false };
+		return { seconds: response?.lease_duration ?? 0, renewable: response?.renewable ?? false };
 	}
 
 	#later(delayMs: number): void {
 		this.#timer?.cancel();
-		this.#timer = this.#world.clock.after(Math.max(0, delayMs), () => this.#load());
+		this.#timer = this.#deps.clock.after(Math.max(0, delayMs), () => this.#load());
 	}
 
 	#load(): void {
@@ -174,12 +174,12 @@ export class KeptSecret {
 	}
 
 	async #fetch(): Promise<void> {
-		const keeper = this.#world.token;
+		const keeper = this.#deps.token;
 		let token: string | undefined;
 		let fetched: Fetched;
 		try {
 			token = await keeper.current();
-			fetched = await fetchSecret(this.request, token, this.#world);
+			fetched = await fetchSecret(this.request, token, this.#deps);
 		} catch (error) {
 			this.#loading = undefined;
 			if (this.#isClosed) return;
@@ -195,7 +195,7 @@ export class KeptSecret {
 	}
 
 	#failed(error: DiscoError): void {
-		const { settings, causes, random, clock } = this.#world;
+		const { settings, causes, random, clock } = this.#deps;
 		const { id } = this.request;
 		const { retriesMax, firstMs, maxMs } = settings.retry;
 		const retries = this.#failures++;
@@ -221,7 +221,7 @@ export class KeptSecret {
 	}
 
 	#isHopeless(error: DiscoError): boolean {
-		const { once, source } = this.#world.settings;
+		const { once, source } = this.#deps.settings;
 		const code = errorCode(error) ?? "";
 		return (
 			hopeless.has(code) ||

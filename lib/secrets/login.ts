@@ -1,10 +1,10 @@
 import { rmSync } from "node:fs";
 import { DiscoError, errorCode, errorMessage } from "../errors.ts";
 import { readTextFileSync } from "../node/read-text.ts";
-import { type Api, type Data, hasStatus, type VaultAnswer } from "./api.ts";
+import { type Api, type Data, hasStatus, type VaultResponse } from "./api.ts";
 import type { AuthMethod } from "./blocks.ts";
 
-export type Auth = NonNullable<VaultAnswer["auth"]>;
+export type Auth = NonNullable<VaultResponse["auth"]>;
 
 const serviceAccountPath = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
@@ -28,7 +28,7 @@ export function tokenIn(text: string): string {
 }
 
 /** Exchanges a wrapping token for its content, which works only once. Error: `VAULT_TOKEN_INVALID` if Vault refuses. */
-export async function unwrap(api: Api, token: string): Promise<VaultAnswer | undefined> {
+export async function unwrap(api: Api, token: string): Promise<VaultResponse | undefined> {
 	return api("sys/wrapping/unwrap", { token, data: {} }).catch((error: unknown) => {
 		if (!hasStatus(error, 400, 403)) throw error;
 		const advice = "a wrapped token works only once, so create a new one";
@@ -59,12 +59,12 @@ export class Login {
 			const role = config.role === undefined ? "" : ` with the role "${config.role}"`;
 			return new DiscoError("VAULT_LOGIN_REFUSED", `failed to log in to Vault at ${path}${role}: ${reason}`);
 		};
-		const answer = await api(path, { token: "", data, namespace }).catch((error: unknown) => {
+		const response = await api(path, { token: "", data, namespace }).catch((error: unknown) => {
 			throw hasStatus(error, 400, 403, 404) ? refused(error.reason) : error;
 		});
-		if (!answer?.auth?.client_token) throw refused("the answer has no token");
+		if (!response?.auth?.client_token) throw refused("the answer has no token");
 		if (used !== undefined && this.#removesFiles) removeIfAllowed(used);
-		return answer.auth;
+		return response.auth;
 	}
 
 	/** Returns the body of the login, and the file that Vault Agent would remove after it. */

@@ -39,10 +39,10 @@ export class Mounts {
 	}
 
 	async #ask(path: string, token: string): Promise<Mount | undefined> {
-		const answer = await this.#api(`sys/internal/ui/mounts/${path}`, { token }).catch((error: unknown) => {
+		const response = await this.#api(`sys/internal/ui/mounts/${path}`, { token }).catch((error: unknown) => {
 			if (!hasStatus(error, 400, 403, 404, 405)) throw error;
 		});
-		const { path: named, type, options } = answer?.data ?? {};
+		const { path: named, type, options } = response?.data ?? {};
 		const start = typeof named === "string" ? startIn(`${path}/`, named) : undefined;
 		if (start === undefined) return undefined;
 		const isSecond = (options as { readonly version?: unknown } | null | undefined)?.version === "2";

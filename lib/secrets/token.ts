@@ -24,7 +24,7 @@ export interface TokenOptions {
 	readonly log: Logger;
 	readonly causes: Causes;
 	/** Called with each new token, and with the end of the previous one if that is known. */
-	readonly onChange: (token: string, formerEndMs: number | undefined) => void;
+	readonly onChange: (token: string, previousEndMs: number | undefined) => void;
 }
 
 /** Gets the token from its source, renews it, and replaces it if the source has another one. */
@@ -130,7 +130,7 @@ export class TokenKeeper {
 
 	#use(token: string, login?: { readonly auth: Auth; readonly askedAtMs: number }): string {
 		const { settings, onChange } = this.#options;
-		const formerEndMs = this.endMs;
+		const previousEndMs = this.endMs;
 		this.#lease?.stop();
 		this.#lease = undefined;
 		this.#retry?.cancel();
@@ -147,7 +147,7 @@ export class TokenKeeper {
 				else this.#retry = this.#options.clock.after(examineAfterMs, examine);
 			}
 		}
-		onChange(token, formerEndMs);
+		onChange(token, previousEndMs);
 		return token;
 	}
 
@@ -182,11 +182,11 @@ export class TokenKeeper {
 	async #renew(token: string, timeoutMs?: number): Promise<Grant> {
 		const { api, settings } = this.#options;
 		if (settings.renewsToken) {
-			const answer = await api("auth/token/renew-self", { token, data: {}, timeoutMs }).catch((error: unknown) => {
+			const response = await api("auth/token/renew-self", { token, data: {}, timeoutMs }).catch((error: unknown) => {
 				// Root tokens, batch tokens and others that cannot be renewed get this status.
 				if (!hasStatus(error, 400)) throw error;
 			});
-			if (answer?.auth) return { seconds: answer.auth.lease_duration, renewable: answer.auth.renewable };
+			if (response?.auth) return { seconds: response.auth.lease_duration, renewable: response.auth.renewable };
 		}
 		const { ttl = 0, renewable } = (await api("auth/token/lookup-self", { token, timeoutMs }))?.data ?? {};
 		return { seconds: Number(ttl), renewable: renewable === true };

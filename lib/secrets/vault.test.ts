@@ -2,15 +2,15 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
-import { testAuthority } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-authority.ts";
 import { readRequest, type SecretRequest } from "./request.ts";
 import { hourMs, SimulatedVault } from "./testing/simulated-vault.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-secrets-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-secrets-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 function file(name: string, text: string): string {
-	writeFileSync(join(folder, name), text);
-	return join(folder, name);
+	writeFileSync(join(dir, name), text);
+	return join(dir, name);
 }
 
 const minuteMs = 60_000;
@@ -174,7 +174,7 @@ describe("the token", () => {
 	});
 
 	it("is awaited if its file is missing, which is logged once", async () => {
-		const vault = server.open({ vault: { vault_agent_token_file: join(folder, "late") } });
+		const vault = server.open({ vault: { vault_agent_token_file: join(dir, "late") } });
 		const { values } = await server.follow(vault, leased);
 		await server.clock.advanceAsync(2 * minuteMs);
 		expect([server.requests, warnings()]).toEqual([[], [expect.stringContaining("does not exist")]]);
@@ -254,7 +254,7 @@ describe("a secret without a lease", () => {
 });
 
 describe("a certificate", () => {
-	const authority = testAuthority("root");
+	const ca = testCa("root");
 	const request = (name: string, ...paths: string[]): SecretRequest => ({
 		id: name,
 		kind: "certificate",
@@ -265,13 +265,13 @@ describe("a certificate", () => {
 	beforeEach(() => {
 		server.override = (path) => {
 			if (path !== "pki/issue/web") return undefined;
-			const { cert, key } = authority.issue(["new.test"]);
-			return [200, { data: { certificate: cert, private_key: key, issuing_ca: authority.cert } }];
+			const { cert, key } = ca.issue(["new.test"]);
+			return [200, { data: { certificate: cert, private_key: key, issuing_ca: ca.cert } }];
 		};
 	});
 
 	it("is found with its key among those of other calls in several files", async () => {
-		const [a, b] = [authority.issue(["a.test"]), authority.issue(["b.test"])];
+		const [a, b] = [ca.issue(["a.test"]), ca.issue(["b.test"])];
 		const paths = [file("certs", a.cert + b.cert), file("keys", b.key + a.key)];
 		const vault = server.open();
 		expect((await server.follow(vault, request("b.test", ...paths))).values).toMatchObject([
@@ -286,7 +286,7 @@ describe("a certificate", () => {
 	});
 
 	it("gets its key from a template that has not reached the call yet", async () => {
-		const { cert, key } = authority.issue(["a.test"]);
+		const { cert, key } = ca.issue(["a.test"]);
 		const files = [{ path: file("only-cert", cert), needsKey: false, needsAuthority: false }];
 		const { values } = await server.follow(server.open(), {
 			...request("a.test"),
@@ -297,13 +297,13 @@ describe("a certificate", () => {
 	});
 
 	it.each([
-		["another name", authority.issue(["b.test"])],
-		["a name that is no longer wanted", authority.issue(["a.test", "b.test"])],
-		["another key", { ...authority.issue(["a.test"]), key: authority.key }],
-		["little time left", authority.issue(["a.test"], { agedDays: 1.9 })],
+		["another name", ca.issue(["b.test"])],
+		["a name that is no longer wanted", ca.issue(["a.test", "b.test"])],
+		["another key", { ...ca.issue(["a.test"]), key: ca.key }],
+		["little time left", ca.issue(["a.test"], { agedDays: 1.9 })],
 	])("is not reused with %s", async (_, { cert, key }) => {
 		const { values } = await server.follow(server.open(), request("a.test", file("pair", cert + key)));
-		await expect.poll(() => values).toMatchObject([{ CA: authority.cert }]);
+		await expect.poll(() => values).toMatchObject([{ CA: ca.cert }]);
 		expect(server.count("pki/")).toBe(1);
 	});
 });

@@ -5,7 +5,7 @@ import { type Api, hasStatus, vaultApi } from "./api.ts";
 import { Causes } from "./causes.ts";
 import { type Connection, type ConnectionSettings, openConnection } from "./connection.ts";
 import { type Fetched, fetchedCertificate } from "./fetch.ts";
-import { KeptSecret, type SecretListener, type SecretWorld } from "./kept-secret.ts";
+import { KeptSecret, type SecretDependencies, type SecretListener } from "./kept-secret.ts";
 import { isGone } from "./lease.ts";
 import { Mounts } from "./mounts.ts";
 import type { Redactor } from "./redactor.ts";
@@ -40,7 +40,7 @@ const createdMax = 10_000;
 /** The token and the secrets of a process. They outlast reloads of its configuration. */
 export class Vault {
 	readonly #options: VaultOptions;
-	readonly #world: { -readonly [Name in keyof SecretWorld]: SecretWorld[Name] };
+	readonly #world: { -readonly [Name in keyof SecretDependencies]: SecretDependencies[Name] };
 	readonly #secrets = new Map<string, { readonly secret: KeptSecret; unused?: Timer | undefined }>();
 	readonly #created: NonNullable<Fetched["created"]>[] = [];
 	#connection: Connection;
@@ -60,7 +60,7 @@ export class Vault {
 			clock,
 			log,
 			causes,
-			onChange: (next, formerEndMs) => this.#tokenChanged(next, formerEndMs),
+			onChange: (next, previousEndMs) => this.#tokenChanged(next, previousEndMs),
 		});
 		this.#world = { settings, api, mounts: new Mounts(api), clock, random, log, causes, token };
 	}
@@ -205,10 +205,10 @@ export class Vault {
 		return [...this.#secrets.values()].some(({ secret }) => textOf(secret.fetched?.value) === textOf(value));
 	}
 
-	#tokenChanged(token: string, formerEndMs: number | undefined): void {
+	#tokenChanged(token: string, previousEndMs: number | undefined): void {
 		const { settings, log } = this.#world;
 		this.#options.redactor.add("vault.token", token);
-		for (const { secret } of this.#secrets.values()) secret.tokenChanged(formerEndMs);
+		for (const { secret } of this.#secrets.values()) secret.tokenChanged(previousEndMs);
 		for (const { path, mode } of settings.sinks) {
 			this.#sinking = this.#sinking
 				.then(async () => (await import("../node/atomic-file.ts")).writeFileAtomic(path, token, { mode }))

@@ -66,7 +66,7 @@ async function storeAll(wanted: readonly string[]): Promise<void> {
 	const isDue = (program: string) => existsSync(join(__dirname, `${program}.js`)) && !isStored(program);
 	const due = (wanted.length > 0 ? wanted : programs).filter(isDue);
 	if (due.length === 0) return;
-	const folder = mkdtempSync(join(tmpdir(), "disco-compile-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-compile-"));
 	const agent = createServer((request, response) => {
 		const { status, text } = answerTo(request.url ?? "");
 		response.writeHead(status, {
@@ -79,19 +79,19 @@ async function storeAll(wanted: readonly string[]): Promise<void> {
 	try {
 		await new Promise<void>((resolve, reject) => agent.once("error", reject).listen(0, "127.0.0.1", resolve));
 		const address = `127.0.0.1:${(agent.address() as AddressInfo).port}`;
-		const runs = runsOf(address, folder);
-		for (const program of due) for (const args of runs[program] ?? []) await runOnce([program, ...args], folder);
+		const runs = runsOf(address, dir);
+		for (const program of due) for (const args of runs[program] ?? []) await runOnce([program, ...args], dir);
 	} finally {
 		agent.close();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	}
 }
 
 /** Ignores the output and the exit code, because only the compiled functions are needed. */
-function runOnce(args: readonly string[], folder: string): Promise<void> {
-	const env = { PATH: process.env["PATH"], HOME: folder };
+function runOnce(args: readonly string[], dir: string): Promise<void> {
+	const env = { PATH: process.env["PATH"], HOME: dir };
 	const child = spawn(process.execPath, [__filename, "--run", ...args], {
-		cwd: folder,
+		cwd: dir,
 		env,
 		stdio: "ignore",
 		timeout: runMs,

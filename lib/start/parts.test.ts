@@ -7,20 +7,20 @@ import { afterAll, beforeEach, expect, it } from "vitest";
 import { compiledName, runParts } from "./parts.ts";
 import { storedForm } from "./stored.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "parts-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), "parts-"));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const seen: unknown[] = [];
 beforeEach(() => seen.splice(0));
 
 function write(name: string, body: string): void {
-	writeFileSync(join(folder, name), `(function (exports, require, module, __filename) {"use strict";${body}})`);
+	writeFileSync(join(dir, name), `(function (exports, require, module, __filename) {"use strict";${body}})`);
 }
 
 function run(main: string): ReadonlyMap<string, Script> {
 	const scripts = new Map<string, Script>();
 	const nodeRequire = (name: string) => (name === "seen" ? seen : undefined);
-	runParts(folder, main, nodeRequire, (part, script) => scripts.set(part, script));
+	runParts(dir, main, nodeRequire, (part, script) => scripts.set(part, script));
 	return scripts;
 }
 
@@ -28,7 +28,7 @@ it("runs parts that need each other, each one once", () => {
 	write("a.js", 'const b = require("./b.js"); require("./b.js"); require("seen").push(b.name);');
 	write("b.js", 'exports.name = "b"; require("./a.js"); require("seen").push(__filename, this);');
 	expect([...run("a.js").keys()]).toEqual(["a.js", "b.js"]);
-	expect(seen).toEqual([join(folder, "b.js"), undefined, "b"]);
+	expect(seen).toEqual([join(dir, "b.js"), undefined, "b"]);
 });
 
 it("gives distant addresses more time in a program that uses the network", ({ onTestFinished }) => {
@@ -36,7 +36,7 @@ it("gives distant addresses more time in a program that uses the network", ({ on
 	onTestFinished(() => net.setDefaultAutoSelectFamilyAttemptTimeout(beforeMs));
 	write("client.js", 'require("node:https");');
 
-	runParts(folder, "client.js", () => net);
+	runParts(dir, "client.js", () => net);
 	expect(net.getDefaultAutoSelectFamilyAttemptTimeout()).toBe(1_500);
 });
 
@@ -57,7 +57,7 @@ it.each([
 		write("c.js", `function f() { return "${letter} ${name}"; } require("seen").push(f());`);
 	writeWith("a");
 	const stored = storedForm(run("c.js").get("c.js")?.createCachedData() ?? Buffer.alloc(0));
-	writeFileSync(join(folder, compiledName("c.js")), change(stored));
+	writeFileSync(join(dir, compiledName("c.js")), change(stored));
 	writeWith("b");
 	expect(run("c.js").get("c.js")?.cachedDataRejected).toBe(isRejected);
 	// V8 compares only the length of the text. Therefore, the build removes the stored functions of a part that it writes.

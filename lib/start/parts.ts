@@ -13,7 +13,7 @@ type Part = (
 	require: Require,
 	module: { exports: object },
 	fileName: string,
-	folder: string,
+	dir: string,
 	url: string,
 ) => void;
 
@@ -21,17 +21,17 @@ type Part = (
 export const compiledName = (part: string) => part.replace(/\.js$/, ".compiled");
 
 /**
- * Runs a built program: `main` and the other parts that it loads from `folder`. Reading compiled functions takes much less time than compiling
+ * Runs a built program: `main` and the other parts that it loads from `dir`. Reading compiled functions takes much less time than compiling
  * them, which is most of the work of a program that runs for a moment. Whoever can change them can also change the program next to them.
  */
 export function runParts(
-	folder: string,
+	dir: string,
 	main: string,
 	nodeRequire: Require,
 	onCompiled?: (part: string, script: Script) => void,
 ): void {
 	keepDebuggerClosed();
-	const folderUrl = pathToFileURL(folder).href;
+	const dirUrl = pathToFileURL(dir).href;
 	const loaded = new Map<string, { exports: object }>();
 	const load: Require = (name) => {
 		allowDistantServers(name, nodeRequire);
@@ -41,18 +41,18 @@ export function runParts(
 		if (known !== undefined) return known.exports;
 		const module = { exports: {} };
 		loaded.set(part, module);
-		const path = folder + sep + part;
-		const script = compile(folder, part);
+		const path = dir + sep + part;
+		const script = compile(dir, part);
 		onCompiled?.(part, script);
-		(script.runInThisContext() as Part)(module.exports, load, module, path, folder, `${folderUrl}/${part}`);
+		(script.runInThisContext() as Part)(module.exports, load, module, path, dir, `${dirUrl}/${part}`);
 		return module.exports;
 	};
 	load(`./${main}`);
 }
 
 /** Returns a part with its compiled functions, if they are stored and fit. V8 ignores them if Node runs with other options. */
-export function compile(folder: string, part: string): Script {
-	const filename = folder + sep + part;
+export function compile(dir: string, part: string): Script {
+	const filename = dir + sep + part;
 	// esbuild writes only ASCII characters.
 	const source = readFileSync(filename, "latin1");
 	let cachedData: Buffer | undefined;

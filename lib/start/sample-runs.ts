@@ -7,10 +7,10 @@ const template = `{{ range services }}{{ range service .Name }}{{ .Node }} {{ .A
 export const programs: readonly string[] = ["disco", "disco-template", "disco-env", "disco-registrator"];
 
 /** Returns command lines that use the most common functions of each program. */
-export function runsOf(address: string, folder: string): Readonly<Record<string, readonly (readonly string[])[]>> {
-	const source = join(folder, "a.ctmpl");
+export function runsOf(address: string, dir: string): Readonly<Record<string, readonly (readonly string[])[]>> {
+	const source = join(dir, "a.ctmpl");
 	writeFileSync(source, template);
-	const secrets = join(folder, "secrets.ctmpl");
+	const secrets = join(dir, "secrets.ctmpl");
 	writeFileSync(secrets, '{{ with secret "secret/a" }}{{ .Data.data.a | sprig_quote }}{{ end }}');
 	const vault = ["-vault-addr", `http://${address}`, "-vault-token=sample", "-vault-retry=false"];
 	const agent = `-http-addr=${address}`;
@@ -18,11 +18,11 @@ export function runsOf(address: string, folder: string): Readonly<Record<string,
 		disco: [
 			["kv", "get", agent, "a"],
 			["catalog", "services", agent],
-			["validate", folder],
+			["validate", dir],
 		],
 		"disco-template": [
-			["-once", "-consul-addr", address, "-template", `${source}:${join(folder, "a")}`],
-			["-once", ...vault, "-template", `${secrets}:${join(folder, "b")}`],
+			["-once", "-consul-addr", address, "-template", `${source}:${join(dir, "a")}`],
+			["-once", ...vault, "-template", `${secrets}:${join(dir, "b")}`],
 		],
 		"disco-env": [["-once", "-consul-addr", address, "-prefix", "a", "true"]],
 		"disco-registrator": [["-h"]],
@@ -44,7 +44,7 @@ const service = {
 /** Answers like an agent with one key and one service, and like a Vault with one secret. */
 export function answerTo(target: string): { readonly status: number; readonly text: string } {
 	const [path = ""] = target.split("?");
-	const answers: Readonly<Record<string, unknown>> = {
+	const responses: Readonly<Record<string, unknown>> = {
 		kv: [entry],
 		"sys/internal/ui/mounts": { data: { path: "secret/", type: "kv", options: { version: "2" } } },
 		"secret/data": { data: { data: { a: "a" }, metadata: { version: 1 } } },
@@ -52,6 +52,6 @@ export function answerTo(target: string): { readonly status: number; readonly te
 		"catalog/services": { a: [] },
 		"health/service": [{ Node: node, Service: service, Checks: [] }],
 	};
-	const found = Object.entries(answers).find(([start]) => path.startsWith(`/v1/${start}`));
+	const found = Object.entries(responses).find(([start]) => path.startsWith(`/v1/${start}`));
 	return found === undefined ? { status: 404, text: "" } : { status: 200, text: JSON.stringify(found[1]) };
 }

@@ -2,22 +2,22 @@ import { quoteShort } from "../text/index.ts";
 import { decodeFields } from "./protobuf.ts";
 
 /** The body of a receiver's answer. */
-export interface OtlpAnswer {
+export interface OtlpResponse {
 	readonly contentType: string;
 	readonly body: Buffer;
 }
 
 /** Returns what a receiver says about data that it did not accept in a successful request, or undefined if it accepted all. */
-export function partialSuccessOf(answer: OtlpAnswer): string | undefined {
-	const { rejected, message } = isProtobuf(answer) ? partialOfProtobuf(answer.body) : partialOfJson(answer.body);
+export function partialSuccessOf(response: OtlpResponse): string | undefined {
+	const { rejected, message } = isProtobuf(response) ? partialOfProtobuf(response.body) : partialOfJson(response.body);
 	if (!(rejected > 0) && message === "") return undefined;
 	return `${rejected} rejected${message === "" ? "" : `: ${quoteShort(message)}`}`;
 }
 
 /** Returns the explanation of a refusal: the message of a `google.rpc.Status`, or the text of a proxy. It can be empty. */
-export function explanationOf(answer: OtlpAnswer): string {
-	const { body } = answer;
-	const message = isProtobuf(answer) ? decodeFields(body).get(2) : (jsonOf(body)["message"] ?? body);
+export function explanationOf(response: OtlpResponse): string {
+	const { body } = response;
+	const message = isProtobuf(response) ? decodeFields(body).get(2) : (jsonOf(body)["message"] ?? body);
 	const text = textOf(message).trim();
 	return text === "" ? "" : quoteShort(text);
 }
@@ -29,7 +29,7 @@ export function retryAfterMs(header: string | undefined, nowMs: number): number 
 	return waitMs > 0 ? waitMs : 0;
 }
 
-function isProtobuf({ contentType }: OtlpAnswer): boolean {
+function isProtobuf({ contentType }: OtlpResponse): boolean {
 	return contentType.includes("protobuf");
 }
 

@@ -11,21 +11,21 @@ import { createTraceSender, pushMetrics } from "./index.ts";
 import { retryAfterMs } from "./otlp-answer.ts";
 import { createOtlpSender } from "./send-otlp.ts";
 
-type Answer = (response: ServerResponse) => void;
+type Response = (response: ServerResponse) => void;
 
 const { signal } = new AbortController();
 const status =
-	(code: number, headers: Readonly<Record<string, string>> = {}, body: string | Buffer = ""): Answer =>
+	(code: number, headers: Readonly<Record<string, string>> = {}, body: string | Buffer = ""): Response =>
 	(response) =>
 		response.writeHead(code, headers).end(body);
 const protobuf = (code: number, hex: string) =>
 	status(code, { "content-type": "application/x-protobuf" }, Buffer.from(hex, "hex"));
 
 /** Starts a receiver that gives these answers, and then accepts everything. */
-async function receiver(...answers: readonly Answer[]) {
+async function receiver(...responses: readonly Response[]) {
 	const bodies: string[] = [];
 	const server = createServer((request, response) => {
-		void text(request).then((body) => (answers[bodies.push(body) - 1] ?? status(200))(response));
+		void text(request).then((body) => (responses[bodies.push(body) - 1] ?? status(200))(response));
 	}).listen(0, "127.0.0.1");
 	await once(server, "listening");
 	onTestFinished(() => server.close().closeAllConnections());
@@ -139,13 +139,13 @@ describe("traces", () => {
 		expect(world.bodies.map((body) => body.split('"parentSpanId"').length - 1)).toEqual([800, 400]);
 	});
 
-	it.each<[string, readonly Answer[], number, number]>([
+	it.each<[string, readonly Response[], number, number]>([
 		["a busy receiver and a broken connection", [status(429), (response) => response.destroy(), status(504)], 4, 0],
 		["a receiver that stays busy", Array(4).fill(status(503)), 4, 1],
 		["a refusal", [status(400)], 1, 1],
 		["a long wait", [status(429, { "retry-after": "120" })], 1, 1],
-	])("are repeated as OTLP allows after %s", async (_, answers, requests, warnings) => {
-		const world = await receiver(...answers);
+	])("are repeated as OTLP allows after %s", async (_, responses, requests, warnings) => {
+		const world = await receiver(...responses);
 		await finish(createTraceSender(world.destinations, world)([trace]), world.clock);
 		expect([world.bodies.length, world.lines.length]).toEqual([requests, warnings]);
 	});

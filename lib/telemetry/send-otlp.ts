@@ -9,7 +9,7 @@ import { encodeMessage } from "./protobuf.ts";
 
 const timeoutMs = 10_000;
 /** The rest of a longer answer is not read. */
-const answerBytesMax = 64 * 1024;
+const responseBytesMax = 64 * 1024;
 /** A wrong `Retry-After` must not end all sending. */
 const waitMsMax = 3_600_000;
 /** The statuses after which OTLP allows to repeat a request. */
@@ -44,7 +44,7 @@ export function createOtlpSender(
 	const headers = { ...destination.headers, "content-type": isJson ? "application/json" : "application/x-protobuf" };
 	// A receiver without TLS is usually next to the program, where the proxy could not reach it.
 	const proxy = url.protocol === "https:" ? { variables } : {};
-	const request = { method: "POST", headers, timeoutMs, bytesMax: answerBytesMax, ...proxy };
+	const request = { method: "POST", headers, timeoutMs, bytesMax: responseBytesMax, ...proxy };
 	let untilMs = Number.NEGATIVE_INFINITY;
 	let hasWarned = false;
 	return {
@@ -52,16 +52,16 @@ export function createOtlpSender(
 		async send(body, signal) {
 			const bytes = isJson ? Buffer.from(JSON.stringify(body)) : encodeMessage(messages[kind], body);
 			const incoming = await exchange(url, { ...request, body: bytes, signal });
-			const answer = { contentType: incoming.headers["content-type"] ?? "", body: incoming.body };
+			const response = { contentType: incoming.headers["content-type"] ?? "", body: incoming.body };
 			const { status: statusCode } = incoming;
 			if (statusCode >= 300) {
 				const retryable = temporary.has(statusCode);
 				const waitMs = retryable ? retryAfterMs(incoming.headers["retry-after"], clock.nowMs()) : 0;
 				untilMs = clock.monotonicMs() + Math.min(waitMs, waitMsMax);
-				const parts = [`${url.host} answered with status ${statusCode}`, explanationOf(answer)];
+				const parts = [`${url.host} answered with status ${statusCode}`, explanationOf(response)];
 				throw new DiscoError("TELEMETRY_REFUSED", parts.filter((part) => part !== "").join(": "), { retryable });
 			}
-			const partial = partialSuccessOf(answer);
+			const partial = partialSuccessOf(response);
 			if (partial === undefined || hasWarned) return;
 			hasWarned = true;
 			logger.warn(`the receiver has objections to some ${kind}`, { to: destination.url, answer: partial });

@@ -3,16 +3,16 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { testAuthority } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-authority.ts";
 import { tlsOptions } from "./client-files.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "tls-files-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const { cert, key } = testAuthority("ca");
+const dir = mkdtempSync(join(tmpdir(), "tls-files-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+const { cert, key } = testCa("ca");
 const { raw } = new X509Certificate(cert);
 
 function written(name: string, content: string | Uint8Array): string {
-	const path = join(folder, name);
+	const path = join(dir, name);
 	writeFileSync(path, content);
 	return path;
 }
@@ -50,7 +50,7 @@ test("names a key file without a key", () => {
 });
 
 test("a folder may contain other files, but must contain a certificate", () => {
-	const cas = join(folder, "cas");
+	const cas = join(dir, "cas");
 	mkdirSync(join(cas, "..data"), { recursive: true });
 	writeFileSync(join(cas, "README"), "text");
 	expect(() => tlsOptions({ caFolder: cas })).toThrow(`CA folder ${cas} has no file with a certificate`);

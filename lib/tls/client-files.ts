@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../errors.ts";
 import { clientTls } from "./client.ts";
 import { keyFault, type PemFile } from "./key-fault.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
-import { systemAuthorities } from "./system-authorities.ts";
+import { systemCaCerts } from "./system-authorities.ts";
 
 /** The TLS settings of a client, as users give them. */
 export interface ClientFiles {
@@ -24,20 +24,19 @@ export function tlsOptions(given: ClientFiles): AgentOptions {
 	if (given.caText?.includes("-----BEGIN CERTIFICATE-----") === false) {
 		throw unusable("ca_cert_bytes", "the setting", "has no certificate", "the text of a PEM file");
 	}
-	const authorities = [
+	const caCerts = [
 		...(given.caText === undefined ? [] : [given.caText.replace(/^[ \t]+/gm, "")]),
 		...(given.caFile === undefined ? [] : [certificates(given.caFile, "CA file")]),
-		...(given.caFolder === undefined ? [] : certificatesOfFolder(given.caFolder)),
+		...(given.caFolder === undefined ? [] : certificatesOfDir(given.caFolder)),
 	];
 	const { moreAuthorities = [] } = given;
-	if (authorities.length === 0 && moreAuthorities.length > 0)
-		authorities.push(...systemAuthorities(), ...moreAuthorities);
+	if (caCerts.length === 0 && moreAuthorities.length > 0) caCerts.push(...systemCaCerts(), ...moreAuthorities);
 	const { certFile, keyFile } = given;
 	const cert =
 		certFile === undefined ? undefined : { path: certFile, text: certificates(certFile, "client certificate") };
 	const key = keyFile === undefined ? undefined : privateKey(keyFile, cert);
 	return {
-		...clientTls({ ca: authorities, cert: cert?.text, key }),
+		...clientTls({ ca: caCerts, cert: cert?.text, key }),
 		...(given.serverName === undefined ? {} : { servername: given.serverName }),
 		rejectUnauthorized: given.verify ?? true,
 	};
@@ -50,11 +49,11 @@ function certificates(path: string, what: string): string {
 }
 
 /** Reads the certificates in a folder and its subfolders. It may contain other files, but at least one certificate. */
-function certificatesOfFolder(folder: string): string[] {
+function certificatesOfDir(dir: string): string[] {
 	const what = "CA folder";
-	const found = attempt(folder, what, () => certificatesBelow(folder));
+	const found = attempt(dir, what, () => certificatesBelow(dir));
 	if (found.length > 0) return found;
-	throw unusable(folder, what, "has no file with a certificate", "a folder of PEM certificates");
+	throw unusable(dir, what, "has no file with a certificate", "a folder of PEM certificates");
 }
 
 function privateKey(path: string, certificate: PemFile | undefined): string {

@@ -6,15 +6,15 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { connect, createServer, rootCertificates, type TLSSocket } from "node:tls";
 import { afterAll, describe, expect, it } from "vitest";
-import { type TestPair, testAuthority } from "../x509/testing/test-authority.ts";
+import { type TestPair, testCa } from "../x509/testing/test-authority.ts";
 import { type ClientPems, clientTls, keyFault, serverOptions } from "./index.ts";
-import { readSystemAuthorities } from "./system-authorities.ts";
+import { readSystemCaCerts } from "./system-authorities.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-tls-client-"));
-afterAll(() => rmSync(folder, { recursive: true }));
+const dir = mkdtempSync(join(tmpdir(), "disco-tls-client-"));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 function write(name: string, text: string): string {
-	const path = join(folder, name);
+	const path = join(dir, name);
 	mkdirSync(dirname(path), { recursive: true });
 	writeFileSync(path, text);
 	return path;
@@ -35,8 +35,8 @@ async function handshake(server: TestPair & { readonly ca?: string[] }, client: 
 }
 
 describe("an intermediate authority", () => {
-	const root = testAuthority("root");
-	const issuing = testAuthority("issuing", root);
+	const root = testCa("root");
+	const issuing = testCa("issuing", root);
 	const ca = [issuing.cert];
 	const pair = ({ cert, key }: TestPair) => ({ cert, key });
 
@@ -49,7 +49,7 @@ describe("an intermediate authority", () => {
 
 	it.each([
 		["its root", root.issue(["a"])],
-		["another authority of its root", testAuthority("issuing", root).issue(["a"])],
+		["another authority of its root", testCa("issuing", root).issue(["a"])],
 		["itself that have expired", issuing.issue(["a"], { agedDays: 3 })],
 	])("does not admit certificates of %s", async (_, other) => {
 		const own = { ...pair(other), ca };
@@ -65,9 +65,9 @@ describe("an intermediate authority", () => {
 
 describe("the system's authorities", () => {
 	const names = ["bundle", "folder", "file", "dir", "extra"];
-	const pems = new Map(names.map((name) => [name, testAuthority(name).cert]));
+	const pems = new Map(names.map((name) => [name, testCa(name).cert]));
 	const file = (name: string, path = `${name}/${name}.pem`) => write(path, `# ${name}\r\n${pems.get(name)}`);
-	const store = { bundles: [join(folder, "none"), file("bundle")], folders: [dirname(file("folder")), "/no/such"] };
+	const store = { bundles: [join(dir, "none"), file("bundle")], folders: [dirname(file("folder")), "/no/such"] };
 	file("bundle", "folder/copy.0");
 	write("folder/README", "no certificate");
 	const [SSL_CERT_FILE, SSL_CERT_DIR] = [file("file"), `/no/such:${dirname(file("dir"))}`];
@@ -80,18 +80,18 @@ describe("the system's authorities", () => {
 		[{ SSL_CERT_DIR }, ["bundle", "dir"]],
 		[{ SSL_CERT_FILE, SSL_CERT_DIR, NODE_EXTRA_CA_CERTS: file("extra") }, ["file", "dir", "extra"]],
 	])("with the variables %o are %o", (env, expected) => {
-		expect(readSystemAuthorities(env, store).map(nameOf)).toEqual(expected);
+		expect(readSystemCaCerts(env, store).map(nameOf)).toEqual(expected);
 	});
 
 	it("include Node's list only if the system has no bundle", () => {
 		const slim = { bundles: [], folders: [] };
-		expect(readSystemAuthorities({ SSL_CERT_FILE }, slim)).toHaveLength(new Set(rootCertificates).size + 1);
-		expect(readSystemAuthorities({ SSL_CERT_FILE, SSL_CERT_DIR }, slim).map(nameOf)).toEqual(["file", "dir"]);
+		expect(readSystemCaCerts({ SSL_CERT_FILE }, slim)).toHaveLength(new Set(rootCertificates).size + 1);
+		expect(readSystemCaCerts({ SSL_CERT_FILE, SSL_CERT_DIR }, slim).map(nameOf)).toEqual(["file", "dir"]);
 	});
 });
 
 describe("a private key", () => {
-	const { cert, key } = testAuthority("own");
+	const { cert, key } = testCa("own");
 	const locked = (type: "pkcs8" | "sec1") =>
 		createPrivateKey(key).export({ type, format: "pem", cipher: "aes-128-cbc", passphrase: "example" }).toString();
 	const otherType = generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }).toString();
@@ -104,7 +104,7 @@ describe("a private key", () => {
 		["encrypted", locked("pkcs8"), "a.key has a private key with a passphrase"],
 		["encrypted in the old format", locked("sec1"), "a.key has a private key with a passphrase"],
 		["damaged", key.replace(/\n.{20}/, "\n"), "a.key has a private key that is damaged"],
-		["another's", testAuthority("other").key, "a.key is not the private key of the first certificate in a.pem"],
+		["another's", testCa("other").key, "a.key is not the private key of the first certificate in a.pem"],
 		["of another type", otherType, "a.key is not the private key of the first certificate in a.pem"],
 	])("is refused if it is %s", (_, text, expected) => expect(fault(text)).toContain(expected));
 });

@@ -1,6 +1,6 @@
 import { createSecureContext, type SecureContext } from "node:tls";
 import { BoundedMap } from "../collections/bounded-map.ts";
-import { systemAuthorities } from "./system-authorities.ts";
+import { systemCaCerts } from "./system-authorities.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 
 /** The certificates and the key of a TLS client, in PEM. */
@@ -28,7 +28,7 @@ export function clientTls({ ca = [], cert, key }: ClientPems = {}): ClientTlsOpt
 	const known = contexts.get(name);
 	if (known !== undefined) return known;
 	const options = {
-		secureContext: createSecureContext({ ca: clientAuthorities(ca), cert, key }),
+		secureContext: createSecureContext({ ca: clientCaCerts(ca), cert, key }),
 		...(ca.length === 0 ? {} : { ca: [...ca] }),
 		...(cert === undefined ? {} : { cert }),
 	};
@@ -37,6 +37,6 @@ export function clientTls({ ca = [], cert, key }: ClientPems = {}): ClientTlsOpt
 }
 
 /** Returns Node's option `ca` for a client that cannot use `clientTls`: these authorities, or the system's if there are none. */
-export function clientAuthorities(configured: readonly string[] = []): string[] {
-	return trustAnchors(configured.length === 0 ? systemAuthorities() : configured);
+export function clientCaCerts(configured: readonly string[] = []): string[] {
+	return trustAnchors(configured.length === 0 ? systemCaCerts() : configured);
 }

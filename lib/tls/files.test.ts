@@ -3,12 +3,12 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { testAuthority } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-authority.ts";
 import { type InterfaceTls, openKeyWarnings, readTlsFiles } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-tls-files-"));
-afterAll(() => rmSync(folder, { recursive: true }));
-const keyFile = join(folder, "key.pem");
+const dir = mkdtempSync(join(tmpdir(), "disco-tls-files-"));
+afterAll(() => rmSync(dir, { recursive: true }));
+const keyFile = join(dir, "key.pem");
 writeFileSync(keyFile, "");
 
 const of = (path: string): InterfaceTls => ({
@@ -35,23 +35,23 @@ it.each([
 });
 
 it("a key that is not there is another's error", () => {
-	expect(openKeyWarnings([of(join(folder, "none.pem"))])).toEqual([]);
+	expect(openKeyWarnings([of(join(dir, "none.pem"))])).toEqual([]);
 });
 
 it("refuses authorities without a certificate, instead of trusting the public ones", () => {
-	const caFolder = join(folder, "authorities");
+	const caFolder = join(dir, "authorities");
 	// Kubernetes leaves such a folder in an empty volume.
 	mkdirSync(join(caFolder, "..data"), { recursive: true });
 	expect(() => readTlsFiles({ ...of(""), caFolder })).toThrow(`ca_path ${caFolder} has no certificate`);
 	expect(() => readTlsFiles({ ...of(""), caFile: keyFile })).toThrow(`${keyFile} has no certificate`);
-	const caFile = join(folder, "ca.pem");
-	writeFileSync(caFile, testAuthority("ours").cert);
+	const caFile = join(dir, "ca.pem");
+	writeFileSync(caFile, testCa("ours").cert);
 	expect(readTlsFiles({ ...of(""), caFile, caFolder }).ca).toHaveLength(1);
 });
 
 it("reads the authorities in subfolders once, and skips other files and broken links", () => {
-	const caFolder = join(folder, "nested");
-	const { cert } = testAuthority("deep");
+	const caFolder = join(dir, "nested");
+	const { cert } = testCa("deep");
 	mkdirSync(join(caFolder, "company/2026"), { recursive: true });
 	writeFileSync(join(caFolder, "company/2026/ca.pem"), cert);
 	writeFileSync(join(caFolder, "README"), "The company's authorities");
@@ -62,8 +62,8 @@ it("reads the authorities in subfolders once, and skips other files and broken l
 });
 
 it("refuses a key of another type than the certificate's, which OpenSSL accepts", () => {
-	const [certFile, otherKey] = [join(folder, "cert.pem"), join(folder, "other.pem")];
-	writeFileSync(certFile, testAuthority("ours").cert);
+	const [certFile, otherKey] = [join(dir, "cert.pem"), join(dir, "other.pem")];
+	writeFileSync(certFile, testCa("ours").cert);
 	writeFileSync(otherKey, generateKeyPairSync("ed25519").privateKey.export({ type: "pkcs8", format: "pem" }));
 	expect(() => readTlsFiles({ ...of(otherKey), certFile })).toThrow(`key_file ${otherKey} is not the private key of`);
 });

@@ -32,7 +32,7 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	const { texts } = tls;
 	const ca = [
 		...(tls.caFile === "" ? [] : [readCertificates(tls.caFile)]),
-		...(tls.caFolder === "" ? [] : readFolder(tls.caFolder)),
+		...(tls.caFolder === "" ? [] : readDir(tls.caFolder)),
 	];
 	const ciphers = ciphersOf(tls);
 	const { curves = [] } = tls;
@@ -91,11 +91,11 @@ function ciphersOf({ suites, versionMin }: InterfaceTls): string | undefined {
 	return [...all, ...(isOld ? ["@SECLEVEL=0"] : [])].join(":");
 }
 
-function readFolder(folder: string): string[] {
+function readDir(dir: string): string[] {
 	try {
-		return certificatesBelow(folder);
+		return certificatesBelow(dir);
 	} catch (error) {
-		throw invalid(`failed to read ca_path ${folder}: ${errorMessage(error)}; set a folder of PEM certificates`, error);
+		throw invalid(`failed to read ca_path ${dir}: ${errorMessage(error)}; set a folder of PEM certificates`, error);
 	}
 }
 

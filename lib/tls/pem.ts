@@ -7,7 +7,7 @@ import { utf16Order, withoutMark } from "../text/index.ts";
 
 const fileBytesMax = 4 * 1024 * 1024;
 /** Limits the levels of subfolders in a folder of authorities. */
-const folderLevelsMax = 8;
+const dirLevelsMax = 8;
 
 /**
  * Returns the certificates of a file as PEM; undefined if it has none. Other text around them is allowed. If the file or a
@@ -39,8 +39,8 @@ export function certificateBlocks(text: string): string[] {
  * Returns the certificates (PEM) of each file in a folder and its subfolders. Skips files without a certificate, as Consul does. Throws an
  * error that names the file if one cannot be read.
  */
-export function certificatesBelow(folder: string): string[] {
-	return filesBelow(folder, folderLevelsMax).flatMap((path) => {
+export function certificatesBelow(dir: string): string[] {
+	return filesBelow(dir, dirLevelsMax).flatMap((path) => {
 		try {
 			return certificatesIn(path) ?? [];
 		} catch (error) {
@@ -50,13 +50,13 @@ export function certificatesBelow(folder: string): string[] {
 }
 
 /** Returns the real path of each file in a folder and in `levels` levels of subfolders, once. Skips links that lead nowhere. */
-export function filesBelow(folder: string, levels: number, seen = new Set<string>()): string[] {
-	return readdirSync(folder)
+export function filesBelow(dir: string, levels: number, seen = new Set<string>()): string[] {
+	return readdirSync(dir)
 		.sort()
 		.flatMap((name) => {
-			const stats = statSync(join(folder, name), { throwIfNoEntry: false });
+			const stats = statSync(join(dir, name), { throwIfNoEntry: false });
 			if (stats === undefined) return [];
-			const path = realpathSync.native(join(folder, name));
+			const path = realpathSync.native(join(dir, name));
 			if (seen.has(path)) return [];
 			seen.add(path);
 			if (stats.isDirectory() && levels > 0) return filesBelow(path, levels - 1, seen);

@@ -2,18 +2,18 @@ import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { errorCode, errorMessage } from "../errors.ts";
 
-const otherAuthority = "no authority in ca_file or ca_path issued it; add the root certificate there";
+const otherCa = "no authority in ca_file or ca_path issued it; add the root certificate there";
 const expired = "it has expired; create a new one with disco tls cert create";
 const forClients = "it is for the other role; create one with disco tls cert create -server or -client";
 
 /** Explanations of OpenSSL's codes for errors in the peer's certificate. */
 const faults: Readonly<Record<string, string>> = {
-	UNABLE_TO_VERIFY_LEAF_SIGNATURE: otherAuthority,
-	UNABLE_TO_GET_ISSUER_CERT: otherAuthority,
-	UNABLE_TO_GET_ISSUER_CERT_LOCALLY: otherAuthority,
-	SELF_SIGNED_CERT_IN_CHAIN: otherAuthority,
-	DEPTH_ZERO_SELF_SIGNED_CERT: otherAuthority,
-	CERT_SIGNATURE_FAILURE: otherAuthority,
+	UNABLE_TO_VERIFY_LEAF_SIGNATURE: otherCa,
+	UNABLE_TO_GET_ISSUER_CERT: otherCa,
+	UNABLE_TO_GET_ISSUER_CERT_LOCALLY: otherCa,
+	SELF_SIGNED_CERT_IN_CHAIN: otherCa,
+	DEPTH_ZERO_SELF_SIGNED_CERT: otherCa,
+	CERT_SIGNATURE_FAILURE: otherCa,
 	CERT_HAS_EXPIRED: expired,
 	CERT_NOT_YET_VALID: "it is not valid yet; check the clocks",
 	CERT_REVOKED: "it was revoked",

@@ -26,8 +26,8 @@ const usualStore: SystemStore = {
 let known: readonly string[] | undefined;
 
 /** Returns the authorities (PEM) that a client trusts if none is configured. They are read once, at the first use. */
-export function systemAuthorities(): readonly string[] {
-	known ??= readSystemAuthorities(process.env, usualStore);
+export function systemCaCerts(): readonly string[] {
+	known ??= readSystemCaCerts(process.env, usualStore);
 	return known;
 }
 
@@ -35,15 +35,13 @@ export function systemAuthorities(): readonly string[] {
  * Reads the system's authorities as Go does: `SSL_CERT_FILE` replaces the bundle, and `SSL_CERT_DIR` the folders. `NODE_EXTRA_CA_CERTS` adds
  * more. Slim images have no bundle, so Node's built-in list is used there, unless both variables replace the store.
  */
-export function readSystemAuthorities(env: NodeJS.ProcessEnv, store: SystemStore): readonly string[] {
-	const { SSL_CERT_FILE: file, SSL_CERT_DIR: folders, NODE_EXTRA_CA_CERTS: extra } = env;
+export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): readonly string[] {
+	const { SSL_CERT_FILE: file, SSL_CERT_DIR: dirs, NODE_EXTRA_CA_CERTS: extra } = env;
 	const bundle = store.bundles.find((path) => existsSync(path));
-	const inFolders = (folders ? folders.split(delimiter) : store.folders).flatMap((folder) =>
-		ifReadable(() => filesBelow(folder, 0)),
-	);
-	const paths = new Set([file || bundle, ...inFolders, extra]);
+	const inDirs = (dirs ? dirs.split(delimiter) : store.folders).flatMap((dir) => ifReadable(() => filesBelow(dir, 0)));
+	const paths = new Set([file || bundle, ...inDirs, extra]);
 	const texts = [...paths].flatMap((path) => (path ? ifReadable(() => [readPemText(path)]) : []));
-	const builtIn = file && folders ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...keychain()];
+	const builtIn = file && dirs ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...keychain()];
 	const blocks = [...texts, ...builtIn].flatMap(certificateBlocks);
 	// Most authorities are both in the bundle and in a folder.
 	return [...new Map(blocks.map((block) => [block.replace(/\s/g, ""), block])).values()];

@@ -11,8 +11,8 @@ const anyUsage = "2.5.29.37.0";
  * OpenSSL ends a chain at an intermediate authority only if its certificate is followed by the usages for which it is trusted. This is the
  * format of `openssl x509 -addtrust`. Node's option `allowPartialTrustChain` is no alternative, because Node's servers ignore it.
  */
-export function trustAnchors(authorities: readonly string[]): string[] {
-	return authorities.flatMap(certificateBlocks).flatMap((block) => {
+export function trustAnchors(caCerts: readonly string[]): string[] {
+	return caCerts.flatMap(certificateBlocks).flatMap((block) => {
 		const der = Buffer.from(block.replace(/-----[A-Z ]+-----/g, ""), "base64");
 		try {
 			return [isSelfIssued(der) ? block : trusted(new X509Certificate(der))];

@@ -1,20 +1,20 @@
 import { X509Certificate } from "node:crypto";
 import { expect, test } from "vitest";
-import { createAuthority, createKeyPair, signCertificate } from "./index.ts";
+import { createCa, createKeyPair, signCertificate } from "./index.ts";
 
 test("an authority signs certificates that its own verifies", () => {
 	const nowMs = Date.now();
-	const authority = createAuthority({ commonName: "CA", uris: ["spiffe://x"] }, { days: 10, nowMs });
-	const root = new X509Certificate(authority.certificate);
+	const ca = createCa({ commonName: "CA", uris: ["spiffe://x"] }, { days: 10, nowMs });
+	const root = new X509Certificate(ca.certificate);
 	expect(root.ca).toBe(true);
 	expect(root.verify(root.publicKey)).toBe(true);
 	const { publicKey, privateKey } = createKeyPair();
 	const subject = { commonName: "web", uris: ["spiffe://x/svc/web"], dnsNames: ["web.example"] };
-	const signed = new X509Certificate(signCertificate(authority, { publicKey, subject, days: 1, nowMs }));
+	const signed = new X509Certificate(signCertificate(ca, { publicKey, subject, days: 1, nowMs }));
 	expect(signed.checkIssued(root)).toBe(true);
 	expect(signed.verify(root.publicKey)).toBe(true);
 	expect(signed.ca).toBe(false);
 	expect(signed.subjectAltName).toBe("DNS:web.example, URI:spiffe://x/svc/web");
 	expect(privateKey).toContain("BEGIN EC PRIVATE KEY");
-	expect(() => signCertificate(authority, { publicKey: "x", subject, days: 1, nowMs })).toThrow();
+	expect(() => signCertificate(ca, { publicKey: "x", subject, days: 1, nowMs })).toThrow();
 });

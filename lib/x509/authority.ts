@@ -4,7 +4,7 @@ import { createCertificate } from "./certificate.ts";
 const dayMs = 86_400_000;
 
 /** A certificate authority: its certificate and private key, both in PEM. */
-export interface Authority {
+export interface Ca {
 	readonly certificate: string;
 	readonly privateKey: string;
 }
@@ -18,10 +18,7 @@ export interface Subject {
 }
 
 /** Creates a self-signed authority with a new key (P-256). */
-export function createAuthority(
-	subject: Subject,
-	validity: { readonly days: number; readonly nowMs: number },
-): Authority {
+export function createCa(subject: Subject, validity: { readonly days: number; readonly nowMs: number }): Ca {
 	const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 	const certificate = createCertificate(
 		{
@@ -39,8 +36,8 @@ export function createAuthority(
  * Signs another authority with this public key (PEM). It can only sign certificates whose DNS names are in `permittedDomains`, and no further
  * authorities. It expires with its issuer. Returns its certificate in PEM; throws if the key cannot be read.
  */
-export function signAuthority(
-	authority: Authority,
+export function signCa(
+	ca: Ca,
 	request: {
 		readonly publicKey: string;
 		readonly commonName: string;
@@ -49,7 +46,7 @@ export function signAuthority(
 	},
 ): string {
 	const { publicKey, commonName, permittedDomains, nowMs } = request;
-	const issuer = new X509Certificate(authority.certificate);
+	const issuer = new X509Certificate(ca.certificate);
 	return createCertificate(
 		{
 			...subjectFields({ commonName }),
@@ -59,7 +56,7 @@ export function signAuthority(
 			publicKey: createPublicKey(publicKey),
 			authority: { permittedDomains, isLast: true },
 		},
-		createPrivateKey(authority.privateKey),
+		createPrivateKey(ca.privateKey),
 	);
 }
 
@@ -79,7 +76,7 @@ export function createKeyPair(): { readonly publicKey: string; readonly privateK
  * the key cannot be read.
  */
 export function signCertificate(
-	authority: Authority,
+	ca: Ca,
 	request: { readonly publicKey: string; readonly subject: Subject; readonly days: number; readonly nowMs: number },
 ): string {
 	const { publicKey, subject, days, nowMs } = request;
@@ -88,11 +85,11 @@ export function signCertificate(
 			...subjectFields(subject),
 			days,
 			nowMs,
-			issuer: new X509Certificate(authority.certificate),
+			issuer: new X509Certificate(ca.certificate),
 			publicKey: createPublicKey(publicKey),
 			usages: ["server", "client"],
 		},
-		createPrivateKey(authority.privateKey),
+		createPrivateKey(ca.privateKey),
 	);
 }
 

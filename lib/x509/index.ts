@@ -1,11 +1,11 @@
 /** Creates X.509 certificates, because Node can only read them. */
 export {
-	type Authority,
-	createAuthority,
+	type Ca,
+	createCa,
 	createKeyPair,
 	publicKeyOf,
 	type Subject,
-	signAuthority,
+	signCa,
 	signCertificate,
 } from "./authority.ts";
 export { createCertificate, keyId, type NamePart } from "./certificate.ts";

@@ -1,6 +1,6 @@
 import { childrenOf, derElements, dottedIdentifier } from "./der-reader.ts";
 
-const authorityKeyId = "2.5.29.35";
+const caKeyId = "2.5.29.35";
 const tags = { integer: 0x02, keyIdentifier: 0x80, extensions: 0xa3 } as const;
 
 /**
@@ -12,7 +12,7 @@ export function renewalId(certificate: Uint8Array): string | undefined {
 	const serial = fields.find(({ tag }) => tag === tags.integer);
 	const extension = childrenOf(childrenOf(fields.find(({ tag }) => tag === tags.extensions))[0])
 		.map(childrenOf)
-		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === authorityKeyId);
+		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === caKeyId);
 	const key = childrenOf(childrenOf(extension?.at(-1))[0]).find(({ tag }) => tag === tags.keyIdentifier);
 	if (serial === undefined || key === undefined) return undefined;
 	return [key, serial].map(({ content }) => Buffer.from(content).toString("base64url")).join(".");

@@ -36,13 +36,13 @@ export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
 
 /** Reads a text without quotes. It continues on lines that are indented more than `indent`; in brackets on all lines. */
 export function readPlain(cursor: Cursor, indent: number): string {
-	let parts: TextParts | undefined;
+	let deps: TextParts | undefined;
 	for (;;) {
 		const line = readLine(cursor);
 		const lineEnds = continuation(cursor, cursor.isInFlow ? -1 : indent);
-		if (lineEnds === 0) return parts?.endWith(line) ?? line;
-		parts ??= new TextParts();
-		parts.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
+		if (lineEnds === 0) return deps?.endWith(line) ?? line;
+		deps ??= new TextParts();
+		deps.add(line + (lineEnds === 1 ? " " : "\n".repeat(lineEnds - 1)));
 	}
 }
 

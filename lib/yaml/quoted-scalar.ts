@@ -33,7 +33,7 @@ export function readQuoted(cursor: Cursor): string {
 	const { text, at: start } = cursor;
 	const quote = cursor.code;
 	const isDouble = quote === char.doubleQuote;
-	let parts: TextParts | undefined;
+	let deps: TextParts | undefined;
 	for (cursor.at++; ; ) {
 		const from = cursor.at;
 		const code = skipUnchanged(cursor, quote);
@@ -41,14 +41,14 @@ export function readQuoted(cursor: Cursor): string {
 		if (code === char.end) cursor.fail(start, "the text in quotes has no end");
 		if (code === quote && (isDouble || text.charCodeAt(at + 1) !== quote)) {
 			cursor.at++;
-			return parts?.endWith(text.slice(from, at)) ?? text.slice(from, at);
+			return deps?.endWith(text.slice(from, at)) ?? text.slice(from, at);
 		}
-		parts ??= new TextParts();
+		deps ??= new TextParts();
 		if (code === quote) {
-			parts.add(text.slice(from, at + 1));
+			deps.add(text.slice(from, at + 1));
 			cursor.at += 2;
-		} else if (code === char.backslash) parts.add(text.slice(from, at) + readEscape(cursor, start));
-		else parts.add(withoutBlanksAtEnd(text, from, at) + joined(cursor, start));
+		} else if (code === char.backslash) deps.add(text.slice(from, at) + readEscape(cursor, start));
+		else deps.add(withoutBlanksAtEnd(text, from, at) + joined(cursor, start));
 	}
 }
 

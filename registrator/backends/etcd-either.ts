@@ -26,7 +26,7 @@ export function etcdKeysOfEither(host: string): EtcdKeys {
 		},
 		set: (path, value, ttlSeconds) => chosen.set(path, value, ttlSeconds),
 		remove: (path) => chosen.remove(path),
-		list: (folder) => chosen.list(folder),
+		list: (dir) => chosen.list(dir),
 		close() {
 			v2.close();
 			v3.close();

@@ -18,12 +18,12 @@ export interface EtcdKeys {
 	/** Removes a key. Also succeeds if it does not exist. */
 	remove(path: string): Promise<void>;
 	/** Returns all keys below a folder; empty if the folder does not exist. */
-	list(folder: string): Promise<readonly EtcdKey[]>;
+	list(dir: string): Promise<readonly EtcdKey[]>;
 	close(): void;
 }
 
 /** Time-out after which the server counts as unreachable. */
-const answerMsMax = 10_000;
+const responseMsMax = 10_000;
 
 interface EtcdNode {
 	readonly key?: string;
@@ -34,10 +34,10 @@ interface EtcdNode {
 
 /** Creates a client for the v2 API. `host` is `host:port`; empty means port 2379 of this machine. */
 export function etcdKeys(host: string): EtcdKeys {
-	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: answerMsMax });
+	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: responseMsMax });
 	const target = (path: string) => `/v2/keys${path.split("/").map(encodeURIComponent).join("/")}`;
-	const checked = async (answer: Promise<Answer>, absenceIsFine: boolean): Promise<Answer> => {
-		const got = await answer;
+	const checked = async (response: Promise<Answer>, absenceIsFine: boolean): Promise<Answer> => {
+		const got = await response;
 		if (got.status < 300 || (absenceIsFine && got.status === 404)) return got;
 		throw new DiscoError(
 			"ETCD_REFUSED",
@@ -65,10 +65,10 @@ export function etcdKeys(host: string): EtcdKeys {
 		async remove(path) {
 			await checked(client.request({ method: "DELETE", path: target(path) }), true);
 		},
-		async list(folder) {
-			const answer = await checked(client.request({ path: target(folder), query: { recursive: "true" } }), true);
-			if (answer.status === 404) return [];
-			const { node } = JSON.parse(answer.body.toString("utf8")) as { readonly node?: EtcdNode };
+		async list(dir) {
+			const response = await checked(client.request({ path: target(dir), query: { recursive: "true" } }), true);
+			if (response.status === 404) return [];
+			const { node } = JSON.parse(response.body.toString("utf8")) as { readonly node?: EtcdNode };
 			return node === undefined ? [] : keysOf(node);
 		},
 		close: () => client.close(),

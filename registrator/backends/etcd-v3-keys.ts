@@ -3,9 +3,9 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { EtcdKeys } from "./etcd-keys.ts";
 
 /** Time-out after which the server counts as unreachable. */
-const answerMsMax = 10_000;
+const responseMsMax = 10_000;
 
-interface RangeAnswer {
+interface RangeResponse {
 	readonly kvs?: readonly { readonly key?: string; readonly value?: string }[];
 }
 
@@ -16,20 +16,20 @@ interface RangeAnswer {
  * Each key that expires has its own lease. A refresh gives the key a new lease, and the old one then expires without an effect.
  */
 export function etcdV3Keys(host: string): EtcdKeys {
-	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: answerMsMax });
+	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: responseMsMax });
 	const call = async (path: string, body: Readonly<Record<string, unknown>>): Promise<unknown> => {
 		const headers = { "content-type": "application/json" };
-		const answer = await client.request({ method: "POST", path: `/v3${path}`, headers, body: JSON.stringify(body) });
-		const text = answer.body.toString("utf8").trim();
-		if (answer.status < 300) return JSON.parse(text) as unknown;
-		if (answer.status === 404) {
+		const response = await client.request({ method: "POST", path: `/v3${path}`, headers, body: JSON.stringify(body) });
+		const text = response.body.toString("utf8").trim();
+		if (response.status < 300) return JSON.parse(text) as unknown;
+		if (response.status === 404) {
 			throw new DiscoError(
 				"ETCD_V3_ABSENT",
 				`etcd at ${client.address} does not serve its v3 API as JSON: add enable-grpc-gateway: true to its configuration file (etcd 3.4), or upgrade an older etcd`,
 			);
 		}
-		const retryable = answer.status >= 500;
-		throw new DiscoError("ETCD_REFUSED", `etcd at ${client.address}: ${answer.status} ${text}`, { retryable });
+		const retryable = response.status >= 500;
+		throw new DiscoError("ETCD_REFUSED", `etcd at ${client.address}: ${response.status} ${text}`, { retryable });
 	};
 	return {
 		address: client.address,
@@ -48,11 +48,11 @@ export function etcdV3Keys(host: string): EtcdKeys {
 		async remove(path) {
 			await call("/kv/deleterange", { key: base64(path) });
 		},
-		async list(folder) {
-			const first = folder === "/" ? "/" : `${folder}/`;
+		async list(dir) {
+			const first = dir === "/" ? "/" : `${dir}/`;
 			// "0" is the character after "/", so the range contains all keys below the folder.
 			const range = { key: base64(first), range_end: base64(`${first.slice(0, -1)}0`) };
-			const { kvs = [] } = (await call("/kv/range", range)) as RangeAnswer;
+			const { kvs = [] } = (await call("/kv/range", range)) as RangeResponse;
 			return kvs.map(({ key = "", value = "" }) => ({ path: fromBase64(key), value: fromBase64(value) }));
 		},
 		close: () => client.close(),

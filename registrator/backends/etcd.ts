@@ -25,18 +25,18 @@ export function createSkyDnsBackend(keys: EtcdKeys, path: string, ttlSeconds: nu
 			"skydns2:// needs a domain; write skydns2://127.0.0.1:2379/cluster.local",
 		);
 	}
-	const folder = `/skydns/${domain.split(".").reverse().join("/")}`;
+	const dir = `/skydns/${domain.split(".").reverse().join("/")}`;
 	const value = ({ address, port }: WantedService) => JSON.stringify({ host: address, port });
-	return backendOnKeys(keys, folder, value, ttlSeconds);
+	return backendOnKeys(keys, dir, value, ttlSeconds);
 }
 
 function backendOnKeys(
 	keys: EtcdKeys,
-	folder: string,
+	dir: string,
 	valueOfService: (service: WantedService) => string,
 	ttlSeconds: number,
 ): Backend {
-	const prefix = folder === "/" ? "/" : `${folder}/`;
+	const prefix = dir === "/" ? "/" : `${dir}/`;
 	const entryOf = (service: WantedService): RegistryEntry => {
 		const { id, name } = service;
 		return { key: `${prefix}${name}/${id}`, id, name, fingerprint: valueOfService(service) };
@@ -49,7 +49,7 @@ function backendOnKeys(
 			return keys.set(key, fingerprint, ttlSeconds);
 		},
 		deregister: ({ key }) => keys.remove(key),
-		list: async () => (await keys.list(folder)).flatMap((key) => parseEntry(prefix, key)),
+		list: async () => (await keys.list(dir)).flatMap((key) => parseEntry(prefix, key)),
 		entryOf,
 		close: () => keys.close(),
 	};

@@ -30,7 +30,7 @@ export interface BackendOptions {
 }
 
 /** Time-out after which the registry counts as unreachable. */
-const answerMsMax = 10_000;
+const responseMsMax = 10_000;
 
 const schemes = "consul consul-unix consul-tls consulkv consulkv-unix etcd etcd2 etcd3 skydns2 zookeeper".split(" ");
 
@@ -53,7 +53,7 @@ export function openBackend(uri: string, environment: Environment, options: Back
 	const fromEnvironment = {
 		...clientOptions(environment, options.tokenFile),
 		...(options.tool === undefined ? {} : { tool: options.tool, quickReads: true }),
-		timeoutMs: answerMsMax,
+		timeoutMs: responseMsMax,
 	};
 	const at = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });
 	const connect = (given: ClientOptions) => createClient(compat ? given : withToolAccess(given, environment));

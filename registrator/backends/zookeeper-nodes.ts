@@ -27,7 +27,7 @@ export interface ZooKeeperNodes {
 }
 
 /** Time-out after which the server counts as unreachable. */
-const answerMsMax = 10_000;
+const responseMsMax = 10_000;
 /** Time-out for connecting; during this time the package tries all servers in turn. */
 const connectMsMax = 3_000;
 /**
@@ -40,7 +40,7 @@ type Package = typeof import("node-zookeeper-client");
 /** The object that connects and receives replies, which is private in the package. */
 type Connection = ReplyReceiver & { readonly socket?: Socket; onSocketConnected(): void };
 type Refusal = "NO_NODE" | "NODE_EXISTS" | "NOT_EMPTY";
-type Answer<Result> = { readonly result: Result } | { readonly refusal: Refusal };
+type Response<Result> = { readonly result: Result } | { readonly refusal: Refusal };
 type Callback<Result> = (error: Error | Exception | null, result: Result) => void;
 
 /**
@@ -74,7 +74,7 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 		what: string,
 		accepted: readonly Refusal[],
 		send: (client: Client, done: Callback<Result>, zookeeper: Package) => void,
-	): Promise<Answer<Result>> => {
+	): Promise<Response<Result>> => {
 		if (closed) throw unreachable("the connection was closed");
 		session ??= begin();
 		const { zookeeper, client } = await session.catch((error: unknown) => {
@@ -84,13 +84,13 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 		if (!(await isConnected(client, zookeeper))) throw unreachable(`no connection in ${connectMsMax / 1000} s`);
 		let timer: NodeJS.Timeout | undefined;
 		try {
-			return await new Promise<Answer<Result>>((resolve, reject) => {
+			return await new Promise<Response<Result>>((resolve, reject) => {
 				timer = setTimeout(() => {
 					// The package does not notice when a server stops answering. Closing its socket makes it connect again with
 					// the same session.
 					socketOf(client)?.destroy();
-					reject(unreachable(`no answer in ${answerMsMax / 1000} s`));
-				}, answerMsMax);
+					reject(unreachable(`no answer in ${responseMsMax / 1000} s`));
+				}, responseMsMax);
 				const done: Callback<Result> = (error, result) => {
 					const name = error === null || !("getName" in error) ? undefined : error.getName();
 					const refusal = accepted.find((each) => each === name);
@@ -114,12 +114,12 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 	return {
 		address,
 		async make(path) {
-			const answer = await call<string>(
+			const response = await call<string>(
 				`creating ${path}`,
 				["NODE_EXISTS", "NO_NODE"],
 				(client, done, { CreateMode }) => client.create(path, CreateMode.PERSISTENT, done),
 			);
-			return "result" in answer || answer.refusal === "NODE_EXISTS";
+			return "result" in response || response.refusal === "NODE_EXISTS";
 		},
 		async hold(path, data) {
 			const bytes = Buffer.from(data);
@@ -138,16 +138,16 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 			);
 		},
 		async children(path) {
-			const answer = await call<string[]>(`listing ${path}`, ["NO_NODE"], (client, done) =>
+			const response = await call<string[]>(`listing ${path}`, ["NO_NODE"], (client, done) =>
 				client.getChildren(path, done),
 			);
-			return "result" in answer ? answer.result : [];
+			return "result" in response ? response.result : [];
 		},
 		async read(path) {
-			const answer = await call<Buffer | undefined>(`reading ${path}`, ["NO_NODE"], (client, done) =>
+			const response = await call<Buffer | undefined>(`reading ${path}`, ["NO_NODE"], (client, done) =>
 				client.getData(path, done),
 			);
-			return "result" in answer ? (answer.result?.toString("utf8") ?? "") : undefined;
+			return "result" in response ? (response.result?.toString("utf8") ?? "") : undefined;
 		},
 		close() {
 			closed = true;

@@ -73,10 +73,10 @@ function checkReply(reply: Buffer, type: number | undefined, isConnected: boolea
 		reader.bytes();
 		return;
 	}
-	const isAnswer = reader.number() >= 0;
+	const isResponse = reader.number() >= 0;
 	reader.skip(headerBytes - 2 * lengthBytes);
 	const isFailure = reader.number() !== 0;
-	if (!isAnswer || isFailure) return;
+	if (!isResponse || isFailure) return;
 	if (type === types.create || type === types.read) reader.bytes();
 	else if (type === types.list) for (let names = reader.number(); names > 0; names--) reader.bytes();
 	else if (type === types.transaction) checkTransaction(reader);

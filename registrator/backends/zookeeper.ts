@@ -12,9 +12,9 @@ const attemptsMax = 5;
  * Creates a backend that writes services as ephemeral nodes `/PATH/NAME/ADDRESS:PORT` with JSON data. The node of a name is
  * removed with its last service, and all services are removed when the registrator's session ends.
  *
- * `makesFolders` creates all missing nodes of `path`. Otherwise only the last one is created, as in the original registrator.
+ * `makesDirs` creates all missing nodes of `path`. Otherwise only the last one is created, as in the original registrator.
  */
-export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, makesFolders: boolean): Backend {
+export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, makesDirs: boolean): Backend {
 	const base = `/${path.replace(/^\/+|\/+$/g, "")}`;
 	const prefix = base === "/" ? "/" : `${base}/`;
 	const entryOf = (service: WantedService): RegistryEntry => {
@@ -23,8 +23,8 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, make
 	};
 	const makeBase = async () => {
 		if (base === "/") return;
-		const folders = base.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
-		for (const folder of makesFolders ? folders.slice(1) : [base]) await nodes.make(folder);
+		const dirs = base.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
+		for (const dir of makesDirs ? dirs.slice(1) : [base]) await nodes.make(dir);
 	};
 
 	return {
@@ -39,7 +39,7 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, make
 				// The node of the name nearly always exists. If not, the loop creates it, so the first service of a name needs
 				// two more requests.
 				if (await nodes.hold(key, fingerprint)) return;
-				if (makesFolders) await makeBase();
+				if (makesDirs) await makeBase();
 				await nodes.make(`${prefix}${name}`);
 			}
 			throw new DiscoError(

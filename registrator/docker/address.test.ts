@@ -52,8 +52,8 @@ describe("the Docker context", () => {
 			[meta(colima)]: '{"Endpoints": {"docker": {"Host": "tcp://10.0.0.2:2376"}}}',
 			[`/home/x/.docker/contexts/tls/${colima}/docker/ca.pem`]: "",
 		};
-		const certFolder = `/home/x/.docker/contexts/tls/${colima}/docker`;
-		expect(find({}, files)).toMatchObject({ kind: "tcp", protocol: "https", host: "10.0.0.2", certFolder });
+		const certDir = `/home/x/.docker/contexts/tls/${colima}/docker`;
+		expect(find({}, files)).toMatchObject({ kind: "tcp", protocol: "https", host: "10.0.0.2", certDir });
 	});
 
 	test.each([
@@ -78,7 +78,7 @@ test.each([
 	[{ DOCKER_HOST: "tcp://[::1]:99" }, { protocol: "http", host: "::1", port: 99 }],
 	[
 		{ DOCKER_HOST: "tcp://docker", DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: "/certs" },
-		{ protocol: "https", port: 2376, certFolder: "/certs" },
+		{ protocol: "https", port: 2376, certDir: "/certs" },
 	],
 ])("%j", (environment, expected) => {
 	expect(dockerAddress(environment, sockets([]), false)).toMatchObject({ kind: "tcp", ...expected });
@@ -97,7 +97,7 @@ test.each([
 
 test("-docker: uses the docker client's certificates, and two hosts cannot have the same name", () => {
 	const [found] = namedDockerAddresses(["tcp://a"], { DOCKER_TLS_VERIFY: "1", HOME: "/home/x" });
-	expect(found?.address).toMatchObject({ protocol: "https", port: 2376, certFolder: "/home/x/.docker" });
+	expect(found?.address).toMatchObject({ protocol: "https", port: 2376, certDir: "/home/x/.docker" });
 	expect(() => namedDockerAddresses(["unix:///a", "unix:///b"], {})).toThrow(/^-docker: two hosts with the name ""/);
 	expect(() => namedDockerAddresses(["x=ssh://b"], {})).toThrow(
 		/^-docker: "ssh:\/\/b" is an SSH address, which is not supported; forward/,

@@ -1,6 +1,6 @@
 import { join } from "node:path";
 import { DiscoError } from "../../lib/errors.ts";
-import { chosenContext, type DockerContext, dockerFolder, type Files, namedContext } from "./context.ts";
+import { chosenContext, type DockerContext, dockerDir, type Files, namedContext } from "./context.ts";
 
 /** The address of Docker's API. */
 export type DockerAddress =
@@ -14,7 +14,7 @@ export type DockerAddress =
 			 * Folder with `ca.pem`, `cert.pem` and `key.pem`. Undefined if TLS is not used, or if the system's authorities are
 			 * used.
 			 */
-			readonly certFolder: string | undefined;
+			readonly certDir: string | undefined;
 			readonly text: string;
 	  };
 
@@ -44,8 +44,8 @@ export function dockerAddress(
 	if (files.exists(usualSocket)) return socketAddress(usualSocket);
 	const chosen = chosenContext(environment, files);
 	if (chosen !== undefined) return addressOfContext(chosen, environment);
-	const folder = dockerFolder(environment);
-	const others = [...(folder === undefined ? [] : [join(folder, "run/docker.sock")]), referenceSocket];
+	const dir = dockerDir(environment);
+	const others = [...(dir === undefined ? [] : [join(dir, "run/docker.sock")]), referenceSocket];
 	const found = others.find((path) => files.exists(path));
 	if (found === undefined && platform === "win32") {
 		throw new DiscoError("DOCKER_HOST_INVALID", `Docker on Windows uses a named pipe, ${pipeAdvice}`);
@@ -54,8 +54,8 @@ export function dockerAddress(
 	return socketAddress(found ?? usualSocket);
 }
 
-function addressOfContext({ name, host, certFolder }: DockerContext, environment: Environment): DockerAddress {
-	const tls = certFolder === undefined ? {} : { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certFolder };
+function addressOfContext({ name, host, certDir }: DockerContext, environment: Environment): DockerAddress {
+	const tls = certDir === undefined ? {} : { DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: certDir };
 	return parseDockerHost(host, { HOME: environment["HOME"], ...tls }, `Docker context "${name}"`);
 }
 
@@ -118,7 +118,7 @@ function parseDockerHost(text: string, environment: Environment, option: string)
 		protocol: tls ? "https" : "http",
 		host: (parts[1] ?? "").replace(/^\[|\]$/g, ""),
 		port: Number(parts[2] ?? (tls ? 2376 : 2375)),
-		certFolder: tls ? certFolderOf(environment) : undefined,
+		certDir: tls ? certDirOf(environment) : undefined,
 		text,
 	};
 }
@@ -131,7 +131,7 @@ function socketAddress(path: string): DockerAddress {
  * Returns the folder with the certificates. As in Docker's own client, the default is `~/.docker` if certificates must be
  * verified.
  */
-function certFolderOf(environment: Environment): string | undefined {
+function certDirOf(environment: Environment): string | undefined {
 	const given = environment["DOCKER_CERT_PATH"] ?? "";
 	if (given !== "") return given;
 	const home = environment["HOME"] ?? "";

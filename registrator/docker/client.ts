@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import type Dockerode from "dockerode";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { clientAuthorities } from "../../lib/tls/client.ts";
+import { clientCaCerts } from "../../lib/tls/client.ts";
 import { keyFault, type PemFile } from "../../lib/tls/key-fault.ts";
 import { certificateBlocks, readPemText } from "../../lib/tls/pem.ts";
 import type { DockerAddress } from "./address.ts";
@@ -41,23 +41,19 @@ function clientOptions(address: DockerAddress): Dockerode.DockerOptions {
 	// Do not pass an agent, because docker-modem formats its options for a debug log in every call, including all sockets of an
 	// agent. Node's default agent also keeps connections open.
 	if (address.kind === "socket") return { socketPath: address.path };
-	const { protocol, host, port, certFolder } = address;
+	const { protocol, host, port, certDir } = address;
 	// dockerode accepts an IPv6 address only in a URL.
 	const where = { protocol, host: host.includes(":") ? `${protocol}://[${host}]` : host, port };
-	if (certFolder === undefined) return protocol === "https" ? { ...where, ca: clientAuthorities() } : where;
-	const [ca, cert, key] = [
-		readPem(certFolder, "ca.pem"),
-		readPem(certFolder, "cert.pem"),
-		readPem(certFolder, "key.pem"),
-	];
+	if (certDir === undefined) return protocol === "https" ? { ...where, ca: clientCaCerts() } : where;
+	const [ca, cert, key] = [readPem(certDir, "ca.pem"), readPem(certDir, "cert.pem"), readPem(certDir, "key.pem")];
 	const empty = [ca, cert].find(({ text }) => certificateBlocks(text).length === 0);
 	const fault = empty === undefined ? keyFault(key, cert) : `${empty.path} has no certificate; use a PEM file`;
 	if (fault !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${fault}`);
-	return { ...where, ca: clientAuthorities([ca.text]), cert: cert.text, key: key.text };
+	return { ...where, ca: clientCaCerts([ca.text]), cert: cert.text, key: key.text };
 }
 
-function readPem(folder: string, name: string): PemFile {
-	const path = join(folder, name);
+function readPem(dir: string, name: string): PemFile {
+	const path = join(dir, name);
 	try {
 		return { path, text: readPemText(path) };
 	} catch (error) {

@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { inspectAnswer } from "../testing/containers.ts";
+import { inspectResponse } from "../testing/containers.ts";
 import { parseContainer, signalNumber, timestampMs } from "./container.ts";
 
 test("reads an engine's answer", () => {
@@ -9,7 +9,7 @@ test("reads an engine's answer", () => {
 		exposed: ["80/tcp", "443/tcp"],
 		environment: { A: "b=c" },
 	};
-	expect(parseContainer(inspectAnswer(draft))).toMatchObject({
+	expect(parseContainer(inspectResponse(draft))).toMatchObject({
 		name: "web",
 		image: "acme/foobar:1.2",
 		hostName: "inner",
@@ -32,7 +32,7 @@ test("a container that waits for its restart is not running", () => {
 });
 
 test("reads any JSON without an error", () => {
-	fc.assert(fc.property(fc.jsonValue(), (answer) => typeof parseContainer(answer).running === "boolean"));
+	fc.assert(fc.property(fc.jsonValue(), (response) => typeof parseContainer(response).running === "boolean"));
 });
 
 test.each([

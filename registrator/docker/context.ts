@@ -8,7 +8,7 @@ export interface DockerContext {
 	/** Address in the format of `DOCKER_HOST`. */
 	readonly host: string;
 	/** Folder with the context's certificates; undefined if it has none. */
-	readonly certFolder: string | undefined;
+	readonly certDir: string | undefined;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -20,15 +20,15 @@ export interface Files {
 }
 
 /** Returns the folder with the settings of Docker's command line; undefined if there is no home folder. */
-export function dockerFolder(environment: Environment): string | undefined {
+export function dockerDir(environment: Environment): string | undefined {
 	const home = environment["HOME"] || environment["USERPROFILE"];
 	return environment["DOCKER_CONFIG"] || (home ? join(home, ".docker") : undefined);
 }
 
 /** Returns the context that `docker context use` selected; undefined for the default one. Error: `DOCKER_CONTEXT_INVALID`. */
 export function chosenContext(environment: Environment, files: Files): DockerContext | undefined {
-	const folder = dockerFolder(environment);
-	const path = folder === undefined ? undefined : join(folder, "config.json");
+	const dir = dockerDir(environment);
+	const path = dir === undefined ? undefined : join(dir, "config.json");
 	if (path === undefined || !files.exists(path)) return undefined;
 	const { currentContext: name } = readJson(path, files) as { readonly currentContext?: unknown };
 	return typeof name === "string" ? namedContext(name, environment, files) : undefined;
@@ -37,7 +37,7 @@ export function chosenContext(environment: Environment, files: Files): DockerCon
 /** Returns the context with this name; undefined for the default one. Error: `DOCKER_CONTEXT_INVALID`. */
 export function namedContext(name: string, environment: Environment, files: Files): DockerContext | undefined {
 	if (name === "" || name === "default") return undefined;
-	const contexts = join(dockerFolder(environment) ?? "", "contexts");
+	const contexts = join(dockerDir(environment) ?? "", "contexts");
 	const id = createHash("sha256").update(name).digest("hex");
 	const path = join(contexts, "meta", id, "meta.json");
 	if (!files.exists(path)) throw invalid(`Docker has no context "${name}"; docker context ls lists them`);
@@ -46,8 +46,8 @@ export function namedContext(name: string, environment: Environment, files: File
 	};
 	const host = endpoints?.docker?.Host;
 	if (typeof host !== "string" || host === "") throw invalid(`the Docker context "${name}" has no address`);
-	const certFolder = join(contexts, "tls", id, "docker");
-	return { name, host, certFolder: files.exists(certFolder) ? certFolder : undefined };
+	const certDir = join(contexts, "tls", id, "docker");
+	return { name, host, certDir: files.exists(certDir) ? certDir : undefined };
 }
 
 function readJson(path: string, files: Files): object {

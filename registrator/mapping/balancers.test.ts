@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { inspectAnswer } from "../testing/containers.ts";
+import { inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { type Balancer, balancersOf, withUnconnected } from "./balancers.ts";
 import { servicesFromContainer } from "./services-from-container.ts";
 
 function mapped(balancers: readonly Balancer[], internal = true) {
 	const container = parseContainer(
-		inspectAnswer({
+		inspectResponse({
 			networkMode: "shop_default",
 			addresses: { shop_default: "172.18.0.2" },
 			published: { "80/tcp": ["10.0.0.1:8080"] },

@@ -1,11 +1,11 @@
 import { describe, expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { inspectAnswer } from "../testing/containers.ts";
+import { inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { servicesFromContainer } from "./services-from-container.ts";
 
 function service(environment: Readonly<Record<string, string>>, compat = false) {
-	const draft = inspectAnswer({ published: { "80/tcp": ["0.0.0.0:8001"] }, environment });
+	const draft = inspectResponse({ published: { "80/tcp": ["0.0.0.0:8001"] }, environment });
 	const spelling = { ...plainMapping.spelling, portSets: !compat };
 	const { services } = servicesFromContainer(parseContainer(draft), undefined, "", {
 		...plainMapping,

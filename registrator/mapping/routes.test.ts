@@ -1,13 +1,13 @@
 import { expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { metadataSpelling } from "./metadata.ts";
 import { type MappingOptions, servicesFromContainer } from "./services-from-container.ts";
 
 function map(draft: ContainerDraft, options: Partial<MappingOptions> = {}) {
 	const all = { ...plainMapping, internal: true, explicit: true, ...options };
-	return servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", all);
+	return servicesFromContainer(parseContainer(inspectResponse(draft)), undefined, "", all);
 }
 const brief = (...args: Parameters<typeof map>) =>
 	map(...args).services.map(({ name, port, meta }) => [name, port, meta]);
@@ -179,7 +179,7 @@ test("without -internal, a routed port must be published at the registered addre
 });
 
 function withVariables(variables: readonly string[], options: Partial<MappingOptions> = {}) {
-	const container = { ...parseContainer(inspectAnswer()), environment: variables };
+	const container = { ...parseContainer(inspectResponse()), environment: variables };
 	return servicesFromContainer(container, undefined, "", {
 		...plainMapping,
 		internal: true,

@@ -153,8 +153,8 @@ function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
 		for (const [key, value] of own) {
 			if (isAddressKey(key)) continue;
 			const target = key.replace(/^route/, prefix);
-			const former = key === "route_use" || key === "route_except" ? meta.get(target) : undefined;
-			meta.set(target, former === undefined ? value : `${former},${value}`);
+			const previous = key === "route_use" || key === "route_except" ? meta.get(target) : undefined;
+			meta.set(target, previous === undefined ? value : `${previous},${value}`);
 		}
 	}
 	return meta;

@@ -1,11 +1,11 @@
 import { expect, it } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { servicesFromContainer } from "./services-from-container.ts";
 
 function map(draft: ContainerDraft, compat = false) {
-	const container = parseContainer(inspectAnswer({ published: { "5000/tcp": ["0.0.0.0:8080"] }, ...draft }));
+	const container = parseContainer(inspectResponse({ published: { "5000/tcp": ["0.0.0.0:8080"] }, ...draft }));
 	const { services, warnings } = servicesFromContainer(container, undefined, "", { ...plainMapping, compat });
 	return { meta: services[0]?.meta, warnings };
 }

@@ -1,10 +1,10 @@
 import { expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { inspectAnswer } from "../testing/containers.ts";
+import { inspectResponse } from "../testing/containers.ts";
 import { isSelected, parsePattern } from "./selection.ts";
 
 const container = parseContainer(
-	inspectAnswer({ name: "web-1", image: "registry:5000/team/api:1.2", labels: { tier: "front", internal: "" } }),
+	inspectResponse({ name: "web-1", image: "registry:5000/team/api:1.2", labels: { tier: "front", internal: "" } }),
 );
 
 test.each([

@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping as plain } from "../testing/mapping.ts";
 import { metadataSpelling } from "./metadata.ts";
 import type { WantedService } from "./registration.ts";
@@ -10,8 +10,8 @@ import { type MappingOptions, servicesFromContainer } from "./services-from-cont
 const compat: MappingOptions = { ...plain, compat: true, ip: "10.9.8.7" };
 
 function map(draft: ContainerDraft, options: MappingOptions, tags = "", peer?: ContainerDraft) {
-	const other = peer === undefined ? undefined : parseContainer(inspectAnswer(peer));
-	return servicesFromContainer(parseContainer(inspectAnswer(draft)), other, tags, options);
+	const other = peer === undefined ? undefined : parseContainer(inspectResponse(peer));
+	return servicesFromContainer(parseContainer(inspectResponse(draft)), other, tags, options);
 }
 
 /** Returns `id name address:port [tags]` for each service. */

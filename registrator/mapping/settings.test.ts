@@ -1,13 +1,13 @@
 import { expect, it } from "vitest";
 import { parseContainer } from "../docker/container.ts";
 import { parseCommandLine, unusedOptions } from "../options.ts";
-import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { type MappingOptions, servicesFromContainer } from "./services-from-container.ts";
 
 const published = { "5000/tcp": ["0.0.0.0:8080"] };
 const map = (draft: ContainerDraft, options: Partial<MappingOptions> = {}) =>
-	servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", { ...plainMapping, ...options });
+	servicesFromContainer(parseContainer(inspectResponse(draft)), undefined, "", { ...plainMapping, ...options });
 const endpoints = (...given: Parameters<typeof map>) =>
 	map(...given).services.map(({ name, address, port }) => `${name} ${address}:${port}`);
 

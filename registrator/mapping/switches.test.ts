@@ -1,13 +1,13 @@
 import { describe, expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
-import { inspectAnswer } from "../testing/containers.ts";
+import { inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { servicesFromContainer } from "./services-from-container.ts";
 
 const noes = ["false", "False", "FALSE", "no", "No", "off", "OFF", "0", " false "];
 
 function mapped(environment: Readonly<Record<string, string>>, options: object = {}) {
-	const draft = inspectAnswer({ published: { "80/tcp": ["0.0.0.0:8001"] }, environment, health: "healthy" });
+	const draft = inspectResponse({ published: { "80/tcp": ["0.0.0.0:8001"] }, environment, health: "healthy" });
 	return servicesFromContainer(parseContainer(draft), undefined, "", { ...plainMapping, ...options });
 }
 
@@ -68,7 +68,7 @@ describe("why a container is skipped", () => {
 
 	test("without ports, and with ports that are not published", () => {
 		const reason = (draft: object) =>
-			servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", plainMapping).skipped;
+			servicesFromContainer(parseContainer(inspectResponse(draft)), undefined, "", plainMapping).skipped;
 		expect(reason({})).toContain("it exposes no port");
 		expect(reason({ exposed: ["80/tcp", "53/udp"] })).toContain("it publishes none of its ports (53/udp, 80/tcp)");
 	});

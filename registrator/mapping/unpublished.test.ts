@@ -1,7 +1,7 @@
 import { expect, test } from "vitest";
 import { parseContainer } from "../docker/container.ts";
 import { Callers } from "../sync/callers.ts";
-import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { serviceSource } from "./service-source.ts";
 import { withHiddenAddresses } from "./unpublished.ts";
@@ -10,7 +10,7 @@ const ip = "203.0.113.11";
 const isBridged = (address: string) => address.startsWith("172.");
 const plain = serviceSource({ render: async () => "" }, { ...plainMapping, ip, explicit: true, hasLink: true });
 const source = withHiddenAddresses(plain, ip, isBridged);
-const containerOf = (draft: ContainerDraft) => parseContainer(inspectAnswer(draft));
+const containerOf = (draft: ContainerDraft) => parseContainer(inspectResponse(draft));
 const environment = { SERVICE_NAME: "a", SERVICE_80_ROUTE: "a.test" };
 const inNetwork = (own: string) => ({ environment: { ...environment, SERVICE_NETWORK: "own" }, addresses: { own } });
 

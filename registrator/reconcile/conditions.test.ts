@@ -19,14 +19,14 @@ function settle(reconciler: Reconciler, outcome: Outcome = "done"): (ConditionCh
 	return done;
 }
 
-function answer(startedAtMs: number, health?: ServiceHealth, drainMs = 10_000) {
+function response(startedAtMs: number, health?: ServiceHealth, drainMs = 10_000) {
 	const service = { ...registration("a", 8001), drainMs, ...(health === undefined ? {} : { health }) };
 	return { name: "a", startedAtMs, stopSignal: term, services: [service] };
 }
 
 function running(health?: ServiceHealth, drainMs?: number): Reconciler {
 	const reconciler = reconcilerOfHost(true, true);
-	reconciler.inspected(reconciler.started("a", "a", 1000), answer(1000, health, drainMs));
+	reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, health, drainMs));
 	settle(reconciler);
 	return reconciler;
 }
@@ -48,7 +48,7 @@ describe("draining", () => {
 		reconciler.replacing("a", 2000);
 		expect(settle(reconciler)).toEqual([]);
 		const services = [{ ...registration("a", 8001), drainMs: 10_000, meta: { route: "a.test" } }];
-		reconciler.inspected(reconciler.started("a", "a", 1000), { ...answer(1000), services });
+		reconciler.inspected(reconciler.started("a", "a", 1000), { ...response(1000), services });
 		settle(reconciler);
 		reconciler.replacing("a", 2000);
 		expect(settle(reconciler)).toEqual([drains]);
@@ -68,7 +68,7 @@ describe("draining", () => {
 
 	test("does not begin if the registry has no maintenance mode", () => {
 		const reconciler = reconcilerOfHost(true, false);
-		reconciler.inspected(reconciler.started("a", "a", 1000), answer(1000, passing));
+		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, passing));
 		reconciler.signalled("a", term, 2000);
 		expect(settle(reconciler)).toEqual(["+"]);
 	});
@@ -85,7 +85,7 @@ describe("draining", () => {
 		reconciler.signalled("a", term, 2000);
 		settle(reconciler);
 		reconciler.died("a", 3000, false);
-		reconciler.inspected(reconciler.started("a", "a", 3001), answer(3001));
+		reconciler.inspected(reconciler.started("a", "a", 3001), response(3001));
 		expect(settle(reconciler)).toEqual(["+", { drain: "ended" }]);
 	});
 
@@ -95,7 +95,7 @@ describe("draining", () => {
 		settle(reconciler);
 		const listed = [{ id: "a", name: "a", state: "running" as const, digest: "other" }];
 		for (const inspection of reconciler.dockerListed(reconciler.listingBegins(), listed, { missedEvents: true })) {
-			reconciler.inspected(inspection, answer(4000));
+			reconciler.inspected(inspection, response(4000));
 		}
 		expect(settle(reconciler)).toEqual([{ drain: "ended" }]);
 	});
@@ -104,7 +104,7 @@ describe("draining", () => {
 		const reconciler = running();
 		reconciler.signalled("a", term, 2000);
 		settle(reconciler);
-		reconciler.inspected(reconciler.started("a", "a", 1000), answer(1000));
+		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000));
 		expect(settle(reconciler)).toEqual(["+", drains]);
 	});
 
@@ -145,12 +145,12 @@ describe("draining", () => {
 describe("health", () => {
 	const inspected = (reconciler: Reconciler, health: ServiceHealth) => {
 		const inspection = reconciler.changed("a");
-		if (inspection !== undefined) reconciler.inspected(inspection, answer(1000, health));
+		if (inspection !== undefined) reconciler.inspected(inspection, response(1000, health));
 	};
 
 	test("is written with the registration and after changes, without registering again", () => {
 		const reconciler = reconcilerOfHost(true, true);
-		reconciler.inspected(reconciler.started("a", "a", 1000), answer(1000, critical));
+		reconciler.inspected(reconciler.started("a", "a", 1000), response(1000, critical));
 		expect(settle(reconciler)).toEqual(["+", { health: critical }]);
 		inspected(reconciler, passing);
 		expect(settle(reconciler)).toEqual([{ health: passing }]);

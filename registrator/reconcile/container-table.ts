@@ -4,7 +4,7 @@ import type {
 	ContainerPhase,
 	Generations,
 	Inspection,
-	InspectionAnswer,
+	InspectionResponse,
 	ListedContainer,
 	Overview,
 	ReconcilerOptions,
@@ -128,26 +128,26 @@ export class ContainerTable {
 		});
 	}
 
-	inspected({ containerId, generation }: Inspection, answer: InspectionAnswer | undefined): void {
+	inspected({ containerId, generation }: Inspection, response: InspectionResponse | undefined): void {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || record.generation !== generation) return;
 		const { ended, ...rest } = record;
-		if (answer === undefined || (ended !== undefined && answer.startedAtMs <= ended.timeMs)) {
+		if (response === undefined || (ended !== undefined && response.startedAtMs <= ended.timeMs)) {
 			this.#end(containerId, record, ended?.keep ?? false);
 			return;
 		}
 		const { drainingSinceMs } = record;
-		const isSameRun = drainingSinceMs !== undefined && answer.startedAtMs <= drainingSinceMs;
+		const isSameRun = drainingSinceMs !== undefined && response.startedAtMs <= drainingSinceMs;
 		this.#put(containerId, {
 			...rest,
-			name: answer.name,
+			name: response.name,
 			generation: this.#options.generations.next(),
 			phase: "up",
-			startedAtMs: answer.startedAtMs || record.startedAtMs,
+			startedAtMs: response.startedAtMs || record.startedAtMs,
 			epoch: record.nextEpoch,
-			stopSignal: answer.stopSignal,
+			stopSignal: response.stopSignal,
 			drainingSinceMs: isSameRun ? drainingSinceMs : undefined,
-			claims: answer.services.map((service) => ({ service, entry: this.#options.entryOf(service) })),
+			claims: response.services.map((service) => ({ service, entry: this.#options.entryOf(service) })),
 		});
 	}
 

@@ -107,7 +107,7 @@ function simulate(seed: number) {
 		if (busy) return;
 		at(late(), () => {
 			const container = docker.get(containerId);
-			const answer =
+			const response =
 				container?.running === true
 					? {
 							name: container.name,
@@ -121,8 +121,8 @@ function simulate(seed: number) {
 				const next = waiting.get(containerId);
 				waiting.delete(containerId);
 				if (!lost) {
-					if (container !== undefined) container.knownRun = Math.max(container.knownRun, answer?.startedAtMs ?? 0);
-					reconciler.inspected(inspection, answer);
+					if (container !== undefined) container.knownRun = Math.max(container.knownRun, response?.startedAtMs ?? 0);
+					reconciler.inspected(inspection, response);
 				}
 				if (next !== undefined) ask(next);
 			});

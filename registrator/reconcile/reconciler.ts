@@ -14,7 +14,7 @@ export function createReconciler(options: ReconcilerOptions): Reconciler {
 	});
 	return {
 		started: (containerId, name, timeMs) => containers.started(containerId, name, timeMs),
-		inspected: (inspection, answer) => containers.inspected(inspection, answer),
+		inspected: (inspection, response) => containers.inspected(inspection, response),
 		changed: (containerId) => containers.changed(containerId),
 		signalled: (containerId, signal, timeMs) => containers.signalled(containerId, signal, timeMs),
 		replacing: (idStart, timeMs) => containers.replacing(idStart, timeMs),

@@ -92,7 +92,7 @@ export interface ReconcilerOptions {
 }
 
 /** Docker's answer about a running container. */
-export interface InspectionAnswer {
+export interface InspectionResponse {
 	readonly name: string;
 	readonly startedAtMs: number;
 	/** Number of its stop signal; undefined if it is not known. */
@@ -112,7 +112,7 @@ export interface Reconciler {
 	/** Handles a start event; `timeMs` is its time in Docker. */
 	started(containerId: string, name: string, timeMs: number): Inspection;
 	/** Handles the answer to an inspection; undefined means that the container is not running (any more). */
-	inspected(inspection: Inspection, answer: InspectionAnswer | undefined): void;
+	inspected(inspection: Inspection, response: InspectionResponse | undefined): void;
 	/**
 	 * Requests an inspection, because something about a container has changed; returns undefined if the container is not known to
 	 * be running.

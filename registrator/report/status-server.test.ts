@@ -26,8 +26,8 @@ async function setUp() {
 	});
 	servers.push(server);
 	const get = async (path: string, method = "GET") => {
-		const answer = await fetch(`${server.url}${path}`, { method });
-		return { status: answer.status, text: await answer.text() };
+		const response = await fetch(`${server.url}${path}`, { method });
+		return { status: response.status, text: await response.text() };
 	};
 	return { status, reconciler, source, get, server };
 }
@@ -52,7 +52,7 @@ test.each(["//", "//x:y", "/%", "http://[", "*", "/ready/../%zz"])(
 		const { get, server } = await setUp();
 		const { hostname, port } = new URL(server.url);
 		const status = await new Promise((resolve, reject) => {
-			request({ hostname, port, path }, (answer) => resolve(answer.resume().statusCode))
+			request({ hostname, port, path }, (response) => resolve(response.resume().statusCode))
 				.on("error", reject)
 				.end();
 		});

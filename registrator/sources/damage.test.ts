@@ -14,13 +14,13 @@ import { parseSource, polledSource, readerOf } from "./index.ts";
 
 // A source that fails or returns invalid data never causes a deregistration, and a damaged part affects only its own service.
 
-let folder: string;
+let dir: string;
 beforeEach(async () => {
-	folder = await mkdtemp(join(tmpdir(), "disco-damage-"));
+	dir = await mkdtemp(join(tmpdir(), "disco-damage-"));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
-const put = (name: string, content: string | Buffer) => writeFile(join(folder, name), content);
+const put = (name: string, content: string | Buffer) => writeFile(join(dir, name), content);
 const service = (port: number, more: object = {}) => ({ image: "web", network_mode: "host", expose: [port], ...more });
 
 function optionsFor(text: string, reconcileMs = 10_000) {
@@ -29,7 +29,7 @@ function optionsFor(text: string, reconcileMs = 10_000) {
 	const lines: string[] = [];
 	const backend = fakeBackend();
 	const options: SyncOptions = {
-		docker: polledSource("test", readerOf(source, { PATH: `${folder}:/usr/bin:/bin` }), nodeClock),
+		docker: polledSource("test", readerOf(source, { PATH: `${dir}:/usr/bin:/bin` }), nodeClock),
 		backend,
 		clock: nodeClock,
 		logger: createLogger({ level: "info", clock: nodeClock, write: (line) => void lines.push(line) }),
@@ -60,8 +60,8 @@ const wholes: Readonly<Record<string, readonly [string, () => Promise<void>, rea
 	systemd: [
 		"units",
 		async () => {
-			await put("systemctl", `#!/bin/sh\nexec cat '${folder}/units'\n`);
-			await chmod(join(folder, "systemctl"), 0o755);
+			await put("systemctl", `#!/bin/sh\nexec cat '${dir}/units'\n`);
+			await chmod(join(dir, "systemctl"), 0o755);
 			const unit = (id: string, port: number) =>
 				`Id=${id}.service\nActiveState=active\nEnvironment=SERVICE_${port}_NAME=web\n`;
 			await put("units", `${unit("a", 1)}\n${unit("b", 2)}`);
@@ -82,13 +82,11 @@ describe.each(Object.entries(wholes))("%s", (kind, [file, prepare, expected]) =>
 		["is null", "null\n"],
 	])("if its input %s, nothing changes and the run fails", async (_, damaged) => {
 		await prepare();
-		const path = { compose: `compose=${folder}/c.yaml`, exec: `exec=cat '${folder}/printed'`, systemd: "systemd" }[
-			kind
-		];
+		const path = { compose: `compose=${dir}/c.yaml`, exec: `exec=cat '${dir}/printed'`, systemd: "systemd" }[kind];
 		const { options, ids } = optionsFor(path ?? "");
 		expect(await once(options)).toBe(0);
 		expect(ids()).toEqual(expected);
-		if (damaged === undefined) await rm(join(folder, file));
+		if (damaged === undefined) await rm(join(dir, file));
 		else await put(file, damaged);
 		const result = await once(options);
 		expect(result).toMatchObject({ code: expect.stringMatching(/^SOURCE_/) });
@@ -106,7 +104,7 @@ describe("a folder", () => {
 		["is a list", "[1]"],
 		["has a port that does not exist", '{"expose": [70000]}'],
 	])("a file that %s affects only its own service, whose entry stays", async (_, damaged) => {
-		const { options, ids, lines } = optionsFor(`dir=${folder}`);
+		const { options, ids, lines } = optionsFor(`dir=${dir}`);
 		await put("a.json", JSON.stringify(service(1)));
 		await put("b.json", JSON.stringify(service(2)));
 		expect(await once(options)).toBe(0);
@@ -115,35 +113,35 @@ describe("a folder", () => {
 		await put("c.json", JSON.stringify(service(4)));
 		expect(await once(options)).toBe(1);
 		expect(ids()).toEqual(expect.arrayContaining(["host:a:1", "host:b:3", "host:c:4"]));
-		expect(lines.filter((line) => line.includes("[WARN]"))).toEqual([expect.stringContaining(`${folder}/a.json`)]);
+		expect(lines.filter((line) => line.includes("[WARN]"))).toEqual([expect.stringContaining(`${dir}/a.json`)]);
 	});
 
 	test("an entry stays if the file that named its container is damaged", async () => {
 		await put("a.json", JSON.stringify(service(1, { container_name: "x" })));
-		const { options, backend } = optionsFor(`dir=${folder}`);
+		const { options, backend } = optionsFor(`dir=${dir}`);
 		expect(await once(options)).toBe(0);
 		await put("a.json", '{"container_name": "x", ');
 		// A registrator that starts now has no information from earlier runs.
-		const next = optionsFor(`dir=${folder}`);
+		const next = optionsFor(`dir=${dir}`);
 		expect(await once({ ...next.options, backend })).toBe(1);
 		expect([...backend.entries.keys()]).toEqual(["host:x:1"]);
 	});
 
 	test("an empty folder means that nothing runs, but a missing one is an error", async () => {
 		await put("a.json", JSON.stringify(service(1)));
-		const { options, ids } = optionsFor(`dir=${folder}`);
+		const { options, ids } = optionsFor(`dir=${dir}`);
 		await once(options);
-		await rm(join(folder, "a.json"));
+		await rm(join(dir, "a.json"));
 		expect(await once(options)).toBe(0);
 		expect(ids()).toEqual([]);
-		const missing = optionsFor(`dir=${folder}/none`);
+		const missing = optionsFor(`dir=${dir}/none`);
 		expect(await once(missing.options)).toMatchObject({ code: "SOURCE_UNREADABLE" });
 	});
 });
 
 test("a running registrator logs a typing error once, changes nothing, and uses the corrected file", async () => {
 	await put("c.yaml", compose(both));
-	const { options, ids, lines } = optionsFor(`compose=${folder}/c.yaml`, 100);
+	const { options, ids, lines } = optionsFor(`compose=${dir}/c.yaml`, 100);
 	const stop = new AbortController();
 	const running = runSync(options, stop.signal);
 	await expect.poll(ids, { timeout: 20_000 }).toEqual(["host:shop-a-1:1", "host:shop-b-1:2"]);

@@ -33,7 +33,7 @@ export function readerOf(source: Exclude<SourceOption, { readonly kind: "docker"
 		case "compose":
 			return composeReader(() => composePaths(source.path), environment);
 		case "dir":
-			return folderReader(source.path);
+			return dirReader(source.path);
 		case "exec":
 			return () => readCommand(source.command);
 		case "systemd":
@@ -47,7 +47,7 @@ function composePaths(path: string): readonly string[] {
 }
 
 /** Reads every `*.json` file in a folder as one service with the file's name. A damaged file affects only its own service. */
-function folderReader(folder: string): Reader {
+function dirReader(dir: string): Reader {
 	/** The last known name of each file's container. */
 	const containers = new Map<string, string>();
 	const readOne = async (path: string): Promise<Declaration> => {
@@ -64,11 +64,11 @@ function folderReader(folder: string): Reader {
 		}
 	};
 	return async () => {
-		const names = await readdir(folder).catch((error: unknown) => {
-			throw unreadable(folder, error);
+		const names = await readdir(dir).catch((error: unknown) => {
+			throw unreadable(dir, error);
 		});
 		const files = names.filter((name) => name.endsWith(".json") && !name.startsWith(".")).sort();
-		return Promise.all(files.map((name) => readOne(join(folder, name))));
+		return Promise.all(files.map((name) => readOne(join(dir, name))));
 	};
 }
 

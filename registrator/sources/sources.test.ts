@@ -6,7 +6,7 @@ import { FakeClock } from "../../lib/env/testing/index.ts";
 import { parseContainer } from "../docker/container.ts";
 import type { DockerEvent } from "../docker/docker.ts";
 import { servicesFromContainer } from "../mapping/services-from-container.ts";
-import { type ContainerDraft, inspectAnswer } from "../testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../testing/containers.ts";
 import { plainMapping } from "../testing/mapping.ts";
 import { type Declaration, parseSource, polledSource, readerOf, type SourceOption } from "./index.ts";
 import { declarationsOfUnits } from "./systemd.ts";
@@ -14,11 +14,11 @@ import { declarationsOfUnits } from "./systemd.ts";
 // Runs the same tests for every source: with Docker's answer about a container, and with the same container declared in each of
 // the other formats.
 
-let folder: string;
+let dir: string;
 beforeAll(async () => {
-	folder = await mkdtemp(join(tmpdir(), "disco-sources-"));
+	dir = await mkdtemp(join(tmpdir(), "disco-sources-"));
 });
-afterAll(() => rm(folder, { recursive: true }));
+afterAll(() => rm(dir, { recursive: true }));
 
 interface Declared {
 	readonly [field: string]: unknown;
@@ -26,19 +26,19 @@ interface Declared {
 
 const sources: Readonly<Record<string, (declared: Declared) => Promise<SourceOption>>> = {
 	compose: async (declared) => {
-		const path = join(folder, "compose.yaml");
+		const path = join(dir, "compose.yaml");
 		// In a Compose file, a dollar sign must be written twice.
 		await writeFile(path, JSON.stringify({ name: "shop", services: { api: declared } }).replaceAll("$", "$$$$"));
 		return parseSource(`compose=${path}`);
 	},
 	dir: async (declared) => {
-		const path = await mkdtemp(join(folder, "dir-"));
+		const path = await mkdtemp(join(dir, "dir-"));
 		await writeFile(join(path, "api.json"), JSON.stringify(declared));
 		await writeFile(join(path, "README.md"), "no service");
 		return parseSource(`dir=${path}`);
 	},
 	exec: async (declared) => {
-		const path = join(folder, "printed.json");
+		const path = join(dir, "printed.json");
 		await writeFile(path, JSON.stringify({ api: declared }));
 		return parseSource(`exec=cat '${path}'`);
 	},
@@ -63,7 +63,7 @@ function services(declarations: readonly Declaration[], internal: boolean) {
 
 /** Returns a container in the form of Docker's own answer. */
 const fromDocker = (draft: ContainerDraft): Declaration[] => [
-	{ id: "web", name: "web", inspect: inspectAnswer(draft) as Readonly<Record<string, unknown>> },
+	{ id: "web", name: "web", inspect: inspectResponse(draft) as Readonly<Record<string, unknown>> },
 ];
 
 const cases: readonly [string, ContainerDraft, Declared, boolean][] = [
@@ -125,7 +125,7 @@ async function systemd(declared: Declared): Promise<SourceOption> {
 		const variable = `${name}=${value}`;
 		return /[^\w=/.,:-]/.test(variable) ? `"${variable.replace(/["\\$`]/g, "\\$&")}"` : variable;
 	});
-	const path = join(folder, "systemctl");
+	const path = join(dir, "systemctl");
 	const shown = `Id=web.service\nEnvironment=${quoted.join(" ")}\nActiveState=active\n\nId=other.service\nActiveState=active\n`;
 	await writeFile(`${path}.shown`, shown);
 	await writeFile(path, `#!/bin/sh\nexec cat '${path}.shown'\n`);
@@ -157,7 +157,7 @@ describe.each(Object.entries({ ...sources, systemd }))("%s, in the host's networ
 			environment,
 		});
 		const draft = { image: "web", exposed, networkMode: "host", environment };
-		const found = services(await read(source, { PATH: `${folder}:/usr/bin:/bin` }), false);
+		const found = services(await read(source, { PATH: `${dir}:/usr/bin:/bin` }), false);
 		const comparable = (each: object) => ({ ...each, containerHostName: "" });
 		expect(found.map(comparable)).toEqual(services(fromDocker(draft), false).map(comparable));
 	});
@@ -208,7 +208,7 @@ describe.each(Object.entries(sources))("%s", (_, declare) => {
 });
 
 test("a Compose file: names, variables, profiles", async () => {
-	const path = join(folder, "more.yaml");
+	const path = join(dir, "more.yaml");
 	await writeFile(
 		path,
 		`services:
@@ -216,14 +216,14 @@ test("a Compose file: names, variables, profiles", async () => {
   tool: { image: x, profiles: [debug], ports: ["9:9"] }
 `,
 	);
-	const project = folder.split("/").at(-1)?.toLowerCase();
+	const project = dir.split("/").at(-1)?.toLowerCase();
 	const [service, ...others] = services(await read(parseSource(`compose=${path}`), { PORT: "8001" }), false);
 	expect(service).toMatchObject({ id: `host:${project}-web-1:80`, name: "api", port: 8001, meta: { price: "1$" } });
 	expect(others).toEqual([]);
 });
 
 test("a Compose file: services with a build, and services without containers", async () => {
-	const path = join(folder, "built.yaml");
+	const path = join(dir, "built.yaml");
 	await writeFile(
 		path,
 		`name: shop
@@ -242,7 +242,7 @@ services:
 });
 
 test("quickly refuses files that include others twice", async () => {
-	const path = (level: number) => join(folder, `level-${level}.yaml`);
+	const path = (level: number) => join(dir, `level-${level}.yaml`);
 	for (let level = 0; level < 40; level++) {
 		await writeFile(path(level), JSON.stringify({ include: [path(level + 1), path(level + 1)] }));
 	}
@@ -283,7 +283,7 @@ test.each([
 });
 
 test("an error in JSON has its line and advice", async () => {
-	const path = await mkdtemp(join(folder, "mistake-"));
+	const path = await mkdtemp(join(dir, "mistake-"));
 	await writeFile(join(path, "web.json"), '{\n  "image": "nginx",\n  "ports": ["80:80",]\n}\n');
 	const [web] = Object.values(problems(await read(parseSource(`dir=${path}`))));
 	expect(web).toBe(`${path}/web.json:3:21: expected a value, found "]"; delete the comma before it`);

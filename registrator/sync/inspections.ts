@@ -136,8 +136,8 @@ function listInstances({ services }: MappingResult) {
 }
 
 async function existing(docker: Docker, containerId: string): Promise<Container | undefined> {
-	const answer = await docker.inspect(containerId);
-	return answer === undefined ? undefined : parseContainer(answer);
+	const response = await docker.inspect(containerId);
+	return response === undefined ? undefined : parseContainer(response);
 }
 
 /** Returns the container if it is running. */

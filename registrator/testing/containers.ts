@@ -20,7 +20,7 @@ export interface ContainerDraft {
 }
 
 /** Returns Docker's inspect answer for a container: the parts that the registrator reads, as engine 20.10 returns them. */
-export function inspectAnswer(draft: ContainerDraft = {}): unknown {
+export function inspectResponse(draft: ContainerDraft = {}): unknown {
 	const published = Object.entries(draft.published ?? {}).map(([port, bindings]) => [
 		port,
 		bindings.map((binding) => {

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Docker, DockerEvent } from "../docker/docker.ts";
-import { type ContainerDraft, inspectAnswer } from "./containers.ts";
+import { type ContainerDraft, inspectResponse } from "./containers.ts";
 
 /** A simulated Docker that answers immediately. Its containers change only when a test changes them. */
 interface FakeDocker extends Docker {
@@ -39,7 +39,7 @@ export function fakeDocker(): FakeDocker {
 	const containers = new Map<string, FakeContainer>();
 	let listener: ((event: DockerEvent) => void) | undefined;
 	let end = () => {};
-	// This must be later than the start times from `inspectAnswer`.
+	// This must be later than the start times from `inspectResponse`.
 	let timeMs = Date.UTC(2026, 10, 21, 15);
 	let streamsOpened = 0;
 
@@ -94,7 +94,7 @@ export function fakeDocker(): FakeDocker {
 			if (docker.failing !== "nothing") throw away();
 			const container = containers.get(containerId);
 			if (container === undefined) return undefined;
-			return inspectAnswer({
+			return inspectResponse({
 				...container.draft,
 				id: containerId,
 				name: containerId,

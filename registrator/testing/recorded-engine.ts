@@ -28,7 +28,7 @@ interface RecordedEngine {
 }
 
 export async function recordedEngine(): Promise<RecordedEngine> {
-	const folder = await mkdtemp(join(tmpdir(), "disco-engine-"));
+	const dir = await mkdtemp(join(tmpdir(), "disco-engine-"));
 	const followers = new Set<ServerResponse>();
 	const server = createServer((request, response) => {
 		if (engine.hanging) return;
@@ -47,7 +47,7 @@ export async function recordedEngine(): Promise<RecordedEngine> {
 		}
 	});
 	const engine: RecordedEngine = {
-		socketPath: join(folder, "docker.sock"),
+		socketPath: join(dir, "docker.sock"),
 		hanging: false,
 		event: recorded.event,
 		emit(line) {
@@ -56,7 +56,7 @@ export async function recordedEngine(): Promise<RecordedEngine> {
 		async close() {
 			server.closeAllConnections();
 			await new Promise((resolve) => server.close(resolve));
-			await rm(folder, { recursive: true });
+			await rm(dir, { recursive: true });
 		},
 	};
 	await new Promise<void>((resolve) => server.listen(engine.socketPath, resolve));

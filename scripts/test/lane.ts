@@ -48,7 +48,7 @@ async function runInEngine(
 	environment: Readonly<Record<string, string>>,
 ): Promise<number> {
 	const engine = await startEngine();
-	const variables = { ...environment, DISCO_ENGINE: engine.folder };
+	const variables = { ...environment, DISCO_ENGINE: engine.dir };
 	const scripts =
 		images === "images"
 			? [["scripts/docker-images.sh"], ["scripts/image.sh", ...buildOptions]]

@@ -3,7 +3,7 @@
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
-import { dockerVersion, findProgram, toolsFolder, toolsPath } from "../../test/support/tools.ts";
+import { dockerVersion, findProgram, toolsDir, toolsPath } from "../../test/support/tools.ts";
 import { type LanePlan, logOf, runLane } from "./lane.ts";
 import { endAll, run } from "./processes.ts";
 import { type FileResult, judge, type Verdict } from "./results.ts";
@@ -63,7 +63,7 @@ function report(what: string, verdict: Verdict, time: string, output: () => stri
 
 function isAvailable(need: string): boolean {
 	if (need === "root") return process.getuid?.() === 0;
-	const path = need.replace(/^TOOLS(?=\/)/, toolsFolder);
+	const path = need.replace(/^TOOLS(?=\/)/, toolsDir);
 	return isAbsolute(path) ? existsSync(path) : findProgram(need) !== undefined;
 }
 

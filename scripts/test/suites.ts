@@ -33,10 +33,10 @@ export function readSuites(): Suites {
 const generated = new Set(["node_modules", "dist", "coverage"]);
 
 /** Returns all files of the project. Does not ask git, so that it also works in an archive. */
-export function projectFiles(folder = ""): readonly string[] {
-	return readdirSync(folder || ".", { withFileTypes: true })
+export function projectFiles(dir = ""): readonly string[] {
+	return readdirSync(dir || ".", { withFileTypes: true })
 		.filter(({ name }) => !name.startsWith(".") && !generated.has(name))
-		.flatMap((entry) => (entry.isDirectory() ? projectFiles(`${folder}${entry.name}/`) : [`${folder}${entry.name}`]));
+		.flatMap((entry) => (entry.isDirectory() ? projectFiles(`${dir}${entry.name}/`) : [`${dir}${entry.name}`]));
 }
 
 export const testFiles = () => projectFiles().filter((path) => /\.(test|spec|sim)\.[cm]?[jt]sx?$/.test(path));

@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { homedir } from "node:os";
 import { join, resolve } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { findUserId, makeFolders } from "../../lib/node/index.ts";
+import { findUserId, makeDirs } from "../../lib/node/index.ts";
 import { type FlagSpecs, flagsHelp, parseFlags } from "../../lib/options/flags.ts";
 import { optionSpecs, type RoutesConfig, type RoutesLayer, routeSettings, routesConfig } from "../config/index.ts";
 import { builtIns, builtInTemplate } from "./proxy/built-in.ts";
@@ -44,7 +44,7 @@ with DISCO_BALANCER_. The options of disco-template work, too, such as -consul-a
 Credentials are only variables, such as CF_DNS_API_TOKEN, or DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC.
 `;
 
-interface Surroundings {
+interface Dependencies {
 	readonly variables: Readonly<Record<string, string | undefined>>;
 	readonly print: (text: string) => void;
 	/** Runs disco-template with these arguments. */
@@ -54,7 +54,7 @@ interface Surroundings {
 /** Implements `disco-template balancer`: writes the built-in template with a configuration, and runs them like any other. */
 export async function balancerCommand(
 	args: readonly string[],
-	{ variables, print, render }: Surroundings,
+	{ variables, print, render }: Dependencies,
 ): Promise<number> {
 	const { values: given, inOrder, rest, help: wantsHelp } = parseFlags(args, { ...optionSpecs, ...own });
 	if (wantsHelp) {
@@ -69,8 +69,8 @@ export async function balancerCommand(
 	const { kind, partialsFolder } = config;
 	const builtIn = builtIns[kind];
 	const files = new RouteFiles(config);
-	const folder = values.eject === undefined ? files.paths.run : resolve(values.eject);
-	const [written, configuration] = [join(folder, `${kind}.ctmpl`), join(folder, "balancer.hcl")];
+	const dir = values.eject === undefined ? files.paths.run : resolve(values.eject);
+	const [written, configuration] = [join(dir, `${kind}.ctmpl`), join(dir, "balancer.hcl")];
 	const source = resolve(values.source ?? written);
 	const file = resolve(values.destination ?? join(files.paths.run, builtIn.file));
 	const program = values.program ?? programOf(kind);
@@ -87,7 +87,7 @@ export async function balancerCommand(
 		const present = [written, configuration].find((path) => existsSync(path));
 		if (present !== undefined)
 			throw new DiscoError("FILE_EXISTS", `${present} exists; move it away, or choose another folder`);
-		makeFolders(folder);
+		makeDirs(dir);
 	}
 	files.prepare();
 	for (const [name, content] of Object.entries(builtIn.others)) writeFileSync(join(files.paths.run, name), content);
@@ -103,7 +103,7 @@ export async function balancerCommand(
 	return render(["-config", configuration, ...others]);
 }
 
-function variableFlags(variables: Surroundings["variables"]): readonly string[] {
+function variableFlags(variables: Dependencies["variables"]): readonly string[] {
 	return Object.keys(own).flatMap((name) => {
 		const value =
 			variables[`DISCO_${ambiguous.has(name) ? "BALANCER_" : ""}${name.toUpperCase().replaceAll("-", "_")}`]?.trim();
@@ -142,8 +142,8 @@ function checked(settings: RoutesLayer): RoutesConfig {
 
 /** Packages install the balancers into folders that are not on an ordinary user's path. */
 function programOf(kind: string): string {
-	const folders = [...(process.env["PATH"] ?? "").split(":"), "/usr/local/sbin", "/usr/sbin"];
-	return folders.map((folder) => resolve(folder, kind)).find((path) => existsSync(path)) ?? kind;
+	const dirs = [...(process.env["PATH"] ?? "").split(":"), "/usr/local/sbin", "/usr/sbin"];
+	return dirs.map((dir) => resolve(dir, kind)).find((path) => existsSync(path)) ?? kind;
 }
 
 function hclBlock(name: string, keys: Readonly<Record<string, unknown>>): string {

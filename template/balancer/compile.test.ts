@@ -12,7 +12,7 @@ function inputOf(instances: readonly Record<string, string>[], defaults?: string
 		claims: instances.flatMap((Meta, at) => claimsOf({ ...common, ...state, ID: `i${at}`, Meta }, false)),
 		records: { ...records, sets: new Map(defaults === undefined ? [] : [["default", defaults]]) },
 		settings: { kind: "haproxy", tcpPorts: [], partials: new Set<string>() } as const,
-		nginxProxyFiles: { paths: {}, hasFolders: false, problem: undefined },
+		nginxProxyFiles: { paths: {}, hasDirs: false, problem: undefined },
 		template: { text: "", builtIn: "" },
 		numbers: new Map(),
 		backendCount: 0,

@@ -43,7 +43,7 @@ export class EdgeParent implements ProxyProcess {
 	 * reply at the Runtime API, too. Error: `PARTIAL_INVALID`.
 	 */
 	async rendered(): Promise<undefined> {
-		const { program, file, dataFolder } = this.#config;
+		const { program, file, dataDir } = this.#config;
 		const { environment: env, signal } = this.#dependencies;
 
 		// A new container must not replace routes that work by disabled ones.
@@ -51,7 +51,7 @@ export class EdgeParent implements ProxyProcess {
 		if (this.#start === "upgrade" && fault !== undefined)
 			throw new DiscoError("PARTIAL_INVALID", `the partial ${fault.name} is wrong: ${fault.reason}`);
 
-		const argv = haproxyCommand({ program, file, master: routePaths(dataFolder).master });
+		const argv = haproxyCommand({ program, file, master: routePaths(dataDir).master });
 		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: portsText(this.#config) });
 		await Promise.race([messageFromParent("haproxy-started", signal), this.exitRequest]);
 		this.#isStarted = true;

@@ -57,8 +57,8 @@ export class Inputs {
 			},
 		});
 
-		const { dataFolder, keyFile, certificatesFolder: folder, acme, byName: waitsForHosts } = config;
-		this.certificates = createCertificates({ dataFolder, keyFile, folder, acme, waitsForHosts }, dependencies);
+		const { dataDir, keyFile, certificatesFolder: dir, acme, byName: waitsForHosts } = config;
+		this.certificates = createCertificates({ dataDir, keyFile, dir, acme, waitsForHosts }, dependencies);
 
 		this.traffic = new TrafficWatch({
 			...given,
@@ -71,7 +71,7 @@ export class Inputs {
 		if (driver === undefined || config.linkPort === 0) return;
 		this.link = new Link(config, {
 			...dependencies,
-			runFolder: files.paths.run,
+			runDir: files.paths.run,
 			masterSocket: files.paths.master,
 			proxy: driver,
 			node: () => this.sources.local?.node,

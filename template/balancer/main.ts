@@ -143,7 +143,7 @@ export class Balancer {
 		if (this.#dependencies.passive) return jobs;
 
 		const localStatus = () => (sources.lacksMajority ? this.status() : undefined);
-		if (link) jobs.set("local status", (signal) => keepLocalView(config.dataFolder, localStatus, using(signal)));
+		if (link) jobs.set("local status", (signal) => keepLocalView(config.dataDir, localStatus, using(signal)));
 		if (edge) jobs.set("log of routes", (signal) => edge.reportRoutes(() => this.#observer.reports(), signal));
 		jobs.set("DNS records", (signal) => this.#keepDnsRecords(signal));
 		if (config.namesOnly) return jobs;

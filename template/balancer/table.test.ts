@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseUsers } from "./options/auth-users.ts";
-import { backendOf, formerBackend } from "./proxy/backends.ts";
+import { backendOf, previousBackend } from "./proxy/backends.ts";
 import { mapEntries } from "./proxy/map-entries.ts";
 import { snapshotOf } from "./proxy/snapshot.ts";
 import { bypassWarnings } from "./report/bypasses.ts";
@@ -30,20 +30,20 @@ function instance(name: string, Meta: Record<string, string>, more: Partial<Rout
 
 const users = new Map([["staff", parseUsers(`ada:$6$salt$${"a".repeat(86)}`)]]);
 
-/** Builds the table after `former`, whose owners are recorded. */
+/** Builds the table after `previous`, whose owners are recorded. */
 function tableOf(
 	instances: readonly RouteInstance[],
-	former?: RouteTable,
+	previous?: RouteTable,
 	nowMs = 0,
 	records: Partial<RouteRecords> = {},
 ): RouteTable {
 	return buildTable({
 		claims: instances.flatMap((one) => claimsOf(one, true)),
-		records: { users, reserved: new Map(), owners: former?.owners ?? new Map(), ...records },
+		records: { users, reserved: new Map(), owners: previous?.owners ?? new Map(), ...records },
 		settings: { kind: "haproxy", tcpPorts: [5432], partials: new Set(["cors"]) },
-		former: former?.routes ?? new Map(),
-		numbers: former === undefined ? new Map() : numbersOf(former),
-		backendCount: former?.backendCount ?? 0,
+		previous: previous?.routes ?? new Map(),
+		numbers: previous === undefined ? new Map() : numbersOf(previous),
+		backendCount: previous?.backendCount ?? 0,
 		nowMs,
 	});
 }
@@ -84,7 +84,8 @@ describe("owners", () => {
 		const before = tableOf([instance("old", { route: "a.test", disco_container: "n1:web" })]);
 		const vacant = tableOf([], before, 1_000);
 		const renamed = instance("new", { route: "a.test", disco_container: "n1:web" });
-		for (const former of [before, vacant]) expect(only(tableOf([green, renamed], former, 2_000)).service).toBe("new");
+		for (const previous of [before, vacant])
+			expect(only(tableOf([green, renamed], previous, 2_000)).service).toBe("new");
 		expect(only(tableOf([{ ...renamed, Node: "n2" }], vacant, 2_000)).service).toBe("old");
 
 		const waiting = tableOf([blue], vacant, 2_000);
@@ -245,7 +246,7 @@ describe("backends", () => {
 		expect(only(tableOf([open, { ...closed, Status: "critical" }])).options).toEqual({});
 		const route = only(tableOf([open, closed]));
 		expect(backendOf(route, context).name).toMatch(/^route_1_a[0-9a-f]{16}$/);
-		expect(formerBackend("route_1", route, context).servers.map(({ port }) => port)).toEqual([open.Port]);
+		expect(previousBackend("route_1", route, context).servers.map(({ port }) => port)).toEqual([open.Port]);
 	});
 
 	test.each([
@@ -270,7 +271,9 @@ describe("backends", () => {
 	test("an instance serves behind stricter rules until HAProxy has loaded its own", () => {
 		const before = tableOf([closed]);
 		const loaded = backendOf(only(before), context).name;
-		expect(formerBackend(loaded, only(tableOf([open], before)), context).servers).toMatchObject([{ port: open.Port }]);
+		expect(previousBackend(loaded, only(tableOf([open], before)), context).servers).toMatchObject([
+			{ port: open.Port },
+		]);
 	});
 
 	test("a route keeps its number, and the count changes only when the spare ones run out", () => {

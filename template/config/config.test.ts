@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { loadConfig, parseCommandLine } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "template-config-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), "template-config-"));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 let made = 0;
 function file(content: string, name = `${made++}.hcl`): string {
-	const path = join(folder, name);
+	const path = join(dir, name);
 	writeFileSync(path, content);
 	return path;
 }
@@ -81,7 +81,7 @@ describe("configuration", () => {
 			user: "root",
 			group: "5",
 			backup: true,
-			createFolders: false,
+			createDirs: false,
 			errorOnMissingKey: true,
 			errorFatal: false,
 			leftDelimiter: "((",
@@ -147,16 +147,16 @@ describe("configuration", () => {
 	});
 
 	it("reads a folder in the order of names, whatever the extensions are", () => {
-		mkdirSync(join(folder, "conf/sub"), { recursive: true });
+		mkdirSync(join(dir, "conf/sub"), { recursive: true });
 		file('template { contents = "2" }', "conf/20.txt");
 		file('template { contents = "1" }', "conf/10");
 		file('template { contents = "3" }', "conf/sub/x.hcl");
-		const config = load(["-config", join(folder, "conf")]);
+		const config = load(["-config", join(dir, "conf")]);
 		expect(config.templates.map(({ contents }) => contents)).toEqual(["1", "2", "3"]);
 	});
 
 	it("skips files that editors and Kubernetes create in a folder", () => {
-		const config = join(folder, "map");
+		const config = join(dir, "map");
 		mkdirSync(join(config, "..2026_01_01"), { recursive: true });
 		writeFileSync(join(config, "..2026_01_01", "a.hcl"), 'template { contents = "a" }');
 		symlinkSync("..2026_01_01", join(config, "..data"));

@@ -153,7 +153,7 @@ const template: Rows<TemplateLayer> = {
 	uid: to("uid", int),
 	gid: to("gid", int),
 	backup: to("backup", bool),
-	create_dest_dirs: to("createFolders", bool),
+	create_dest_dirs: to("createDirs", bool),
 	error_on_missing_key: to("errorOnMissingKey", bool),
 	error_fatal: to("errorFatal", bool),
 	left_delimiter: to("leftDelimiter", text),

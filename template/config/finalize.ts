@@ -275,7 +275,7 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 		...optional("group", layer.group ?? layer.gid?.toString()),
 		...(mode.compat ? { compat: true } : {}),
 		backup: layer.backup ?? false,
-		createFolders: layer.createFolders ?? true,
+		createDirs: layer.createDirs ?? true,
 		errorOnMissingKey: layer.errorOnMissingKey ?? false,
 		...optional("errorFatal", errorFatal),
 		leftDelimiter: layer.leftDelimiter ?? top.delimiters?.left ?? "{{",

@@ -144,7 +144,7 @@ export interface TemplateLayer {
 	readonly uid?: number;
 	readonly gid?: number;
 	readonly backup?: boolean;
-	readonly createFolders?: boolean;
+	readonly createDirs?: boolean;
 	readonly errorOnMissingKey?: boolean;
 	readonly errorFatal?: boolean;
 	readonly leftDelimiter?: string;

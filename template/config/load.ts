@@ -50,13 +50,13 @@ export function loadConfigText(text: string, name: string): RuntimeConfig {
 
 /** Returns all files in a folder and its subfolders in the order of their names, whatever their extension. */
 function filesOf(path: string): string[] {
-	let folder: boolean;
+	let dir: boolean;
 	try {
-		folder = statSync(path).isDirectory();
+		dir = statSync(path).isDirectory();
 	} catch (error) {
 		throw new DiscoError("CONFIG_UNREADABLE", `config: ${path}: ${reason(error)}`, { cause: error });
 	}
-	if (!folder) return [path];
+	if (!dir) return [path];
 	return configNames(path).flatMap((name) => filesOf(join(path, name)));
 }
 

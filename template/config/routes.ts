@@ -10,7 +10,7 @@ import { dnsRecordsOf } from "./dns-records.ts";
 import { block, to } from "./rows.ts";
 
 /** The paths of sockets in the data folder may have 107 bytes. */
-const dataFolderLengthMax = 75;
+const dataDirLengthMax = 75;
 const tcpPortsMax = 1_000;
 
 const setting =
@@ -92,7 +92,7 @@ export function routesConfig(layer: RoutesLayer) {
 	const byName = namesOnly || (layer["by-name"] ?? false);
 	if (layer.http3 && kind === "nginx") throw invalid("http3", "it needs HAProxy, and the balancer is nginx");
 	if (byName && kind === "nginx") throw invalid("kind", "only HAProxy serves services by name");
-	const dataFolder = dataFolderOf(layer["data-dir"]);
+	const dataDir = dataDirOf(layer["data-dir"]);
 	const httpPort = portOf(layer["http-port"] ?? 80, "http_port");
 	const httpsPort = portOf(layer["https-port"] ?? 443, "https_port");
 	const tcpPorts = tcpPortsOf(layer["tcp-ports"] ?? []);
@@ -107,7 +107,7 @@ export function routesConfig(layer: RoutesLayer) {
 		waitsForPorts: layer["wait-for-ports"] ?? false,
 		/** The balancer's file, which one of the templates must write. */
 		file,
-		dataFolder,
+		dataDir,
 		bind: (layer.bind ?? ["0.0.0.0"]).map((address) => {
 			if (parseIpAddress(address) === undefined) throw invalid("bind", `"${address}" is not an IP address`);
 			return address;
@@ -139,7 +139,7 @@ export function routesConfig(layer: RoutesLayer) {
 		accessLog: accessLogOf(layer["access-log"] || "false", kind),
 		partialsFolder: layer.partials && resolve(layer.partials),
 		certificatesFolder: layer.certificates && resolve(layer.certificates),
-		keyFile: layer["key-file"] ?? join(dataFolder, "routes.key"),
+		keyFile: layer["key-file"] ?? join(dataDir, "routes.key"),
 		dnsRecords: namesOnly ? undefined : dnsRecordsOf(layer),
 		acme: acmeOf(layer, httpPort),
 		readsFabioTags: tags === "fabio",
@@ -157,14 +157,14 @@ function accessLogOf(given: string, kind: string): "" | "short" | "json" | "hapr
 	return format;
 }
 
-function dataFolderOf(given: string | undefined): string {
+function dataDirOf(given: string | undefined): string {
 	if (given === undefined) throw invalid("data_dir", "is missing");
-	const folder = resolve(given);
+	const dir = resolve(given);
 	// HAProxy's lists of certificates and its arguments have no quotes.
-	if (!/^[\w./@+-]+$/.test(folder) || folder.length > dataFolderLengthMax) {
-		throw invalid("data_dir", `"${folder}" must have at most ${dataFolderLengthMax} letters, digits and / . _ - @ +`);
+	if (!/^[\w./@+-]+$/.test(dir) || dir.length > dataDirLengthMax) {
+		throw invalid("data_dir", `"${dir}" must have at most ${dataDirLengthMax} letters, digits and / . _ - @ +`);
 	}
-	return folder;
+	return dir;
 }
 
 function tcpPortsOf(ranges: readonly string[]): readonly number[] {

@@ -31,7 +31,7 @@ export interface TemplateConfig {
 	readonly backup: boolean;
 	/** As in consul-template, a symbolic link is replaced, and a different mode alone causes no write. */
 	readonly compat?: boolean;
-	readonly createFolders: boolean;
+	readonly createDirs: boolean;
 	readonly errorOnMissingKey: boolean;
 	/** Whether a failed rendering ends the program; if undefined, the mode decides (`-once`, `-compat`). */
 	readonly errorFatal?: boolean;

@@ -5,9 +5,9 @@ export const rootsDependency: Dependency = {
 	id: "connect.caroots",
 	local: true,
 	async fetch({ client }, options) {
-		const answer = await client.authority.roots(options);
-		const roots = answer.value.Roots.map((root) => ({ ...root, RootCertPEM: root.RootCert }));
-		return answered(answer, roots);
+		const response = await client.authority.roots(options);
+		const roots = response.value.Roots.map((root) => ({ ...root, RootCertPEM: root.RootCert }));
+		return answered(response, roots);
 	},
 };
 
@@ -19,8 +19,8 @@ export function leafDependency(service: string): Dependency {
 		secret: ["PrivateKeyPEM"],
 		async fetch({ client }, options) {
 			// The agent itself has the certificate, so the consistency of servers does not apply.
-			const answer = await client.authority.serviceCertificate(service, { ...options, consistency: "default" });
-			return answered(answer, answer.value);
+			const response = await client.authority.serviceCertificate(service, { ...options, consistency: "default" });
+			return answered(response, response.value);
 		},
 	};
 }

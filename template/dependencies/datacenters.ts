@@ -19,7 +19,7 @@ export function datacentersDependency(ignoreFailing: boolean): Dependency {
 async function names(client: Client, ignoreFailing: boolean, signal: AbortSignal): Promise<readonly string[]> {
 	const all = sortedTexts(await client.catalog.datacenters({ signal }));
 	if (!ignoreFailing) return all;
-	const answers = await Promise.all(
+	const responses = await Promise.all(
 		all.map((datacenter) =>
 			client.catalog.services({ datacenter, signal, consistency: "stale" }).then(
 				() => true,
@@ -27,5 +27,5 @@ async function names(client: Client, ignoreFailing: boolean, signal: AbortSignal
 			),
 		),
 	);
-	return all.filter((_, position) => answers[position] === true);
+	return all.filter((_, position) => responses[position] === true);
 }

@@ -67,7 +67,7 @@ export function withDatacenter(options: FetchOptions, datacenter: string | undef
 }
 
 /** Returns the same answer with another value. */
-export function answered(answer: Omit<Fetched, "value">, value: unknown): Fetched {
-	const { index, lastContactMs, filteredByAcls } = answer;
+export function answered(response: Omit<Fetched, "value">, value: unknown): Fetched {
+	const { index, lastContactMs, filteredByAcls } = response;
 	return { value, index, lastContactMs, ...(filteredByAcls === undefined ? {} : { filteredByAcls }) };
 }

@@ -30,8 +30,8 @@ function keyList(
 	return {
 		id: dependencyId(kind, prefix, marked("@", datacenter)),
 		async fetch({ client }, options) {
-			const answer = await client.kv.list(prefix, withDatacenter(options, datacenter));
-			return answered(answer, chosen(answer.value.map((pair) => keyPairRecord(pair, prefix))));
+			const response = await client.kv.list(prefix, withDatacenter(options, datacenter));
+			return answered(response, chosen(response.value.map((pair) => keyPairRecord(pair, prefix))));
 		},
 	};
 }

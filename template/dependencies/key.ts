@@ -24,8 +24,8 @@ function keyValue(kind: string, text: string, missing: null | undefined): Depend
 		id: dependencyId(kind, key, marked("@", datacenter)),
 		...(datacenter === undefined ? { key } : {}),
 		async fetch({ client }, options) {
-			const answer = await client.kv.get(key, withDatacenter(options, datacenter));
-			return answered(answer, answer.value === undefined ? missing : textOfBytes(kvBytes(answer.value)));
+			const response = await client.kv.get(key, withDatacenter(options, datacenter));
+			return answered(response, response.value === undefined ? missing : textOfBytes(kvBytes(response.value)));
 		},
 	};
 }

@@ -17,8 +17,8 @@ export function nodeDependency(text: string): Dependency {
 		id: dependencyId("catalog.node", name, marked("@", datacenter)),
 		async fetch({ client }, options) {
 			const wanted = name ?? (await client.agent.self({ signal: options.signal })).Config.NodeName;
-			const answer = await client.catalog.node(wanted, withDatacenter(options, datacenter));
-			return answered(answer, nodeDetail(answer.value));
+			const response = await client.catalog.node(wanted, withDatacenter(options, datacenter));
+			return answered(response, nodeDetail(response.value));
 		},
 	};
 }

@@ -12,11 +12,11 @@ export function nodesDependency(text: string): Dependency {
 	return {
 		id: dependencyId("catalog.nodes", marked("@", datacenter), marked("~", near)),
 		async fetch({ client }, options) {
-			const answer = await client.catalog.nodes({
+			const response = await client.catalog.nodes({
 				...withDatacenter(options, datacenter),
 				...(near === undefined ? {} : { near }),
 			});
-			const records = answer.value.map(nodeRecord);
+			const records = response.value.map(nodeRecord);
 			if (near === undefined) {
 				records.sort(
 					byFields(
@@ -25,7 +25,7 @@ export function nodesDependency(text: string): Dependency {
 					),
 				);
 			}
-			return answered(answer, records);
+			return answered(response, records);
 		},
 	};
 }

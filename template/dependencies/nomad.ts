@@ -48,8 +48,8 @@ function query<Body>(
 		server: "nomad",
 		async fetch({ nomad }, options) {
 			if (nomad === undefined) throw new Error("Nomad is not available here");
-			const answer = await nomad(`/v1/${encodePath(path)}`, parameters, options);
-			return { ...answer, value: convert((answer.value ?? undefined) as Body | undefined) };
+			const response = await nomad(`/v1/${encodePath(path)}`, parameters, options);
+			return { ...response, value: convert((response.value ?? undefined) as Body | undefined) };
 		},
 	};
 }

@@ -8,8 +8,8 @@ import { basename, dirname, join, resolve, sep } from "node:path";
 export function insideSandbox(sandbox: string, path: string): string {
 	const base = realPlace(resolve(sandbox));
 	const target = realPlace(resolve(path.trim()));
-	const folder = base.endsWith(sep) ? base : base + sep;
-	if (target !== base && !target.startsWith(folder)) throw new Error(`'${path}' is outside of sandbox`);
+	const dir = base.endsWith(sep) ? base : base + sep;
+	if (target !== base && !target.startsWith(dir)) throw new Error(`'${path}' is outside of sandbox`);
 	return target;
 }
 
@@ -17,7 +17,7 @@ function realPlace(path: string): string {
 	try {
 		return realpathSync(path);
 	} catch {
-		const folder = dirname(path);
-		return folder === path ? path : join(realPlace(folder), basename(path));
+		const dir = dirname(path);
+		return dir === path ? path : join(realPlace(dir), basename(path));
 	}
 }

@@ -78,11 +78,11 @@ function queryDependency(kind: "service" | "connect", query: ServiceQuery): Depe
 				...(query.tag === undefined ? {} : { tags: [query.tag] }),
 				...(query.near === undefined ? {} : { near: query.near }),
 			};
-			const answer = await (kind === "service"
+			const response = await (kind === "service"
 				? client.health.service(query.name, how)
 				: // An agent without a service mesh does not have this endpoint, so there are no proxies.
 					client.health.connect(query.name, how));
-			return answered(answer, instancesOf(answer.value ?? [], query));
+			return answered(response, instancesOf(response.value ?? [], query));
 		},
 	};
 }

@@ -12,13 +12,13 @@ export function servicesDependency(text: string): Dependency {
 	 * The agent answers after any change of any service, mostly with the same names. So equal records are kept as the same
 	 * objects.
 	 */
-	let former: readonly ServiceNameRecord[] = [];
+	let previous: readonly ServiceNameRecord[] = [];
 	return {
 		id: dependencyId("catalog.services", marked("@", datacenter)),
 		async fetch({ client }, options) {
-			const answer = await client.catalog.services(withDatacenter(options, datacenter));
-			former = serviceRecords(answer.value, former);
-			return answered(answer, former);
+			const response = await client.catalog.services(withDatacenter(options, datacenter));
+			previous = serviceRecords(response.value, previous);
+			return answered(response, previous);
 		},
 	};
 }

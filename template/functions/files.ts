@@ -1,6 +1,6 @@
 import { appendFileSync, chmodSync, chownSync, existsSync, lstatSync, statSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { makeFolders } from "../../lib/node/index.ts";
+import { makeDirs } from "../../lib/node/index.ts";
 import { insideSandbox } from "../dependencies/sandbox.ts";
 import { bytesOfText, goFunc } from "../gotmpl/index.ts";
 import { groupId, userId } from "../publish/owner.ts";
@@ -55,7 +55,7 @@ function writeToFile(file: {
 			throw new Error(`writeToFile: ${place} is a symbolic link`);
 		}
 	}
-	makeFolders(dirname(path), 0o755);
+	makeDirs(dirname(path), 0o755);
 	const write = file.append ? appendFileSync : writeFileSync;
 	write(path, bytesOfText(file.content), { mode });
 	chmodSync(path, mode);

@@ -8,19 +8,19 @@ import { insideSandbox } from "../dependencies/sandbox.ts";
 import { parse } from "../gotmpl/index.ts";
 import { createFunctions, type FunctionContext } from "./index.ts";
 
-let folder = "";
+let dir = "";
 beforeAll(() => {
-	folder = mkdtempSync(join(tmpdir(), "template-sandbox-"));
-	mkdirSync(join(folder, "box/inner"), { recursive: true });
-	mkdirSync(join(folder, "boxed"));
-	writeFileSync(join(folder, "secret"), "secret");
-	writeFileSync(join(folder, "boxed/secret"), "secret");
-	writeFileSync(join(folder, "box/in"), "inside");
-	symlinkSync("../secret", join(folder, "box/link"));
-	symlinkSync("..", join(folder, "box/up"));
-	symlinkSync("in", join(folder, "box/own"));
+	dir = mkdtempSync(join(tmpdir(), "template-sandbox-"));
+	mkdirSync(join(dir, "box/inner"), { recursive: true });
+	mkdirSync(join(dir, "boxed"));
+	writeFileSync(join(dir, "secret"), "secret");
+	writeFileSync(join(dir, "boxed/secret"), "secret");
+	writeFileSync(join(dir, "box/in"), "inside");
+	symlinkSync("../secret", join(dir, "box/link"));
+	symlinkSync("..", join(dir, "box/up"));
+	symlinkSync("in", join(dir, "box/own"));
 });
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 describe("the sandbox", () => {
 	it.each([
@@ -35,13 +35,13 @@ describe("the sandbox", () => {
 		["box/up/secret", undefined],
 		["box/up/not-yet", undefined],
 	])("%s", (path, wanted) => {
-		const place = () => insideSandbox(join(folder, "box"), join(folder, path));
+		const place = () => insideSandbox(join(dir, "box"), join(dir, path));
 		if (wanted === undefined) expect(place).toThrow("is outside of sandbox");
-		else expect(place()).toBe(join(folder, wanted));
+		else expect(place()).toBe(join(dir, wanted));
 	});
 
 	it("also refuses a link that is changed after the first read", async () => {
-		const box = join(folder, "box");
+		const box = join(dir, "box");
 		symlinkSync("in", join(box, "swapped"));
 		const dependency = fileDependency(join(box, "swapped"), box);
 		const options = { index: 0, waitMs: 0, consistency: "default", signal: new AbortController().signal } as const;
@@ -54,16 +54,16 @@ describe("the sandbox", () => {
 
 	it("also restricts what templates write and run, but not with -compat", () => {
 		const call = (text: string, sandboxesEffects: boolean) => {
-			const context = { sandboxPath: join(folder, "box"), sandboxesEffects, environment: process.env };
+			const context = { sandboxPath: join(dir, "box"), sandboxesEffects, environment: process.env };
 			const functions = createFunctions(context as unknown as FunctionContext, []);
 			return parse({ name: "", text, functions }).execute({ functions });
 		};
-		const write = (path: string) => `{{ writeToFile "${join(folder, path)}" "" "" "0644" "x" }}`;
+		const write = (path: string) => `{{ writeToFile "${join(dir, path)}" "" "" "0644" "x" }}`;
 		expect(call(write("box/new/file"), true)).toBe("");
 		expect(() => call(write("outside"), true)).toThrow("is outside of sandbox");
 		expect(() => call(write("box/up/outside"), true)).toThrow("is outside of sandbox");
 		expect(call(write("outside"), false)).toBe("");
-		const plugin = `{{ plugin "cat" "${join(folder, "secret")}" }}`;
+		const plugin = `{{ plugin "cat" "${join(dir, "secret")}" }}`;
 		expect(() => call(plugin, true)).toThrow("plugin is not allowed with sandbox_path");
 		expect(call(plugin, false)).toBe("secret");
 		expect(call('{{ plugin "" "x" }}', true)).toBe("");

@@ -24,12 +24,12 @@ function areIntegers(left: Basic | undefined, right: Basic | undefined): boolean
 }
 
 /**
- * Returns whether `left` equals one of `rights`. Throws an Error if two values cannot be compared; values after the first match
+ * Returns whether `left` equals one of `permissions`. Throws an Error if two values cannot be compared; values after the first match
  * are not checked.
  */
-export function equalsAny(left: GoValue, rights: readonly GoValue[]): boolean {
-	if (rights.length === 0) throw new Error("missing argument for comparison");
-	return rights.some((right) => equals(left, right));
+export function equalsAny(left: GoValue, permissions: readonly GoValue[]): boolean {
+	if (permissions.length === 0) throw new Error("missing argument for comparison");
+	return permissions.some((right) => equals(left, right));
 }
 
 function equals(left: GoValue, right: GoValue): boolean {

@@ -2,7 +2,7 @@
  * Runs the template language for the conformance cases: reads one JSON object per line (`template`, `data`, `options`) from stdin
  * and writes one per line (`{"output"}` or `{"error"}`). Formats: test/conformance/template/README.md.
  */
-import { answer, type EngineRequest } from "./engine.ts";
+import { type EngineRequest, response } from "./engine.ts";
 
 // The readline of newer versions of Node also ends lines at U+2028 and U+2029. So it cannot read the requests, and answers escape both.
 const escaped = (json: string) => json.replaceAll("\u2028", "\\u2028").replaceAll("\u2029", "\\u2029");
@@ -12,5 +12,5 @@ process.stdin.setEncoding("utf8").on("data", (text: string) => {
 	const lines = (unfinished + text).split("\n");
 	unfinished = lines.pop() ?? "";
 	for (const line of lines.filter((each) => each.trim() !== ""))
-		process.stdout.write(`${escaped(JSON.stringify(answer(JSON.parse(line) as EngineRequest)))}\n`);
+		process.stdout.write(`${escaped(JSON.stringify(response(JSON.parse(line) as EngineRequest)))}\n`);
 });

@@ -20,7 +20,7 @@ export type EngineRequest = {
  * Returns `{ output }`, or `{ error }` with the parts that are compared: kind, line and message, and for execution errors also
  * template, col and at.
  */
-export function answer(request: EngineRequest): unknown {
+export function response(request: EngineRequest): unknown {
 	const { template, data, options = {} } = request;
 	try {
 		const parsed = parse({

@@ -4,10 +4,10 @@ import type { EngineRequest } from "./engine.ts";
 import { engineFunctions } from "./engine-functions.ts";
 import { parse, TemplateError } from "./index.ts";
 
-const folder = new URL("../../test/conformance/template/gotext/", import.meta.url);
-const cases: EngineRequest[] = readdirSync(folder)
+const dir = new URL("../../test/conformance/template/gotext/", import.meta.url);
+const cases: EngineRequest[] = readdirSync(dir)
 	.sort()
-	.flatMap((file) => JSON.parse(readFileSync(new URL(file, folder), "utf8")) as EngineRequest[]);
+	.flatMap((file) => JSON.parse(readFileSync(new URL(file, dir), "utf8")) as EngineRequest[]);
 
 describe("the text of a parsed template", () => {
 	const texts = cases.filter((recorded) => recorded.options === undefined).map((recorded) => recorded.template);

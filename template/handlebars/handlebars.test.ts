@@ -8,8 +8,8 @@ import type { TemplateConfig } from "../config/index.ts";
 import { createPacer } from "../runner/index.ts";
 import { loadHandlebarsTemplate } from "./index.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "template-hbs-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), "template-hbs-"));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const config: TemplateConfig = {
 	destination: "",
@@ -17,7 +17,7 @@ const config: TemplateConfig = {
 	commandTimeoutMs: 0,
 	commandEnvironment: { pristine: false, custom: [], allow: [], deny: [] },
 	backup: false,
-	createFolders: true,
+	createDirs: true,
 	errorOnMissingKey: false,
 	leftDelimiter: "{{",
 	rightDelimiter: "}}",
@@ -45,7 +45,7 @@ const data: Readonly<Record<string, unknown>> = {
 
 async function render(text: string, more: Partial<TemplateConfig> = {}) {
 	const template = await loadHandlebarsTemplate(
-		join(folder, "t.hbs"),
+		join(dir, "t.hbs"),
 		text,
 		{ ...config, ...more },
 		{ environment: { HOME: "/root" }, nowMs: () => 0, log: silentLogger, compat: false },
@@ -125,7 +125,7 @@ describe("Handlebars templates", () => {
 	});
 
 	it("find partials next to the template", async () => {
-		writeFileSync(join(folder, "part.hbs"), "<{{Name}}>");
+		writeFileSync(join(dir, "part.hbs"), "<{{Name}}>");
 		expect((await render("{{#each (services)}}{{> part}}{{/each}}")).text).toBe("<api><web>");
 	});
 
@@ -146,7 +146,7 @@ describe("Handlebars templates", () => {
 	});
 
 	it("errors name partials that include themselves", async () => {
-		writeFileSync(join(folder, "self.hbs"), "{{> self}}");
+		writeFileSync(join(dir, "self.hbs"), "{{> self}}");
 		await expect(render("{{> self}}")).rejects.toThrow("partials include each other too deeply");
 	});
 

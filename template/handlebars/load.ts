@@ -6,7 +6,7 @@ import { createFunctions, preloadFunctions } from "../functions/index.ts";
 import { builtins } from "../gotmpl/index.ts";
 import { fieldAdvice } from "../render/field-advice.ts";
 import { readPartials } from "../render/partials.ts";
-import { createRecorder, type RenderingWorld } from "../render/recorder.ts";
+import { createRecorder, type RenderingDependencies } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { readSourceText } from "../render/source-text.ts";
 import { compile, lineOf, partialNames } from "./compile.ts";
@@ -28,7 +28,7 @@ export async function loadHandlebarsTemplate(
 	name: string,
 	text: string,
 	config: TemplateConfig,
-	world: RenderingWorld,
+	deps: RenderingDependencies,
 ): Promise<Renderer> {
 	if (config.leftDelimiter !== "{{" || config.rightDelimiter !== "}}") {
 		throw new DiscoError(
@@ -40,7 +40,7 @@ export async function loadHandlebarsTemplate(
 	const partials = namedPartials(name, text, config);
 	const wholeText = [text, ...Object.values(partials)].join("\n");
 	await preloadFunctions(wholeText);
-	const recorder = createRecorder(world, {
+	const recorder = createRecorder(deps, {
 		text,
 		template: { text: wholeText, destination: config.destination },
 		sandboxPath: config.sandboxPath,
@@ -55,7 +55,7 @@ export async function loadHandlebarsTemplate(
 	const helpers = {
 		...functionHelpers(functions, recorder.called, work),
 		...scratchHelpers(recorder.context.scratch),
-		...logHelper(world.log, name),
+		...logHelper(deps.log, name),
 		...eachHelper(work),
 	};
 	engine.registerHelper(helpers);
@@ -71,7 +71,7 @@ export async function loadHandlebarsTemplate(
 		if (known === undefined) return;
 
 		reportedFields.add(field);
-		world.log.warn(`${name}: the field ${field} does not exist and is rendered as empty; ${fieldAdvice(field, known)}`);
+		deps.log.warn(`${name}: the field ${field} does not exist and is rendered as empty; ${fieldAdvice(field, known)}`);
 	});
 	// Handlebars compiles a partial, and reports its mistakes, when it is first used, which may never happen.
 	for (const [partial, source] of Object.entries(partials))

@@ -102,8 +102,8 @@ describe("answers of the Runtime API", () => {
 		["'cookie' option is not accepted for dynamic server", false],
 		["Permission denied", false],
 		["Unknown command, but maybe one of the following ones is a better match:", false],
-	])("accepts %j as a success: %s", (answer, done) => {
-		expect(isDone(`\n${answer}\n\n`)).toBe(done);
+	])("accepts %j as a success: %s", (reply, done) => {
+		expect(isDone(`\n${reply}\n\n`)).toBe(done);
 	});
 
 	it.each([

@@ -114,8 +114,8 @@ const successes = [
 ];
 
 /** Returns whether the answer to a command that changes something means success. */
-export function isDone(answer: string): boolean {
-	return successes.some((success) => success.test(answer.trim()));
+export function isDone(reply: string): boolean {
+	return successes.some((success) => success.test(reply.trim()));
 }
 
 function unexpected(command: string, wanted: string, text: string): DiscoError {

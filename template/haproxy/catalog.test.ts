@@ -27,10 +27,10 @@ afterEach(async () => {
 
 /** Follows an agent that gives these answers one after the other, and then does not answer any more; "error" is a 500. */
 async function followed(
-	answers: readonly ("error" | { readonly index: number; readonly count: number })[],
+	replies: readonly ("error" | { readonly index: number; readonly count: number })[],
 	hadServers = false,
 ) {
-	const left = [...answers];
+	const left = [...replies];
 	let asked = 0;
 	const server: Server = createServer((_request, response) => {
 		asked++;
@@ -72,7 +72,7 @@ async function followed(
 		},
 	);
 	// The last query is never answered.
-	while (asked <= answers.length) {
+	while (asked <= replies.length) {
 		await new Promise((resolve) => setTimeout(resolve, 1));
 		clock.advance(100);
 	}
@@ -105,10 +105,10 @@ describe("a service that is followed", () => {
 	});
 
 	it("does not accept an empty first answer if HAProxy has servers", async () => {
-		const answers = [{ index: 9, count: 0 }];
-		expect((await followed(answers)).told).toEqual(["0 instances"]);
-		expect((await followed(answers, true)).told).toEqual(["held"]);
-		expect((await followed([...answers, { index: 10, count: 1 }], true)).told).toEqual(["held", "1 instances"]);
+		const replies = [{ index: 9, count: 0 }];
+		expect((await followed(replies)).told).toEqual(["0 instances"]);
+		expect((await followed(replies, true)).told).toEqual(["held"]);
+		expect((await followed([...replies, { index: 10, count: 1 }], true)).told).toEqual(["held", "1 instances"]);
 	});
 
 	it("accepts the instances that return afterwards", async () => {

@@ -26,11 +26,11 @@ export interface CatalogSettings {
 export async function followInstances(settings: CatalogSettings): Promise<void> {
 	const { client, clock, random, waitMs, signal, dependency } = settings;
 	const hold = new EmptyHold(clock, settings.emptyHoldMs, settings.hadServers);
-	const answers = watch(
+	const replies = watch(
 		async (query) => {
-			const answer = await dependency.fetch({ client, clock }, { ...query, consistency: "default" });
+			const reply = await dependency.fetch({ client, clock }, { ...query, consistency: "default" });
 			settings.onError(undefined);
-			return { ...answer, knownLeader: true };
+			return { ...reply, knownLeader: true };
 		},
 		{
 			clock,
@@ -46,7 +46,7 @@ export async function followInstances(settings: CatalogSettings): Promise<void> 
 		},
 	);
 	signal.addEventListener("abort", () => hold.cancel(), { once: true });
-	for await (const { value, index } of answers) {
+	for await (const { value, index } of replies) {
 		const records = value as readonly ServiceInstanceRecord[];
 		if (hold.delays(records.length, index, () => settings.onInstances(records, index))) settings.onHeld();
 	}

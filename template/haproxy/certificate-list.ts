@@ -20,9 +20,9 @@ export class RuntimeCertificates {
 	/** Reads from HAProxy which files are in the list. Error: `HAPROXY_REFUSED`. */
 	async read(): Promise<void> {
 		const command = `show ssl crt-list ${this.#list}`;
-		const answer = await this.#tell(command);
-		if (!answer.startsWith("# ")) throw refused(command, answer);
-		const lines = answer.split("\n").slice(1);
+		const reply = await this.#tell(command);
+		if (!reply.startsWith("# ")) throw refused(command, reply);
+		const lines = reply.split("\n").slice(1);
 		this.#files = new Map(lines.map((line) => [line.replace(/ .*/, ""), line.replace(/^\S* */, "").trim()]));
 	}
 
@@ -52,14 +52,14 @@ export class RuntimeCertificates {
 		const name = socketWord(file);
 		const remove = (entry: string, success: RegExp) =>
 			this.#expect(`del ssl crt-list ${this.#list} ${socketWord(entry)}`, success);
-		let answers = await remove(file, /deleted|default certificate|several entries/);
+		let replies = await remove(file, /deleted|default certificate|several entries/);
 		// A reload in the middle of `set` leaves two entries, which must be named by their lines.
-		if (answers.includes("several entries")) {
+		if (replies.includes("several entries")) {
 			const words = (await this.#expect(`show ssl crt-list -n ${this.#list}`, /^# /)).split(/\s/);
 			for (const entry of words.filter((word) => word.startsWith(`${file}:`)))
-				answers += await remove(entry, /deleted|default certificate/);
+				replies += await remove(entry, /deleted|default certificate/);
 		}
-		if (answers.includes("default certificate")) return;
+		if (replies.includes("default certificate")) return;
 		this.#files.delete(file);
 		await this.#expect(`del ssl cert ${name}`, /deleted/);
 	}
@@ -77,12 +77,12 @@ export class RuntimeCertificates {
 	}
 
 	async #expect(command: string, success: RegExp): Promise<string> {
-		const answer = await this.#tell(command);
-		if (success.test(answer)) return answer;
+		const reply = await this.#tell(command);
+		if (success.test(reply)) return reply;
 
 		// These commands report their progress in one line, and their outcome in the next.
-		const isCutOff = /^(?:Committing|Inserting) [^\n]*$/.test(answer) && !answer.includes("Failed");
-		if (!isCutOff) throw refused(command, answer);
+		const isCutOff = /^(?:Committing|Inserting) [^\n]*$/.test(reply) && !reply.includes("Failed");
+		if (!isCutOff) throw refused(command, reply);
 		const message = `"${command.split("\n")[0]}" failed: the answer was cut off`;
 		throw new DiscoError("HAPROXY_UNREACHABLE", message, { retryable: true });
 	}

@@ -6,11 +6,11 @@ import { createConfigFiles } from "./config-file.ts";
 import { sectionText } from "./section.ts";
 import type { Server } from "./server.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "haproxy-file-"));
+	dir = mkdtempSync(join(tmpdir(), "haproxy-file-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 const text = (mode: string, ...ports: readonly number[]) => {
 	const servers = ports.map(
@@ -21,7 +21,7 @@ const text = (mode: string, ...ports: readonly number[]) => {
 
 describe("HAProxy's files", () => {
 	it("need a reload after a change of their structure, but not of their servers", async () => {
-		const path = join(folder, "haproxy.cfg");
+		const path = join(dir, "haproxy.cfg");
 		const files = createConfigFiles();
 		const compare = (next: string) => files.compare(path, next, true);
 		expect(await compare("no servers of ours")).toBe("foreign");
@@ -37,15 +37,15 @@ describe("HAProxy's files", () => {
 	});
 
 	it("are compared with the file that exists at the start", async () => {
-		const path = join(folder, "haproxy.cfg");
+		const path = join(dir, "haproxy.cfg");
 		writeFileSync(path, text("http", 1));
 		expect(await createConfigFiles().compare(path, text("http", 2), true)).toBe("same");
 		expect(await createConfigFiles().compare(path, text("tcp", 1), true)).toBe("other");
 	});
 
 	it("are loaded by the next program if one was killed between the replacement and the end of the command", async () => {
-		const path = join(folder, "haproxy.cfg");
-		const mark = join(folder, ".haproxy.cfg.reload");
+		const path = join(dir, "haproxy.cfg");
+		const mark = join(dir, ".haproxy.cfg.reload");
 		writeFileSync(path, text("http", 1));
 		await createConfigFiles().compare(path, text("tcp", 1), true);
 		writeFileSync(path, text("tcp", 1));
@@ -58,7 +58,7 @@ describe("HAProxy's files", () => {
 	});
 
 	it("that were restored are the ones that HAProxy has loaded", async () => {
-		const path = join(folder, "haproxy.cfg");
+		const path = join(dir, "haproxy.cfg");
 		writeFileSync(path, text("http", 1));
 		const files = createConfigFiles();
 		expect(await files.compare(path, text("tcp", 1), true)).toBe("other");

@@ -17,8 +17,8 @@ export interface ConfigFiles {
 	 * means that the text has no server lines of ours. `marks` says that a command follows, so the marker is written.
 	 */
 	compare(destination: string, text: string, marks: boolean): Promise<"foreign" | "same" | "other">;
-	/** Records that the command for these files has succeeded. `former` means that the previous files had been restored before. */
-	loaded(destinations: readonly string[], former?: boolean): Promise<void>;
+	/** Records that the command for these files has succeeded. `previous` means that the previous files had been restored before. */
+	loaded(destinations: readonly string[], previous?: boolean): Promise<void>;
 }
 
 export function createConfigFiles(): ConfigFiles {
@@ -47,11 +47,11 @@ export function createConfigFiles(): ConfigFiles {
 			if (marks) await writeFileAtomic(markOf(destination), "", { mode: 0o600 });
 			return "other";
 		},
-		async loaded(destinations, former = false) {
+		async loaded(destinations, previous = false) {
 			for (const destination of destinations) {
 				const state = known.get(destination);
 				if (state?.written === undefined) continue;
-				if (!former) state.loaded = state.written;
+				if (!previous) state.loaded = state.written;
 				state.written = undefined;
 				// If a crash brings the marker back, HAProxy is only reloaded once more than necessary.
 				await unlink(markOf(destination)).catch(() => undefined);

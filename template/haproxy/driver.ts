@@ -20,7 +20,7 @@ import { createTarget, type Target, type TargetSettings, type TargetStatus } fro
 import type { BackendGoal } from "./target-backend.ts";
 import { createWaiters, type Waiters } from "./waiters.ts";
 
-export interface DriverWorld {
+export interface DriverDependencies {
 	readonly client: Client;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -68,20 +68,20 @@ interface Socket {
 
 /** The servers that HAProxy and its file have, by backend. */
 interface Found {
-	readonly running: Awaited<ReturnType<typeof firstAnswer>>;
+	readonly running: Awaited<ReturnType<typeof firstReply>>;
 	readonly sections: ReadonlyMap<string, Section>;
 	/** The servers that users wrote next to ours. */
 	readonly others: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
 /** Creates the driver of a `haproxy` block. Error: `DEPENDENCY_FORMAT` (a backend's `service`). */
-export function createDriver(config: HaproxyConfig, world: DriverWorld): Driver {
-	return new BlockDriver(config, world);
+export function createDriver(config: HaproxyConfig, deps: DriverDependencies): Driver {
+	return new BlockDriver(config, deps);
 }
 
 class BlockDriver implements Driver {
 	readonly config: HaproxyConfig;
-	readonly #world: DriverWorld;
+	readonly #deps: DriverDependencies;
 	/** Whether disco-template writes the server lines in HAProxy's file. */
 	readonly #isOwned: boolean;
 	readonly #sockets: readonly Socket[];
@@ -101,10 +101,10 @@ class BlockDriver implements Driver {
 	/** Whether a file was rendered. Backends that are declared later are new, and take over no servers. */
 	#isRendered = false;
 
-	constructor(config: HaproxyConfig, world: DriverWorld) {
-		const { clock, log } = world;
+	constructor(config: HaproxyConfig, deps: DriverDependencies) {
+		const { clock, log } = deps;
 		this.config = config;
-		this.#world = world;
+		this.#deps = deps;
 		this.#isOwned = config.file !== undefined;
 		this.#sockets = config.sockets.map((address) => ({
 			name: socketText(address),
@@ -116,7 +116,7 @@ class BlockDriver implements Driver {
 			config,
 			clock,
 			log,
-			reload: world.reload,
+			reload: deps.reload,
 			linesOf: (lacking) => this.#linesOf(lacking),
 			onReloaded: () => {
 				for (const target of this.#targets) target.reloaded();
@@ -126,7 +126,7 @@ class BlockDriver implements Driver {
 	}
 
 	#targetSettings({ name: socket, ask }: Socket): TargetSettings {
-		const { clock, log, reload } = this.#world;
+		const { clock, log, reload } = this.#deps;
 		return {
 			socket,
 			clock,
@@ -153,11 +153,11 @@ class BlockDriver implements Driver {
 			onApplied: (name, generation) => {
 				if (this.#backends.get(name)?.applied(socket, generation) === true) this.#waiters.wake();
 			},
-			onAddRefused: (name, answer) => {
+			onAddRefused: (name, reply) => {
 				const backend = this.#backends.get(name);
-				const reason = `HAProxy refuses to add servers to this backend: ${answer}`;
+				const reason = `HAProxy refuses to add servers to this backend: ${reply}`;
 				if (backend?.wanted.refuseAdding(reason) !== true) return;
-				log.warn(`haproxy backend ${name}: switching to slots, because HAProxy refuses to add servers: ${answer}`);
+				log.warn(`haproxy backend ${name}: switching to slots, because HAProxy refuses to add servers: ${reply}`);
 				this.#publish(backend);
 			},
 			onFailed: () => this.#waiters.wake(),
@@ -177,7 +177,7 @@ class BlockDriver implements Driver {
 
 	/** Passes the new state of a backend on to the sockets and to the template that writes the file. */
 	#publish(backend: PublishedBackend): void {
-		if (backend.publish() && !this.#world.passive) for (const target of this.#targets) target.wake(backend.config.name);
+		if (backend.publish() && !this.#deps.passive) for (const target of this.#targets) target.wake(backend.config.name);
 		this.#waiters.wake();
 	}
 
@@ -195,7 +195,7 @@ class BlockDriver implements Driver {
 	}
 
 	#add(config: HaproxyBackendConfig, dependency: Dependency): PublishedBackend {
-		const { clock, log, onApplied } = this.#world;
+		const { clock, log, onApplied } = this.#deps;
 		const sockets = this.#sockets.map(({ name }) => name);
 		const backend = new PublishedBackend({ config, dependency, owned: this.#isOwned, sockets, clock, log, onApplied });
 		this.#backends.set(config.name, backend);
@@ -208,7 +208,7 @@ class BlockDriver implements Driver {
 		for (const backend of this.#backends.values()) this.#keep(backend, this.#found, this.#abort.signal);
 		this.#run(
 			this.#found.then(() => {
-				if (!this.#world.passive) for (const target of this.#targets) target.start();
+				if (!this.#deps.passive) for (const target of this.#targets) target.start();
 			}),
 		);
 	}
@@ -232,7 +232,7 @@ class BlockDriver implements Driver {
 
 	/** Reads the servers that HAProxy and its file have. */
 	async #find(): Promise<Found> {
-		const running = await firstAnswer(this.#sockets, this.#world.log);
+		const running = await firstReply(this.#sockets, this.#deps.log);
 		const file = await this.#fileText();
 		const sections = new Map(parseSections(file).map((section) => [section.backend, section]));
 		return { running, sections, others: otherServers(file) };
@@ -256,13 +256,13 @@ class BlockDriver implements Driver {
 	/** Logs the failure of work in the background, and lets `close` wait for its end. */
 	#run(work: Promise<void>): void {
 		const ended = work
-			.catch((error: unknown) => this.#world.log.error(`haproxy: ${errorMessage(error)}`))
+			.catch((error: unknown) => this.#deps.log.error(`haproxy: ${errorMessage(error)}`))
 			.finally(() => this.#following.delete(ended));
 		this.#following.add(ended);
 	}
 
 	#follow(backend: PublishedBackend, hadServers: boolean, signal: AbortSignal): Promise<void> {
-		const { client, clock, random, waitMs, once, passive } = this.#world;
+		const { client, clock, random, waitMs, once, passive } = this.#deps;
 		return followInstances({
 			client,
 			clock,
@@ -311,7 +311,7 @@ class BlockDriver implements Driver {
 	}
 
 	async settled(timeoutMs: number): Promise<void> {
-		if (this.#world.passive) return;
+		if (this.#deps.passive) return;
 		const isSettled = () => {
 			const failed = this.#targets.map((target) => target.status()).filter(({ error }) => error !== undefined);
 			const unreached = new Set(failed.map(({ socket }) => socket));
@@ -338,7 +338,7 @@ class BlockDriver implements Driver {
 }
 
 /** Returns the servers of the first HAProxy that answers; undefined if none does. */
-async function firstAnswer(sockets: readonly Socket[], log: Logger) {
+async function firstReply(sockets: readonly Socket[], log: Logger) {
 	for (const { ask } of sockets) {
 		try {
 			const { addsServers } = featuresOf(parseInfo(await ask("show info")).version);

@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { HaproxyConfig } from "../config/index.ts";
 import type { Dependency } from "../dependencies/index.ts";
 import { type ConfigFiles, createConfigFiles } from "./config-file.ts";
-import { createDriver, type Driver, type DriverWorld } from "./driver.ts";
+import { createDriver, type Driver, type DriverDependencies } from "./driver.ts";
 import type { HaproxyStatus } from "./status.ts";
 
 /** Manages all `haproxy` blocks of a configuration. */
@@ -25,7 +25,7 @@ export interface Haproxy {
 	close(): Promise<void>;
 }
 
-export interface HaproxyWorld extends Omit<DriverWorld, "reload"> {
+export interface HaproxyDependencies extends Omit<DriverDependencies, "reload"> {
 	/** Runs the `reload` command of a block. */
 	readonly reload: (config: HaproxyConfig) => Promise<void>;
 }
@@ -36,11 +36,11 @@ export function serversId(backend: string): string {
 }
 
 /** Creates the drivers of all blocks. Error: `DEPENDENCY_FORMAT` (a backend's `service`). */
-export function createHaproxy(configs: readonly HaproxyConfig[], world: HaproxyWorld): Haproxy {
+export function createHaproxy(configs: readonly HaproxyConfig[], deps: HaproxyDependencies): Haproxy {
 	const drivers = configs.map((config) =>
 		createDriver(config, {
-			...world,
-			reload: config.reload === undefined || world.passive ? undefined : () => world.reload(config),
+			...deps,
+			reload: config.reload === undefined || deps.passive ? undefined : () => deps.reload(config),
 		}),
 	);
 	const files = createConfigFiles();

@@ -54,8 +54,8 @@ export class RuntimeMap {
 	}
 
 	async #change(command: string): Promise<void> {
-		const answer = await this.#tell(command);
-		if (answer !== "") throw refused(command, answer);
+		const reply = await this.#tell(command);
+		if (reply !== "") throw refused(command, reply);
 	}
 }
 
@@ -72,6 +72,6 @@ export function socketWord(word: string): string {
 	return word.replace(/[\\\s;<]/g, "\\$&");
 }
 
-export function refused(command: string, answer: string): DiscoError {
-	return new DiscoError("HAPROXY_REFUSED", `refused "${command.split("\n")[0]}": ${answer.replaceAll("\n", " ")}`);
+export function refused(command: string, reply: string): DiscoError {
+	return new DiscoError("HAPROXY_REFUSED", `refused "${command.split("\n")[0]}": ${reply.replaceAll("\n", " ")}`);
 }

@@ -22,7 +22,7 @@ interface Exchange {
 	readonly reply: string;
 }
 
-const folder = join(import.meta.dirname, "replies");
+const dir = join(import.meta.dirname, "replies");
 const recorded = process.env["DISCO_HAPROXY_RECORD"];
 
 const config = (socket: string) => `global
@@ -121,8 +121,8 @@ if (recorded !== undefined) {
 					.replace(/^Uptime_sec: .*/m, "Uptime_sec: 10");
 			});
 			const version = /^Version: (\d+\.\d+\.\d+)/m.exec(exchanges[0]?.reply ?? "")?.[1] ?? "";
-			mkdirSync(folder, { recursive: true });
-			writeFileSync(join(folder, `${version}.json`), `${JSON.stringify(exchanges, null, "\t")}\n`);
+			mkdirSync(dir, { recursive: true });
+			writeFileSync(join(dir, `${version}.json`), `${JSON.stringify(exchanges, null, "\t")}\n`);
 		} finally {
 			program.kill("SIGKILL");
 			rmSync(place, { recursive: true });
@@ -130,10 +130,10 @@ if (recorded !== undefined) {
 	});
 }
 
-describe.each(readdirSync(folder).map((name) => name.replace(".json", "")))(
+describe.each(readdirSync(dir).map((name) => name.replace(".json", "")))(
 	"HAProxy %s, from its recorded replies",
 	(version) => {
-		const exchanges: readonly Exchange[] = JSON.parse(readFileSync(join(folder, `${version}.json`), "utf8"));
+		const exchanges: readonly Exchange[] = JSON.parse(readFileSync(join(dir, `${version}.json`), "utf8"));
 		const left = [...exchanges];
 		const place = mkdtempSync(join(tmpdir(), "haproxy-replay-"));
 		const socket = join(place, "s");

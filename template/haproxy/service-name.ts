@@ -24,7 +24,7 @@ export function instancesDependency(service: string): Dependency {
 	if ((isUsual && !name.includes(".")) || name === "" || service.includes("|")) return serviceDependency(text);
 	const otherwise = isUsual ? serviceDependency(text) : namedServiceDependency(`any|${service}`);
 	const list = servicesDependency(datacenter === undefined ? "" : `@${datacenter}`);
-	let former: Dependency | undefined;
+	let previous: Dependency | undefined;
 	let wasEmpty = false;
 	return {
 		id: otherwise.id,
@@ -32,15 +32,15 @@ export function instancesDependency(service: string): Dependency {
 			const { value } = await list.fetch(context, { ...query, index: 0, waitMs: 0 });
 			const meant = namedInList(text, () => value as readonly ServiceNameRecord[]) ?? otherwise;
 			// An index is valid only for the query that returned it.
-			const isSame = former?.id === meant.id;
-			former = meant;
-			const answer = await meant.fetch(context, {
+			const isSame = previous?.id === meant.id;
+			previous = meant;
+			const reply = await meant.fetch(context, {
 				...query,
 				index: isSame ? query.index : 0,
 				waitMs: wasEmpty ? Math.min(query.waitMs, emptyWaitMs) : query.waitMs,
 			});
-			wasEmpty = Array.isArray(answer.value) && answer.value.length === 0;
-			return answer;
+			wasEmpty = Array.isArray(reply.value) && reply.value.length === 0;
+			return reply;
 		},
 	};
 }

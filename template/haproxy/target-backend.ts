@@ -36,7 +36,7 @@ interface Options {
 	/** Called when the backend has the state of this generation. */
 	readonly onApplied: (generation: number) => void;
 	/** Called when a server could not be added, with HAProxy's answer. */
-	readonly onAddRefused: (answer: string) => void;
+	readonly onAddRefused: (reply: string) => void;
 }
 
 /** Attempts to bring a backend to its goal before an error is reported. */
@@ -166,9 +166,9 @@ export class TargetBackend {
 			const stops = step.kind === "state" && step.state !== "ready";
 			if (notReady.has(server) && !stops) continue;
 			const command = commandOf(this.#options.name, step, (name) => goal.options.socketText(name) ?? "");
-			const answer = await this.#options.process.tell(command, { experimental: step.kind === "add" });
-			if (isDone(answer)) continue;
-			const [reason = ""] = answer.split("\n");
+			const reply = await this.#options.process.tell(command, { experimental: step.kind === "add" });
+			if (isDone(reply)) continue;
+			const [reason = ""] = reply.split("\n");
 			if (step.kind === "weight" && /static LB algorithm/i.test(reason)) {
 				// The next plan takes this into account.
 				this.#hasStaticWeights = true;
@@ -204,11 +204,11 @@ export class TargetBackend {
 	/** Removes a server, if it has no requests and no idle connections. */
 	async remove(server: string): Promise<void> {
 		const { name, process } = this.#options;
-		const answer = await process.tell(`del server ${name}/${server}`, { experimental: true });
-		if (isDone(answer) || /^No such server/i.test(answer)) {
+		const reply = await process.tell(`del server ${name}/${server}`, { experimental: true });
+		if (isDone(reply) || /^No such server/i.test(reply)) {
 			this.#removable = this.#removable.filter((one) => one !== server);
 		}
 		// The server still has requests or idle connections, so try again at the next poll. Other reasons are permanent.
-		else if (!/connection|session|queue/i.test(answer)) this.#fixed.add(server);
+		else if (!/connection|session|queue/i.test(reply)) this.#fixed.add(server);
 	}
 }

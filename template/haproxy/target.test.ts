@@ -33,7 +33,7 @@ function started(model: Model = createModel(), slowsDown = false) {
 		onServers: () => {},
 		onProcess: ({ pid }) => told.push(`process ${pid}`),
 		onApplied: (backend, generation) => told.push(`applied ${backend} ${generation}`),
-		onAddRefused: (backend, answer) => told.push(`refused ${backend}: ${answer}`),
+		onAddRefused: (backend, reply) => told.push(`refused ${backend}: ${reply}`),
 		onFailed: () => {},
 		canReload: true,
 		onLacking: (lacking) => told.push(`lacking ${lacking.join()}`),

@@ -40,7 +40,7 @@ export interface TargetSettings {
 	/** Called when the backend has the state of this generation. */
 	readonly onApplied?: (backend: string, generation: number) => void;
 	/** Called when a server could not be added, with HAProxy's answer. */
-	readonly onAddRefused?: (backend: string, answer: string) => void;
+	readonly onAddRefused?: (backend: string, reply: string) => void;
 	/** Called when HAProxy cannot be reached or does not have the wanted state; `status` says why. */
 	readonly onFailed?: (error: unknown) => void;
 	/** Called in each pass before the goals are read, and after the backends have them. They may send further commands. */
@@ -222,7 +222,7 @@ class PolledTarget implements Target {
 			canReload,
 			goal: () => goals().get(name),
 			onApplied: (generation) => onApplied?.(name, generation),
-			onAddRefused: (answer) => onAddRefused?.(name, answer),
+			onAddRefused: (reply) => onAddRefused?.(name, reply),
 		});
 		this.#backends.set(name, backend);
 		return backend;

@@ -5,20 +5,20 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { loadConfigText } from "../config/index.ts";
 import { createProgramLog } from "./logging.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "template-log-"));
+	dir = mkdtempSync(join(tmpdir(), "template-log-"));
 	vi.spyOn(process.stderr, "write").mockReturnValue(true);
 });
 afterEach(() => {
 	vi.restoreAllMocks();
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 });
 
 const logTo = (more: string) =>
-	createProgramLog(loadConfigText(`log_level = "info" log_file { path = "${folder}/t.log" ${more} }`, "c.hcl"));
-const files = () => readdirSync(folder).sort();
-const lines = () => files().flatMap((name) => readFileSync(join(folder, name), "utf8").trim().split("\n"));
+	createProgramLog(loadConfigText(`log_level = "info" log_file { path = "${dir}/t.log" ${more} }`, "c.hcl"));
+const files = () => readdirSync(dir).sort();
+const lines = () => files().flatMap((name) => readFileSync(join(dir, name), "utf8").trim().split("\n"));
 
 describe("the log file", () => {
 	it("has a time in its name, and standard error also gets the lines", () => {
@@ -31,7 +31,7 @@ describe("the log file", () => {
 	});
 
 	it("is followed by a new one when it is full, and a limited number of old ones is kept", () => {
-		writeFileSync(join(folder, "foreign.log"), "mine");
+		writeFileSync(join(dir, "foreign.log"), "mine");
 		let nowMs = 1_000;
 		vi.spyOn(Date, "now").mockImplementation(() => nowMs++);
 		const log = logTo("log_rotate_bytes = 1 log_rotate_max_files = 2");

@@ -27,15 +27,15 @@ export function createProgramLog(config: RuntimeConfig): Logger {
  * several errors in a row goes to `logger`. It does not end the program, because the lines are also on standard error.
  */
 function createLogFile(config: LogFileConfig, logger: Logger): (line: string) => void {
-	const folder = dirname(config.path);
+	const dir = dirname(config.path);
 	const ending = extname(config.path);
 	const stem = basename(config.path, ending);
 	let current: { readonly path: string; readonly beganMs: number; bytes: number } | undefined;
 	let isFailing = false;
 	const begin = () => {
 		const nowMs = nodeClock.nowMs();
-		const path = join(folder, `${stem}-${nowMs}${ending === "" ? ".log" : ending}`);
-		removeOld(folder, stem, ending, config.maxFiles);
+		const path = join(dir, `${stem}-${nowMs}${ending === "" ? ".log" : ending}`);
+		removeOld(dir, stem, ending, config.maxFiles);
 		return { path, beganMs: nowMs, bytes: sizeOf(path) };
 	};
 	return (line) => {
@@ -55,13 +55,13 @@ function createLogFile(config: LogFileConfig, logger: Logger): (line: string) =>
 }
 
 /** Removes old files except for the newest `maxFiles` (0: keeps all, below 0: none). */
-function removeOld(folder: string, stem: string, ending: string, maxFiles: number): void {
+function removeOld(dir: string, stem: string, ending: string, maxFiles: number): void {
 	if (maxFiles === 0) return;
-	const own = readdirSync(folder)
+	const own = readdirSync(dir)
 		.filter((name) => name.startsWith(`${stem}-`) && (ending === "" || name.endsWith(ending)))
 		.sort();
 	const excess = maxFiles < 0 ? own.length : Math.max(0, own.length - maxFiles);
-	for (const name of own.slice(0, excess)) rmSync(join(folder, name), { force: true });
+	for (const name of own.slice(0, excess)) rmSync(join(dir, name), { force: true });
 }
 
 function sizeOf(path: string): number {

@@ -21,7 +21,7 @@ import { createSupervisor, type Supervisor } from "../process/supervisor.ts";
 import { createLeftovers } from "../publish/leftovers.ts";
 import type { SourceWatch } from "../render/hot-reload.ts";
 import { keySnapshot } from "../render/key-snapshot.ts";
-import type { RenderingWorld } from "../render/recorder.ts";
+import type { RenderingDependencies } from "../render/recorder.ts";
 import { announcedState } from "../report/announcement.ts";
 import { ChangeTimes } from "../report/change-times.ts";
 import type { Reason } from "../report/reasons.ts";
@@ -44,7 +44,7 @@ import { withSecrets } from "../sources/secret-watches.ts";
 import { createSharing, type Sharing } from "../sources/sharing.ts";
 import { loadTemplate } from "../units/load-template.ts";
 import { type LoadedUnits, loadUnits } from "../units/load-units.ts";
-import { runnerTemplate, type Unit, type UnitWorld } from "../units/unit.ts";
+import { runnerTemplate, type Unit, type UnitDependencies } from "../units/unit.ts";
 import { vaultVariables } from "./process-secrets.ts";
 
 /** Exit codes of RUNNER.md. `changes` (`-dry -diff`) and `expired` (`-once -timeout`) do not exist in consul-template. */
@@ -91,7 +91,7 @@ const exactly: Random = { next: () => 1, bytes: nodeRandom.bytes };
 type VariablesFor = (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
 
 /** The environment in which a session is prepared. */
-interface Surroundings {
+interface Dependencies {
 	readonly config: RuntimeConfig;
 	readonly log: Logger;
 	readonly client: Client;
@@ -106,8 +106,8 @@ interface Surroundings {
 }
 
 /** The parts of a prepared session. */
-interface Parts extends Surroundings, LoadedUnits {
-	readonly world: RenderingWorld;
+interface Parts extends Dependencies, LoadedUnits {
+	readonly world: RenderingDependencies;
 	readonly program: Supervisor;
 	readonly health: WatchHealth;
 	readonly watches: Watches;
@@ -128,7 +128,7 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 	const { secrets } = options;
 	for (const warning of config.warnings ?? []) log.warn(warning);
 
-	let parts: Parts | undefined;
+	let deps: Parts | undefined;
 	const times = isAnnounced(config) && config.etcdAddress === undefined ? new ChangeTimes(nodeClock) : undefined;
 	const activity = new Activity(nodeClock);
 	// Only the balancer reports its events, so the state of other templates must be polled.
@@ -139,10 +139,10 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		// Most programs start faster without this file.
 		version: async () => (await import("../../lib/version.ts")).version,
 		state: () =>
-			parts === undefined
+			deps === undefined
 				? { Ready: false, Summary: "starting", Files: [] }
 				: {
-						...announcedState(statusOf(parts), announcedReports(parts), config.announce === "changes"),
+						...announcedState(statusOf(deps), announcedReports(deps), config.announce === "changes"),
 						...(times === undefined ? {} : { Changes: times.log.changes }),
 					},
 	};
@@ -158,14 +158,14 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		client: checked(client),
 		activity,
 		log,
-		onPartials: () => parts?.hotReload?.reloadAll(),
+		onPartials: () => deps?.hotReload?.reloadAll(),
 		onLoaded(file) {
 			haproxy?.reloaded([file]);
 			options.onProxyLoaded?.();
 		},
 	});
-	const surroundings: Surroundings = { config, log, client, secrets, checked, haproxy, balancer, times };
-	const world: RenderingWorld = {
+	const dependencies: Dependencies = { config, log, client, secrets, checked, haproxy, balancer, times };
+	const world: RenderingDependencies = {
 		environment: { ...ownVariables(config), ...agent },
 		nowMs: nodeClock.nowMs,
 		log,
@@ -176,20 +176,20 @@ export async function prepareSession(config: RuntimeConfig, log: Logger, options
 		isolatesPartials: balancer !== undefined && !isPassive(config),
 	};
 	const loaded = await loadUnits(config, world, { strict: options.strict, reloads: reloadsTemplates(config) });
-	const unitWorld = unitWorldOf(surroundings, variablesFor, options.print);
+	const unitDependencies = unitWorldOf(dependencies, variablesFor, options.print);
 	const templates = loaded.units.map((unit) => {
-		const template = runnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitWorld);
+		const template = runnerTemplate(balancer?.withPartialCheck(unit) ?? unit, unitDependencies);
 		return times?.measured(template, destinationOf(unit)) ?? template;
 	});
 	const program = createSupervisor(config.exec, {
 		variablesFor,
 		log,
 		explainsEnd: !config.once && !config.compat,
-		onLateFailure: async (error) => parts?.runner.execFailed(error),
+		onLateFailure: async (error) => deps?.runner.execFailed(error),
 	});
-	const following = follow(surroundings, loaded.units, templates, program, options);
-	const prepared: Parts = { ...surroundings, ...loaded, ...following, world, program };
-	parts = prepared;
+	const following = follow(dependencies, loaded.units, templates, program, options);
+	const prepared: Parts = { ...dependencies, ...loaded, ...following, world, program };
+	deps = prepared;
 	return {
 		run: () => run(prepared),
 		status: () => statusOf(prepared),
@@ -216,7 +216,7 @@ function isAnnounced({ announce, compat, once, dry, parseOnly }: RuntimeConfig):
 }
 
 function haproxyOf(
-	{ config, client, checked, log, times }: Omit<Surroundings, "haproxy" | "balancer" | "secrets">,
+	{ config, client, checked, log, times }: Omit<Dependencies, "haproxy" | "balancer" | "secrets">,
 	variablesFor: VariablesFor,
 ): Haproxy | undefined {
 	// For routes, it only decides whether a new file needs a reload.
@@ -265,10 +265,10 @@ function reloadsTemplates({ watchTemplates, once, parseOnly }: RuntimeConfig): b
 }
 
 function unitWorldOf(
-	{ config, log, client, haproxy }: Surroundings,
+	{ config, log, client, haproxy }: Dependencies,
 	variablesFor: VariablesFor,
 	print: SessionOptions["print"],
-): UnitWorld {
+): UnitDependencies {
 	const onlyParses = config.parseOnly && !config.dry && !config.compat;
 	return {
 		log,
@@ -290,17 +290,17 @@ function unitWorldOf(
 
 /** Creates the runner and what delivers data to it: the watches, or other programs with the same templates (`sharing`). */
 function follow(
-	surroundings: Surroundings,
+	deps: Dependencies,
 	units: readonly Unit[],
 	templates: readonly RunnerTemplate[],
 	program: Supervisor,
 	options: SessionOptions,
 ): Pick<Parts, "health" | "watches" | "sharing" | "runner"> {
-	const { config, log, haproxy, balancer } = surroundings;
+	const { config, log, haproxy, balancer } = deps;
 	const health = createWatchHealth(nodeClock.nowMs);
 	// Watches and runner call each other, but not before the runner exists.
-	const watches = watchesOf(surroundings, health, options, certificatePathsOf(units), () => runner);
-	const sharing = sharingOf(surroundings, templates, () => runner);
+	const watches = watchesOf(deps, health, options, certificatePathsOf(units), () => runner);
+	const sharing = sharingOf(deps, templates, () => runner);
 	let toldReady = false;
 	const runner = createRunner({
 		clock: nodeClock,
@@ -347,7 +347,7 @@ function certificatePathsOf(units: readonly Unit[]): readonly string[] {
 
 /** Creates the watches, which log their failures and pass their data to the runner. */
 function watchesOf(
-	{ config, log, client, secrets, checked, times }: Surroundings,
+	{ config, log, client, secrets, checked, times }: Dependencies,
 	health: WatchHealth,
 	options: SessionOptions,
 	certificatePaths: readonly string[],
@@ -407,7 +407,7 @@ function watchesOf(
 		nomadRetry: config.nomadRetry,
 		honourNoRetry: config.compat || config.once,
 		firstValueOnly: config.once,
-		waitsForRights: !config.once || config.timeoutMs !== undefined,
+		waitsForPermissions: !config.once || config.timeoutMs !== undefined,
 		errOnFailedLookup: config.errOnFailedLookup && config.once,
 		onAbsent: ({ id }) => health.absent(id),
 		onValue(dependency, value, index) {
@@ -449,7 +449,7 @@ function withJoinedReads(client: Client): Client {
 }
 
 function sharingOf(
-	{ config, log, client }: Surroundings,
+	{ config, log, client }: Dependencies,
 	templates: readonly RunnerTemplate[],
 	runner: () => Runner,
 ): Sharing | undefined {
@@ -480,8 +480,8 @@ function ownGroups(sharing: Sharing, templates: number): Pick<Sharing, "leads" |
 }
 
 /** Starts everything, waits for the end, and returns the exit status. */
-async function run(parts: Parts): Promise<number> {
-	const { config, log, client, haproxy, sharing, runner, program, units } = parts;
+async function run(deps: Parts): Promise<number> {
+	const { config, log, client, haproxy, sharing, runner, program, units } = deps;
 	log.debug(`(runner) ${units.length} templates, agent ${client.address}`);
 	if (units.length === 0 && config.exec === undefined && config.haproxy.length === 0 && !config.compat) {
 		log.warn("no template is configured; use -template SOURCE:DESTINATION or -config PATH");
@@ -490,14 +490,14 @@ async function run(parts: Parts): Promise<number> {
 	if (!config.parseOnly) haproxy?.start();
 	const expiry = config.timeoutMs === undefined ? undefined : nodeClock.after(config.timeoutMs, () => runner.expire());
 	try {
-		if (!config.parseOnly) await parts.balancer?.prepare();
+		if (!config.parseOnly) await deps.balancer?.prepare();
 		if (reloadsTemplates(config)) {
 			const { watchSources } = await import("../render/hot-reload.ts");
-			const load = (template: TemplateConfig) => loadTemplate(template, parts.world);
-			parts.hotReload = watchSources(parts.replaceable, load, () => runner.reloaded(), log);
+			const load = (template: TemplateConfig) => loadTemplate(template, deps.world);
+			deps.hotReload = watchSources(deps.replaceable, load, () => runner.reloaded(), log);
 		}
-		const rendered = runner.run().then((end) => codeOf(end, parts));
-		const balanced = config.parseOnly ? undefined : parts.balancer?.run().then(() => 0);
+		const rendered = runner.run().then((end) => codeOf(end, deps));
+		const balanced = config.parseOnly ? undefined : deps.balancer?.run().then(() => 0);
 		const code = await Promise.race([rendered, program.ended, balanced ?? rendered]);
 		runner.stop();
 		await rendered.catch(() => undefined);
@@ -511,9 +511,9 @@ async function run(parts: Parts): Promise<number> {
 		await Promise.all([
 			program.stop(),
 			sharing?.close(),
-			parts.hotReload?.close(),
+			deps.hotReload?.close(),
 			haproxy?.close(),
-			parts.balancer?.close(),
+			deps.balancer?.close(),
 		]);
 		client.close();
 	}

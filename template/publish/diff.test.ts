@@ -25,17 +25,17 @@ describe("unified diff", () => {
 	});
 
 	it("git apply creates the new text from the old one", () => {
-		const folder = mkdtempSync(join(tmpdir(), "template-diff-"));
+		const dir = mkdtempSync(join(tmpdir(), "template-diff-"));
 		const text = fc.array(fc.constantFrom("a", "b", "c", ""), { maxLength: 25 }).map((lines) => lines.join("\n"));
 		try {
 			fc.assert(
 				fc.property(text, text, (before, after) => {
 					fc.pre(before !== after);
-					const file = join(folder, "f");
+					const file = join(dir, "f");
 					writeFileSync(file, before);
 					const diff = unifiedDiff("f", before, after);
 					execFileSync("git", ["apply", "--unidiff-zero", "--unsafe-paths", "--allow-empty", "-"], {
-						cwd: folder,
+						cwd: dir,
 						env: { PATH: process.env["PATH"], GIT_DIR: "/nonexistent" },
 						input: diff.replace("--- f\n+++ f", "--- a/f\n+++ b/f"),
 						stdio: ["pipe", "ignore", "pipe"],
@@ -45,7 +45,7 @@ describe("unified diff", () => {
 				{ numRuns: 25 },
 			);
 		} finally {
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		}
 	});
 

@@ -11,15 +11,15 @@ export interface Leftovers {
 /** Creates the cleaner; a program needs only one. */
 export function createLeftovers(onRemoved: (path: string) => void): Leftovers {
 	/** Temporary files by the name of their destination, for each folder. */
-	const folders = new Map<string, Promise<Map<string, string[]>>>();
+	const dirs = new Map<string, Promise<Map<string, string[]>>>();
 	return {
 		async remove(destination) {
 			if (destination === "") return;
-			const folder = dirname(resolve(destination));
-			let found = folders.get(folder);
+			const dir = dirname(resolve(destination));
+			let found = dirs.get(dir);
 			if (found === undefined) {
-				found = temporaryFiles(folder);
-				folders.set(folder, found);
+				found = temporaryFiles(dir);
+				dirs.set(dir, found);
 			}
 			const files = await found;
 			const name = basename(destination);
@@ -35,11 +35,11 @@ export function createLeftovers(onRemoved: (path: string) => void): Leftovers {
 }
 
 /** Returns no files if the folder cannot be read, because it may not exist yet. */
-async function temporaryFiles(folder: string): Promise<Map<string, string[]>> {
+async function temporaryFiles(dir: string): Promise<Map<string, string[]>> {
 	const found = new Map<string, string[]>();
-	for (const file of await readdir(folder).catch(() => [])) {
+	for (const file of await readdir(dir).catch(() => [])) {
 		const name = leftBehind(file);
-		if (name !== undefined) found.set(name, [...(found.get(name) ?? []), join(folder, file)]);
+		if (name !== undefined) found.set(name, [...(found.get(name) ?? []), join(dir, file)]);
 	}
 	return found;
 }

@@ -2,11 +2,11 @@ import { expect, it } from "vitest";
 import { publicChange } from "./public-change.ts";
 
 it("shows the changes of files that everyone can read", () => {
-	const former = Buffer.from("a\nb\n");
+	const previous = Buffer.from("a\nb\n");
 	const changed = [
-		{ destination: "/etc/site", former, worldReadable: true },
-		{ destination: "/etc/secret", former, worldReadable: false },
-		{ destination: "/etc/new", former: undefined, worldReadable: true },
+		{ destination: "/etc/site", previous, worldReadable: true },
+		{ destination: "/etc/secret", previous, worldReadable: false },
+		{ destination: "/etc/new", previous: undefined, worldReadable: true },
 	];
 	const texts = changed.map(({ destination }) => ({ destination, text: "a\nc\n" }));
 	const shown = publicChange(changed, texts)();

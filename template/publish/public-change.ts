@@ -7,7 +7,7 @@ const linesMax = 100;
 /** Maximum length of all changes together. */
 const lengthMax = 16_000;
 
-type WrittenFile = Pick<PreparedFile, "destination" | "former" | "worldReadable">;
+type WrittenFile = Pick<PreparedFile, "destination" | "previous" | "worldReadable">;
 
 /**
  * Returns a function that describes the changes of files, for people who may see them in the web UI. It leaves out files that not everyone on
@@ -21,8 +21,8 @@ export function publicChange(
 	return () => {
 		shown ??= changed
 			.filter(({ worldReadable }) => worldReadable)
-			.flatMap(({ destination, former }) => {
-				const before = former === undefined ? undefined : textOfBytes(former);
+			.flatMap(({ destination, previous }) => {
+				const before = previous === undefined ? undefined : textOfBytes(previous);
 				const after = texts.find((file) => file.destination === destination)?.text ?? "";
 				// A file may have got only another owner.
 				return before === after ? [] : [changeExcerpt(destination, before, after, linesMax)];

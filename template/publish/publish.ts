@@ -62,8 +62,8 @@ export async function publishFiles(
 			// and new ones.
 			if (swapped.push(file) % renamesInRow === 0) await new Promise((resolve) => setImmediate(resolve));
 		}
-		const folders = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
-		for (const file of folders.values()) await file.settle();
+		const dirs = new Map(prepared.map(({ file }) => [dirname(file.temporary), file]));
+		for (const file of dirs.values()) await file.settle();
 	} catch (error) {
 		for (const file of swapped.reverse()) await file.restore();
 		for (const { file } of preparedOf(inOrder)) await file.discard();

@@ -15,20 +15,20 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type WriteSettings, writeRendered } from "./write-file.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "template-write-"));
+	dir = mkdtempSync(join(tmpdir(), "template-write-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 const write = (name: string, text: string, more: Partial<WriteSettings> = {}, dry = false) =>
 	writeRendered(
-		{ destination: join(folder, name), backup: false, createFolders: true, ...more },
+		{ destination: join(dir, name), backup: false, createDirs: true, ...more },
 		new TextEncoder().encode(text),
 		{ dry },
 	);
-const mode = (name: string) => statSync(join(folder, name)).mode & 0o7777;
-const read = (name: string) => readFileSync(join(folder, name), "utf8");
+const mode = (name: string) => statSync(join(dir, name)).mode & 0o7777;
+const read = (name: string) => readFileSync(join(dir, name), "utf8");
 
 describe("writing a rendered file", () => {
 	it("makes folders and a file of mode 0644", async () => {
@@ -38,8 +38,8 @@ describe("writing a rendered file", () => {
 	});
 
 	it("corrects the mode of a file with the same content, except with -compat", async () => {
-		writeFileSync(join(folder, "out"), "x");
-		chmodSync(join(folder, "out"), 0o600);
+		writeFileSync(join(dir, "out"), "x");
+		chmodSync(join(dir, "out"), 0o600);
 		expect(await write("out", "x", { mode: 0o644, compat: true })).toEqual({ changed: false });
 		expect(await write("out", "x")).toEqual({ changed: false });
 		expect(mode("out")).toBe(0o600);
@@ -51,8 +51,8 @@ describe("writing a rendered file", () => {
 	});
 
 	it("keeps the mode of an existing file unless another is given", async () => {
-		writeFileSync(join(folder, "out"), "old");
-		chmodSync(join(folder, "out"), 0o640);
+		writeFileSync(join(dir, "out"), "old");
+		chmodSync(join(dir, "out"), 0o640);
 		await write("out", "new");
 		expect(mode("out")).toBe(0o640);
 		await write("out", "newer", { mode: 0o600 });
@@ -60,30 +60,30 @@ describe("writing a rendered file", () => {
 	});
 
 	it("writes the target of a symbolic link, unless another user could have planted the link", async () => {
-		symlinkSync("target", join(folder, "out"));
+		symlinkSync("target", join(dir, "out"));
 		await write("out", "first");
 		await write("out", "second", { backup: true });
 		expect([read("target"), read("out.bak")]).toEqual(["second", "first"]);
 
-		lchownSync(join(folder, "out"), 1, 1);
+		lchownSync(join(dir, "out"), 1, 1);
 		await expect(write("out", "third")).rejects.toThrow("another user's symbolic link");
 		expect(read("target")).toBe("second");
 
-		symlinkSync("loop", join(folder, "loop"));
+		symlinkSync("loop", join(dir, "loop"));
 		await expect(write("loop", "x")).rejects.toThrow("form a loop");
 	});
 
 	it("replaces a symbolic link and not its target with -compat", async () => {
-		writeFileSync(join(folder, "target"), "old");
-		symlinkSync(join(folder, "target"), join(folder, "out"));
+		writeFileSync(join(dir, "target"), "old");
+		symlinkSync(join(dir, "target"), join(dir, "out"));
 		await write("out", "new", { compat: true });
-		expect(lstatSync(join(folder, "out")).isSymbolicLink()).toBe(false);
+		expect(lstatSync(join(dir, "out")).isSymbolicLink()).toBe(false);
 		expect(read("target")).toBe("old");
 	});
 
 	it("keeps the previous content as a backup", async () => {
 		await write("out", "1", { backup: true });
-		expect(readdirSync(folder)).toEqual(["out"]);
+		expect(readdirSync(dir)).toEqual(["out"]);
 		await write("out", "2", { backup: true });
 		await write("out", "3", { backup: true });
 		expect(read("out.bak")).toBe("2");
@@ -91,7 +91,7 @@ describe("writing a rendered file", () => {
 
 	it("sets the owner, keeps the one of an existing file, and writes again if only the owner changes", async () => {
 		const owner = () => {
-			const { uid, gid } = statSync(join(folder, "out"));
+			const { uid, gid } = statSync(join(dir, "out"));
 			return [uid, gid];
 		};
 		await write("out", "x", { user: "daemon", group: "7" });
@@ -107,19 +107,19 @@ describe("writing a rendered file", () => {
 
 	it("changes nothing with -dry", async () => {
 		expect(await write("n/out", "x", {}, true)).toEqual({ changed: true });
-		expect(readdirSync(folder)).toEqual([]);
+		expect(readdirSync(dir)).toEqual([]);
 	});
 
 	it("fails with one line that names the destination, and keeps only the old file", async () => {
-		writeFileSync(join(folder, "plain"), "old");
+		writeFileSync(join(dir, "plain"), "old");
 		await expect(write("plain/out", "x")).rejects.toThrow(/cannot write .*plain\/out: .*is a file, not a folder/);
-		await expect(write("none/out", "x", { createFolders: false })).rejects.toThrow("parent directory is missing");
+		await expect(write("none/out", "x", { createDirs: false })).rejects.toThrow("parent directory is missing");
 		await expect(write(".", "x")).rejects.toThrow("is a folder");
 		await expect(write("out", "x", { user: "no-such-user" })).rejects.toThrow("unknown user no-such-user");
-		await expect(
-			writeRendered({ destination: "", backup: false, createFolders: true }, new Uint8Array()),
-		).rejects.toThrow("missing destination");
-		expect(readdirSync(folder)).toEqual(["plain"]);
+		await expect(writeRendered({ destination: "", backup: false, createDirs: true }, new Uint8Array())).rejects.toThrow(
+			"missing destination",
+		);
+		expect(readdirSync(dir)).toEqual(["plain"]);
 		expect(read("plain")).toBe("old");
 	});
 });

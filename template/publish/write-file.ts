@@ -2,14 +2,14 @@ import { link, readFile, stat, unlink } from "node:fs/promises";
 import { dirname } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import { type Destination, resolveDestination, stageContent, writeContent } from "../../lib/node/destination.ts";
-import { makeFolders, writeFileAtomic } from "../../lib/node/index.ts";
+import { makeDirs, writeFileAtomic } from "../../lib/node/index.ts";
 import type { TemplateConfig } from "../config/index.ts";
 import { groupId, userId } from "./owner.ts";
 
 /** The settings of a template that say where and how its text is written. */
 export type WriteSettings = Pick<
 	TemplateConfig,
-	"destination" | "mode" | "user" | "group" | "backup" | "createFolders" | "compat"
+	"destination" | "mode" | "user" | "group" | "backup" | "createDirs" | "compat"
 >;
 
 /** Default mode of a new file. */
@@ -33,7 +33,7 @@ export interface PreparedFile {
 	/** Path of the new content until `swap`. */
 	readonly temporary: string;
 	/** The previous content of the destination; undefined if the file did not exist. */
-	readonly former: Uint8Array | undefined;
+	readonly previous: Uint8Array | undefined;
 	/** Whether users other than the owner and the group can read it. */
 	readonly worldReadable: boolean;
 	/** Replaces the destination in one step: `backUp`, `place`, `settle`. Error: `DESTINATION_UNWRITABLE`. */
@@ -97,7 +97,7 @@ export async function prepareFile(
 	const named = <T>(step: () => Promise<T>): Promise<T> =>
 		step().catch((error: unknown) => unwritable(destination, error));
 	const staged = await named(async () => {
-		await prepareFolder(settings, dirname(target.path));
+		await prepareDir(settings, dirname(target.path));
 		return stageContent(target, content, { mode, ...ownerOption(owner, existing) });
 	});
 	const steps = {
@@ -111,7 +111,7 @@ export async function prepareFile(
 	return {
 		destination,
 		temporary: staged.temporary,
-		get former() {
+		get previous() {
 			return existing?.content();
 		},
 		isStream: target.isStream,
@@ -130,8 +130,8 @@ export async function prepareFile(
 					return;
 				}
 				const { uid, gid } = existing;
-				const formerOwner = process.getuid?.() === 0 ? { owner: { uid, gid } } : {};
-				await writeContent(target, existing.content(), { mode: existing.mode, ...formerOwner });
+				const previousOwner = process.getuid?.() === 0 ? { owner: { uid, gid } } : {};
+				await writeContent(target, existing.content(), { mode: existing.mode, ...previousOwner });
 			}),
 	};
 }
@@ -197,12 +197,12 @@ function ownerOption(
 	return { owner: { uid: existing.uid, gid: existing.gid } };
 }
 
-async function prepareFolder({ destination, createFolders }: WriteSettings, folder: string): Promise<void> {
-	if (createFolders) {
-		makeFolders(folder, 0o755);
+async function prepareDir({ destination, createDirs }: WriteSettings, dir: string): Promise<void> {
+	if (createDirs) {
+		makeDirs(dir, 0o755);
 		return;
 	}
-	const there = await stat(folder).then(
+	const there = await stat(dir).then(
 		(info) => info.isDirectory(),
 		() => false,
 	);

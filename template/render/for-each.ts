@@ -20,7 +20,7 @@ const pathBytesMax = 4_000;
  * Returns the folder that contains all files of a destination with actions: the part before the first action, up to its last
  * slash.
  */
-export function fixedFolder(destination: string): string {
+export function fixedDir(destination: string): string {
 	const fixed = destination.split("{{", 1)[0] ?? "";
 	return dirname(`${fixed}x`);
 }
@@ -102,13 +102,13 @@ function isTooLong(path: string): boolean {
  * and no two may be the same file.
  */
 function checkDestinations(name: string, pattern: string, files: readonly BundledFile[]): void {
-	const folder = resolve(fixedFolder(pattern));
+	const dir = resolve(fixedDir(pattern));
 	const seen = new Set<string>();
 	for (const { destination } of files) {
 		const path = resolve(normalize(destination));
-		const inside = path.startsWith(folder.endsWith(sep) ? folder : folder + sep) && !destination.includes("\0");
+		const inside = path.startsWith(dir.endsWith(sep) ? dir : dir + sep) && !destination.includes("\0");
 		if (!inside || destination.endsWith(sep)) {
-			throw new DiscoError("DESTINATION_INVALID", `${name}: destination "${destination}" is not a file in ${folder}`);
+			throw new DiscoError("DESTINATION_INVALID", `${name}: destination "${destination}" is not a file in ${dir}`);
 		}
 		if (seen.has(path)) {
 			throw new DiscoError("DESTINATION_INVALID", `${name}: two elements have the destination "${destination}"`);

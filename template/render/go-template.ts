@@ -3,7 +3,7 @@ import type { TemplateConfig } from "../config/index.ts";
 import { createFunctions, isPure, isRead, preloadFunctions } from "../functions/index.ts";
 import { type Budget, newBudget, parse, type Source } from "../gotmpl/index.ts";
 import { type Partial, readPartials } from "./partials.ts";
-import { createRecorder, type RenderingWorld } from "./recorder.ts";
+import { createRecorder, type RenderingDependencies } from "./recorder.ts";
 import type { Renderer } from "./renderer.ts";
 
 /**
@@ -14,16 +14,16 @@ export async function loadGoTemplate(
 	name: string,
 	text: string,
 	config: TemplateConfig,
-	world: RenderingWorld,
+	deps: RenderingDependencies,
 ): Promise<Renderer> {
 	/** The partials that cannot be used, with the reason. */
 	const broken = new Map<string, string>();
-	const isolates = world.isolatesPartials === true;
+	const isolates = deps.isolatesPartials === true;
 	const partials = readPartials(config, isolates ? (file, reason) => broken.set(file, reason) : undefined);
 	const texts = [text, ...partials.map((partial) => partial.text), ...broken.values()];
 	await preloadFunctions(texts.join("\n"));
 	let budget: Budget = newBudget();
-	const recorder = createRecorder(world, {
+	const recorder = createRecorder(deps, {
 		text,
 		template: { text: texts.join("\n"), destination: config.destination },
 		sandboxPath: config.sandboxPath,

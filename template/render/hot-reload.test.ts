@@ -10,10 +10,10 @@ import { replaceableTemplate } from "./replaceable.ts";
 import { readSourceText } from "./source-text.ts";
 
 it("finds an edit between the first reading of a template and the start of the watch", async () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-reload-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
-	const source = join(folder, "in");
-	const [config] = loadConfig(parseCommandLine(["-template", `${source}:${folder}/out`]), {}).templates;
+	const dir = mkdtempSync(join(tmpdir(), "disco-reload-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
+	const source = join(dir, "in");
+	const [config] = loadConfig(parseCommandLine(["-template", `${source}:${dir}/out`]), {}).templates;
 	const load = async () => ({ name: source, text: readSourceText(source), execute: () => expect.unreachable() });
 	writeFileSync(source, "old");
 	const one = replaceableTemplate(await load(), config as TemplateConfig);

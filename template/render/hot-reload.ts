@@ -30,8 +30,8 @@ export function watchSources(
 ): SourceWatch {
 	const paths = templates.flatMap(({ config }) => {
 		const source = resolve(config.source ?? "");
-		const folders = config.partials.map((glob) => dirname(resolve(glob)));
-		return config.engine === "handlebars" ? [source, dirname(source), ...folders] : [source, ...folders];
+		const dirs = config.partials.map((glob) => dirname(resolve(glob)));
+		return config.engine === "handlebars" ? [source, dirname(source), ...dirs] : [source, ...dirs];
 	});
 	const watcher = watch([...new Set(paths)], {
 		ignoreInitial: true,

@@ -57,16 +57,16 @@ export function isPartial(partials: readonly string[], path: string): boolean {
 
 /** Returns the files that match a glob. Only the file name can contain one, not the folder. */
 function filesOf(glob: string): readonly string[] {
-	const folder = dirname(glob);
+	const dir = dirname(glob);
 	const name = basename(glob);
-	if (/[*?[]/.test(folder)) fail(`${glob}: only the file name may have *, ? or [ ]`);
+	if (/[*?[]/.test(dir)) fail(`${glob}: only the file name may have *, ? or [ ]`);
 	if (!/[*?[]/.test(name)) return [glob];
 	const pattern = globExpression(name, "shell");
 	try {
-		const entries = readdirSync(folder, { withFileTypes: true });
+		const entries = readdirSync(dir, { withFileTypes: true });
 		return entries
 			.filter((entry) => pattern.test(entry.name) && !entry.isDirectory() && !entry.name.startsWith("."))
-			.map((entry) => join(folder, entry.name));
+			.map((entry) => join(dir, entry.name));
 	} catch (error) {
 		return fail(`${glob}: ${errorMessage(error)}`);
 	}

@@ -2,8 +2,8 @@ import { createHash } from "node:crypto";
 import { readFile, unlink } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
-import { makeFolders, writeFileAtomic } from "../../lib/node/index.ts";
-import { fixedFolder } from "./for-each.ts";
+import { makeDirs, writeFileAtomic } from "../../lib/node/index.ts";
+import { fixedDir } from "./for-each.ts";
 
 /** Remembers on disk which files a `for_each` template has written, because only these may be removed. */
 export interface Ownership {
@@ -21,9 +21,9 @@ export interface Ownership {
  * becomes owned when the template writes it. Error: `DESTINATION_UNWRITABLE`.
  */
 export function createOwnership(pattern: string): Ownership {
-	const folder = resolve(fixedFolder(pattern));
+	const dir = resolve(fixedDir(pattern));
 	const hash = createHash("sha256").update(pattern).digest("hex").slice(0, 12);
-	const record = join(folder, `.disco-template-${hash}.json`);
+	const record = join(dir, `.disco-template-${hash}.json`);
 	let known: ReadonlySet<string> | undefined;
 
 	async function owned(): Promise<ReadonlySet<string>> {
@@ -35,7 +35,7 @@ export function createOwnership(pattern: string): Ownership {
 		const before = await owned();
 		if (paths.size === before.size && [...paths].every((path) => before.has(path))) return;
 		try {
-			makeFolders(folder);
+			makeDirs(dir);
 			await writeFileAtomic(record, `${JSON.stringify([...paths].sort(), null, "\t")}\n`, { mode: 0o644 });
 		} catch (error) {
 			throw new DiscoError("DESTINATION_UNWRITABLE", `cannot write ${record}: ${errorMessage(error)}`, {

@@ -7,7 +7,7 @@ import type { GoValue, Reads } from "../gotmpl/index.ts";
 import type { Lookup, Rendering } from "../runner/index.ts";
 
 /** The environment of templates in both languages. */
-export interface RenderingWorld {
+export interface RenderingDependencies {
 	readonly environment: Readonly<Record<string, string | undefined>>;
 	readonly nowMs: () => number;
 	/** Log for messages of templates. */
@@ -54,7 +54,7 @@ export interface Recorder {
 
 /** Creates the recorder of a template. */
 export function createRecorder(
-	world: RenderingWorld,
+	deps: RenderingDependencies,
 	options: {
 		/** The text of the template, to convert offsets to positions. */
 		readonly text: string;
@@ -110,19 +110,19 @@ export function createRecorder(
 			lastCall = place;
 		},
 		context: {
-			environment: world.environment,
-			nowMs: world.nowMs,
-			haproxyServers: world.haproxyServers,
-			routes: world.routes,
+			environment: deps.environment,
+			nowMs: deps.nowMs,
+			haproxyServers: deps.haproxyServers,
+			routes: deps.routes,
 			template: options.template,
 			sandboxPath: options.sandboxPath,
-			sandboxesEffects: !world.compat,
-			compat: world.compat,
-			dry: world.dry === true,
+			sandboxesEffects: !deps.compat,
+			compat: deps.compat,
+			dry: deps.dry === true,
 			warnOnce(text) {
 				if (warned.has(text)) return;
 				warned.set(text, true);
-				world.log.warn(text);
+				deps.log.warn(text);
 			},
 			dataInUse: (dependency) => (uses.get(dependency.id)?.execution === execution ? data(dependency) : undefined),
 			lacksReads: () => [...missing.values()].some(({ vault }) => vault?.data === undefined),
@@ -135,7 +135,7 @@ export function createRecorder(
 					noted = undefined;
 				}
 			},
-			isolated: world.isolatesPartials === true ? isolated : undefined,
+			isolated: deps.isolatesPartials === true ? isolated : undefined,
 			scratch: () => scratch,
 			data,
 		},

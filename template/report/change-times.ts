@@ -12,9 +12,9 @@ interface Received {
 	readonly atMs: number;
 }
 
-interface Answers {
+interface Responses {
 	readonly newest: Received;
-	readonly former: Received | undefined;
+	readonly previous: Received | undefined;
 }
 
 /** Measures the time from an answer of the agent until the files with it are written and their command has ended. The agent shows it in `disco trace`. */
@@ -22,7 +22,7 @@ export class ChangeTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
 	/** The last two answers for each dependency that is a service. */
-	readonly #received = new BoundedMap<string, Answers>({ entriesMax: dependenciesMax });
+	readonly #received = new BoundedMap<string, Responses>({ entriesMax: dependenciesMax });
 
 	constructor(clock: Clock) {
 		this.#clock = clock;
@@ -31,8 +31,8 @@ export class ChangeTimes {
 
 	received(id: string, index: number): void {
 		if (useOf(id)?.Kind !== "service") return;
-		const former = this.#received.peek(id)?.newest;
-		this.#received.set(id, { newest: { index, atMs: this.#clock.monotonicMs() }, former });
+		const previous = this.#received.peek(id)?.newest;
+		this.#received.set(id, { newest: { index, atMs: this.#clock.monotonicMs() }, previous });
 	}
 
 	/** Records that the HAProxies have the servers of a backend. Times are by the clock's `monotonicMs`. */
@@ -76,14 +76,15 @@ export class ChangeTimes {
 				commands = [];
 				for (const { id } of used) {
 					// An answer that arrived during the execution is in the next one.
-					const answers = this.#received.peek(id);
-					const answer = answers !== undefined && answers.newest.atMs <= startedMs ? answers.newest : answers?.former;
-					if (answer === undefined || answer.atMs > startedMs) continue;
+					const responses = this.#received.peek(id);
+					const response =
+						responses !== undefined && responses.newest.atMs <= startedMs ? responses.newest : responses?.previous;
+					if (response === undefined || response.atMs > startedMs) continue;
 					const since = written.peek(id);
-					if (since === answer.index) continue;
-					written.set(id, answer.index);
-					if (result.changed && since !== undefined && answer.index > since)
-						commands.push(...this.#rendered(id, target, { since, ...answer }));
+					if (since === response.index) continue;
+					written.set(id, response.index);
+					if (result.changed && since !== undefined && response.index > since)
+						commands.push(...this.#rendered(id, target, { since, ...response }));
 				}
 				return result;
 			},

@@ -3,7 +3,7 @@ import { parseListenAddress } from "../config/index.ts";
 import { type Status, statusText } from "./status.ts";
 
 /** Time-out for the answer of the running program. */
-const answerMs = 5_000;
+const responseMs = 5_000;
 
 const flags = {
 	http: { kind: "string", usage: "Address of the running disco-template (its -http)", placeholder: "[HOST:]PORT" },
@@ -32,10 +32,10 @@ export async function statusCommand(args: readonly string[], print: (text: strin
 	if (given === undefined) throw new Error("status: set -http [HOST:]PORT, the address of the running disco-template");
 	const { host, port } = parseListenAddress(given);
 	const url = `http://${host.includes(":") ? `[${host}]` : host}:${port}/v1/templates`;
-	const answer = await fetch(url, { signal: AbortSignal.timeout(answerMs) }).catch(() => undefined);
-	if (answer?.ok !== true)
+	const response = await fetch(url, { signal: AbortSignal.timeout(responseMs) }).catch(() => undefined);
+	if (response?.ok !== true)
 		throw new Error(`status: no answer from ${url}: is disco-template running with -http ${given}?`);
-	const status = (await answer.json()) as Status;
+	const status = (await response.json()) as Status;
 	print(values.json === true ? `${JSON.stringify(status, null, "\t")}\n` : statusText(status));
 	return status.Ready ? 0 : 1;
 }

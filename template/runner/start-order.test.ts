@@ -5,17 +5,17 @@ import { createStartOrder } from "./start-order.ts";
 it("is busy while first reads wait for their turn, and for a moment after the last one has begun", async () => {
 	const clock = new FakeClock();
 	const order = createStartOrder(clock);
-	const answers: (() => void)[] = [];
+	const responses: (() => void)[] = [];
 	const reads = Array.from({ length: 66 }, () =>
-		order.first(() => new Promise<void>((resolve) => void answers.push(resolve))),
+		order.first(() => new Promise<void>((resolve) => void responses.push(resolve))),
 	);
 	await settle();
-	expect([answers.length, order.isBusy()]).toEqual([64, true]);
-	for (const answer of answers.splice(0, 2)) answer();
+	expect([responses.length, order.isBusy()]).toEqual([64, true]);
+	for (const response of responses.splice(0, 2)) response();
 	await settle();
-	expect([answers.length, order.isBusy()]).toEqual([64, true]);
+	expect([responses.length, order.isBusy()]).toEqual([64, true]);
 	clock.advance(50);
 	expect(order.isBusy()).toBe(false);
-	for (const answer of answers) answer();
+	for (const response of responses) response();
 	await Promise.all(reads);
 });

@@ -57,7 +57,7 @@ export class TemplateState {
 
 	#text: string | undefined;
 	/** The text before the last one, for a rollback. */
-	#formerText: string | undefined;
+	#previousText: string | undefined;
 	readonly #counts: Counts = { rendered: 0, refused: 0, rolledBack: 0, failed: 0 };
 	#changedAtMs: number | undefined;
 	/** Id of the data that arrived last, and that of the last change. */
@@ -234,14 +234,14 @@ export class TemplateState {
 			if (text !== this.#text) this.#attempts = undefined;
 		}
 
-		this.#formerText = this.#text;
+		this.#previousText = this.#text;
 		this.#text = text;
 		this.#error = undefined;
 		this.#canRollBack = changed;
 		if (!changed) return;
 		this.#counts.rendered++;
 		this.#changedAtMs = this.#options.clock.nowMs();
-		this.#cause = this.#formerText === undefined ? undefined : this.#latest;
+		this.#cause = this.#previousText === undefined ? undefined : this.#latest;
 		this.#change = change;
 	}
 
@@ -270,7 +270,7 @@ export class TemplateState {
 		this.#counts.rolledBack++;
 		this.#rollbacks++;
 		this.#rolledBackText = this.#text;
-		this.#text = this.#formerText;
+		this.#text = this.#previousText;
 	}
 
 	/** Schedules another attempt with the text that was rolled back, unless `pauseMs` is undefined. */

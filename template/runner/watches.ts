@@ -44,7 +44,7 @@ export interface WatchSettings {
 	/** Stop after the first value (`-once`). */
 	readonly firstValueOnly: boolean;
 	/** False gives up a read whose answer is empty because of the token (default: it is repeated like other failed reads). */
-	readonly waitsForRights?: boolean;
+	readonly waitsForPermissions?: boolean;
 	/** Whether it is an error if a value still does not exist after one full wait. */
 	readonly errOnFailedLookup: boolean;
 	/** Called when the agent answers that the value does not exist (yet). */
@@ -167,13 +167,13 @@ async function follow(
 	try {
 		const readNow = async (query: Query) => {
 			pulse.beat();
-			const answer = await read(dependency, settings, query, pulse);
+			const response = await read(dependency, settings, query, pulse);
 			if (!signal.aborted) settings.onAnswer(dependency);
-			return answer;
+			return response;
 		};
 		const isJoined = settings.joinsKeys && dependency.key !== undefined;
 		const ask = (query: Query) => (query.index > 0 ? readNow(query) : order.first(() => readNow(query), isJoined));
-		const answers = watch(ask, {
+		const responses = watch(ask, {
 			clock,
 			random: settings.random,
 			signal,
@@ -182,7 +182,7 @@ async function follow(
 			onError: ({ error, attempt, retryInMs }) => {
 				if (retry === undefined || noRetry || neverAnswered.has(error.code)) return "stop";
 				if (settings.firstValueOnly && error.code === untilReconfigured) return "stop";
-				if (settings.waitsForRights === false && error.code === "READ_DENIED") return "stop";
+				if (settings.waitsForPermissions === false && error.code === "READ_DENIED") return "stop";
 				if (retry.attempts > 0 && attempt > retry.attempts) return "stop";
 				retries = attempt;
 				pulse.beat(retryInMs);
@@ -190,15 +190,15 @@ async function follow(
 				return "retry";
 			},
 		});
-		for await (const answer of answers) {
+		for await (const response of responses) {
 			retries = 0;
 			const answeredAtMs = clock.monotonicMs();
-			if (answer.value === undefined) {
+			if (response.value === undefined) {
 				settings.onAbsent(dependency);
 				continue;
 			}
 			if (signal.aborted) return;
-			settings.onValue(dependency, answer.value, answer.index);
+			settings.onValue(dependency, response.value, response.index);
 			if (settings.firstValueOnly) return;
 			const leftMs = answeredAtMs + answerGapMs - clock.monotonicMs();
 			if (isFirst) await order.followers();

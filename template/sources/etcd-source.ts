@@ -14,7 +14,7 @@ interface EtcdPair {
 	readonly lease?: string;
 }
 
-interface TxnAnswer {
+interface TxnResponse {
 	readonly header?: { readonly revision?: string };
 	readonly responses?: readonly { readonly response_range?: { readonly kvs?: readonly EtcdPair[] } }[];
 }
@@ -48,18 +48,18 @@ export function createEtcdClient(options: ClientOptions): Client {
 		const text = `cannot reach etcd at ${agent.address}: ${errorMessage(error.cause)}; is etcd running there?`;
 		throw new DiscoError(error.code, text, { cause: error, retryable: true });
 	};
-	const call = async (path: string, body: unknown, signal?: AbortSignal): Promise<TxnAnswer> => {
+	const call = async (path: string, body: unknown, signal?: AbortSignal): Promise<TxnResponse> => {
 		const options = { method: "POST", path, json: body, ...(signal === undefined ? {} : { signal }) } as const;
-		const answer = await agent.request(options).catch(unreachable);
-		const text = answer.body.toString("utf8");
-		if (answer.status === 200) return JSON.parse(text) as TxnAnswer;
-		throw refusal(agent.address, answer.status, text);
+		const response = await agent.request(options).catch(unreachable);
+		const text = response.body.toString("utf8");
+		if (response.status === 200) return JSON.parse(text) as TxnResponse;
+		throw refusal(agent.address, response.status, text);
 	};
 
 	/** Resolves when a key in the ranges is newer than the revision, or after `waitMs`. */
 	async function change(ranges: readonly Range[], revision: number, waitMs: number, signal?: AbortSignal) {
 		const creates = ranges.map((range) => ({ create_request: { ...range, start_revision: String(revision + 1) } }));
-		const answer = await agent
+		const response = await agent
 			.stream({
 				method: "POST",
 				path: "/v3/watch",
@@ -71,20 +71,20 @@ export function createEtcdClient(options: ClientOptions): Client {
 			.catch(unreachable);
 		try {
 			let text = "";
-			for await (const chunk of answer.body) {
+			for await (const chunk of response.body) {
 				text += chunk.toString("utf8");
-				if (answer.status !== 200) continue;
+				if (response.status !== 200) continue;
 				const lines = text.split("\n");
 				text = lines.pop() ?? "";
 				// Any event is enough, because the keys are read again afterwards. etcd also cancels a watch if its revision was
 				// compacted.
 				if (lines.some(tellsOfChange)) return;
 			}
-			if (answer.status !== 200) throw refusal(agent.address, answer.status, text.slice(0, 4000));
+			if (response.status !== 200) throw refusal(agent.address, response.status, text.slice(0, 4000));
 		} catch (error) {
 			if (errorCode(error) !== "REQUEST_TIMEOUT") throw error;
 		} finally {
-			answer.cancel();
+			response.cancel();
 		}
 	}
 
@@ -110,8 +110,8 @@ export function createEtcdClient(options: ClientOptions): Client {
 	const kv: Client["kv"] = {
 		...refused<Client["kv"]>("this use of keys"),
 		async get(key, options) {
-			const answer = await pairs(bothSpellings(key, false), options);
-			return { ...answer, value: answer.value[0] };
+			const response = await pairs(bothSpellings(key, false), options);
+			return { ...response, value: response.value[0] };
 		},
 		list: (prefix, options) => pairs(bothSpellings(prefix, true), options),
 	};

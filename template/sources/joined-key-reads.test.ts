@@ -34,12 +34,14 @@ function world({ missing = [] as readonly string[], txn = undefined as Txn | und
 	const client = { kv: { get: single }, txn: { get: txn ?? together } } as unknown as Client;
 	const get = joinKeyReads(client, clock);
 	const readAll = async (count: number, signal = new AbortController().signal) => {
-		const answers = Promise.allSettled(
+		const responses = Promise.allSettled(
 			Array.from({ length: count }, (_, key) => get(String(key), { consistency: "stale", signal })),
 		);
 		await settle();
 		await clock.advanceAsync(0);
-		return (await answers).map((answer) => (answer.status === "fulfilled" ? answer.value.index : answer.reason.code));
+		return (await responses).map((response) =>
+			response.status === "fulfilled" ? response.value.index : response.reason.code,
+		);
 	};
 	return { get, requests, readAll };
 }
@@ -94,10 +96,10 @@ it.each([
 it("ends cancelled reads immediately", async () => {
 	const { readAll } = world({ txn: () => new Promise(() => {}) });
 	const abort = new AbortController();
-	const answers = readAll(5, abort.signal);
+	const responses = readAll(5, abort.signal);
 	await settle();
 	abort.abort();
-	expect(await answers).toEqual(Array.from({ length: 5 }, () => "REQUEST_ABORTED"));
+	expect(await responses).toEqual(Array.from({ length: 5 }, () => "REQUEST_ABORTED"));
 });
 
 it("does not read cancelled keys again when their transaction fails", async () => {
@@ -106,10 +108,10 @@ it("does not read cancelled keys again when their transaction fails", async () =
 		new Promise((_, reject) => (fail = () => reject(new DiscoError("AGENT_UNREACHABLE", "closed"))));
 	const { readAll, requests } = world({ txn });
 	const abort = new AbortController();
-	const answers = readAll(4, abort.signal);
+	const responses = readAll(4, abort.signal);
 	await settle();
 	abort.abort();
-	await answers;
+	await responses;
 	fail();
 	await settle();
 	expect(requests).toEqual(["0", "1", "2", "3"]);

@@ -4,7 +4,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { joinReads, type Part } from "./joined-reads.ts";
 
 type Get = Client["kv"]["get"];
-type Answer = Awaited<ReturnType<Get>>;
+type Response = Awaited<ReturnType<Get>>;
 
 /** Maximum number of operations in one transaction (Consul's limit). */
 const keysMax = 64;
@@ -14,7 +14,7 @@ const keysMax = 64;
  * keys need 16 requests. Keys that a transaction cannot read, such as missing ones, are read one by one.
  */
 export function joinKeyReads(client: Client, clock: Clock): Get {
-	return joinReads<NonNullable<Parameters<Get>[1]>, Answer>(clock, {
+	return joinReads<NonNullable<Parameters<Get>[1]>, Response>(clock, {
 		readsMax: keysMax,
 		groupOf: ({ index = 0, datacenter, consistency = "default" }) =>
 			index > 0 || datacenter !== undefined ? undefined : consistency,
@@ -32,8 +32,8 @@ export function joinKeyReads(client: Client, clock: Clock): Get {
 
 function partsOf(
 	keys: readonly string[],
-	{ value, ...answer }: Awaited<ReturnType<Client["txn"]["get"]>>,
-): readonly Part<Answer>[] {
+	{ value, ...response }: Awaited<ReturnType<Client["txn"]["get"]>>,
+): readonly Part<Response>[] {
 	if (!value.committed) {
 		const failed = new Set((value.errors ?? []).map(({ OpIndex }) => OpIndex));
 		const isNamed = keys.some((_, at) => failed.has(at));
@@ -42,5 +42,7 @@ function partsOf(
 	// The agent leaves out entries that the token may not read.
 	const { pairs } = value;
 	if (keys.some((key, at) => pairs[at]?.Key !== cleanKey(key))) return keys.map(() => "alone");
-	return (pairs as readonly KvPair[]).map((pair) => ({ answer: { ...answer, value: pair, index: pair.ModifyIndex } }));
+	return (pairs as readonly KvPair[]).map((pair) => ({
+		answer: { ...response, value: pair, index: pair.ModifyIndex },
+	}));
 }

@@ -6,23 +6,23 @@ const requestsMax = 4;
 const readsMin = 4;
 
 /** The result of one of the reads in a request: its answer, or how to repeat it. */
-export type Part<Answer> = { readonly answer: Answer } | "alone" | "together";
+export type Part<Response> = { readonly answer: Response } | "alone" | "together";
 
-interface Joined<Options, Answer> {
+interface Joined<Options, Reply> {
 	/** Maximum number of reads in a request. */
 	readonly readsMax: number;
 	/** Only reads with equal groups are sent in the same request. Undefined if a read with these options must be sent alone. */
 	readonly groupOf: (options: Options) => string | undefined;
-	readonly readAlone: (name: string, options: Options) => Promise<Answer>;
+	readonly readAlone: (name: string, options: Options) => Promise<Reply>;
 	/** Returns undefined if the agent, or a proxy in front of it, does not support such requests. */
-	readonly readTogether: (names: readonly string[], options: Options) => Promise<readonly Part<Answer>[] | undefined>;
+	readonly readTogether: (names: readonly string[], options: Options) => Promise<readonly Part<Reply>[] | undefined>;
 }
 
-interface Wanted<Options, Answer> {
+interface Wanted<Options, Result> {
 	readonly name: string;
 	readonly options: Options;
 	readonly group: string;
-	readonly resolve: (answer: Answer) => void;
+	readonly resolve: (response: Result) => void;
 	/** Sends the read without others. If the caller has cancelled it, this fails immediately with the usual error. */
 	readonly readAlone: () => void;
 }
@@ -31,11 +31,11 @@ interface Wanted<Options, Answer> {
  * Returns a function like `readAlone` for programs that start with many reads. Those that begin at the same time are sent in few requests. The
  * answers are the same as without this. Reads that fail together are repeated one by one, which also returns their errors.
  */
-export function joinReads<Options extends { readonly signal?: AbortSignal | undefined }, Answer>(
+export function joinReads<Options extends { readonly signal?: AbortSignal | undefined }, Response>(
 	clock: Clock,
-	{ readsMax, groupOf, readAlone, readTogether }: Joined<Options, Answer>,
-): (name: string, options?: Options) => Promise<Answer> {
-	type Read = Wanted<Options, Answer>;
+	{ readsMax, groupOf, readAlone, readTogether }: Joined<Options, Response>,
+): (name: string, options?: Options) => Promise<Response> {
+	type Read = Wanted<Options, Response>;
 	let waiting: Read[] = [];
 	let running = 0;
 	let isRefused = false;
@@ -66,7 +66,7 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 		if (again.length > 0) await readAll(again);
 	}
 
-	async function partsOf(wanted: readonly Read[]): Promise<readonly Part<Answer>[] | undefined> {
+	async function partsOf(wanted: readonly Read[]): Promise<readonly Part<Response>[] | undefined> {
 		const [first] = wanted;
 		if (first === undefined || isRefused || wanted.length < readsMin) return undefined;
 		try {
@@ -88,10 +88,10 @@ export function joinReads<Options extends { readonly signal?: AbortSignal | unde
 		if (group === undefined) return readAlone(name, options);
 		return new Promise((resolve) => {
 			let hasEnded = false;
-			const end = (answer: Answer | Promise<Answer>) => {
+			const end = (response: Response | Promise<Response>) => {
 				hasEnded = true;
 				signal?.removeEventListener("abort", alone);
-				resolve(answer);
+				resolve(response);
 			};
 			const alone = () => {
 				// The request of a cancelled read may fail later. Nothing would handle the error of a second read.

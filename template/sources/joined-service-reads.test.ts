@@ -30,20 +30,20 @@ function world(isConsul = false) {
 	};
 	const read = joinServiceReads({ health: { service, services } } as unknown as Client, clock);
 	const readAll = async (count: number, options: Parameters<Service>[1]) => {
-		const answers = Promise.all(Array.from({ length: count }, (_, name) => read(String(name), options)));
+		const responses = Promise.all(Array.from({ length: count }, (_, name) => read(String(name), options)));
 		await settle();
 		await clock.advanceAsync(0);
-		return answers;
+		return responses;
 	};
 	return { requests, readAll };
 }
 
 it("returns the same answers with few requests", async () => {
 	const [disco, consul] = [world(), world(true)];
-	const answers = await disco.readAll(40, { passing: true });
+	const responses = await disco.readAll(40, { passing: true });
 	expect(disco.requests).toEqual(["32 true undefined", "8 true undefined"]);
 	const expected = await consul.readAll(40, { passing: true });
-	expect(answers).toEqual(expected.map((each, at) => (at === 7 ? { ...each, filteredByAcls: true } : each)));
+	expect(responses).toEqual(expected.map((each, at) => (at === 7 ? { ...each, filteredByAcls: true } : each)));
 });
 
 it("reads each service alone from an agent that refuses the common request", async () => {

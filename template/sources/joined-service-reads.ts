@@ -25,12 +25,12 @@ export function joinServiceReads({ health }: Client, clock: Clock): Service {
 		async readTogether(names, { passing = false, consistency = "default", datacenter }) {
 			const options = { passing, consistency, ...(datacenter === undefined ? {} : { datacenter }) };
 			try {
-				const { value, filteredByAcls: _, ...answer } = await health.services(names, options);
+				const { value, filteredByAcls: _, ...response } = await health.services(names, options);
 				return names.map((name, at) => {
 					const found = value[at];
 					if (found?.Service !== name) return "alone";
 					const filtered = found.Filtered === true ? { filteredByAcls: true as const } : {};
-					return { answer: { ...answer, ...filtered, value: found.Instances, index: found.Index } };
+					return { answer: { ...response, ...filtered, value: found.Instances, index: found.Index } };
 				});
 			} catch (error) {
 				if (isClientError(error, "HTTP_STATUS") && !error.retryable) return undefined;

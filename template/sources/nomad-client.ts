@@ -5,7 +5,7 @@ import { connectionSettings } from "../../lib/secrets/settings.ts";
 import type { NomadRead } from "../dependencies/index.ts";
 
 /** The time that Nomad has for an answer after the wait of a blocking query. */
-const answerMs = 15_000;
+const responseMs = 15_000;
 
 /**
  * Returns the function that reads from Nomad. With `compat`, a list that the token may not read is empty. Errors of its reads:
@@ -28,12 +28,12 @@ export function nomadReader(layer: NomadLayer, variables: Variables, compat: boo
 		if (consistency === "stale") query.set("stale", "");
 		for (const [name, value] of [...Object.entries(defaults), ...Object.entries(parameters)])
 			if (value) query.set(name, value);
-		const timeoutMs = answerMs + (index > 0 ? waitMs + waitMs / 16 : 0);
-		const answer = await connection.send({ method: "GET", target: `${path}?${query}`, headers, timeoutMs, signal });
-		const { status, text } = answer;
+		const timeoutMs = responseMs + (index > 0 ? waitMs + waitMs / 16 : 0);
+		const response = await connection.send({ method: "GET", target: `${path}?${query}`, headers, timeoutMs, signal });
+		const { status, text } = response;
 		const meta = {
-			index: Number(answer.headers["x-nomad-index"] ?? 0),
-			lastContactMs: Number(answer.headers["x-nomad-lastcontact"] ?? 0),
+			index: Number(response.headers["x-nomad-index"] ?? 0),
+			lastContactMs: Number(response.headers["x-nomad-lastcontact"] ?? 0),
 		};
 		const isMissing = status === 404 && path.startsWith("/v1/var/");
 		if (isMissing || (status === 403 && compat && path === "/v1/vars")) return { ...meta, value: undefined };

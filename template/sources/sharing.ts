@@ -111,16 +111,16 @@ export function createSharing(settings: SharingSettings): Sharing {
 		while (!signal.aborted) {
 			try {
 				if (session === undefined) await keepSession();
-				const answer = await client.kv.get(key, { index, waitMs: settings.waitMs, signal });
-				index = answer.index;
-				const holder = answer.value?.Session;
+				const response = await client.kv.get(key, { index, waitMs: settings.waitMs, signal });
+				index = response.index;
+				const holder = response.value?.Session;
 				if (holder === undefined && session !== undefined) {
 					const taken = await client.kv.put(key, "", { acquire: session, flags: lockFlag, signal });
 					if (taken) setLeading(position, true);
 					index = 0;
 				} else if (holder !== session) {
 					setLeading(position, false);
-					if (answer.value !== undefined) take(answer.value);
+					if (response.value !== undefined) take(response.value);
 				}
 			} catch (error) {
 				if (signal.aborted) return;

@@ -46,7 +46,7 @@ type Wrong = (reason: string) => DiscoError;
  * fields next to `cases` apply to all cases. Error: `SPEC_INVALID`, whose message begins with the file.
  */
 export async function readSpec(path: string): Promise<readonly SpecCase[]> {
-	const folder = dirname(resolve(path));
+	const dir = dirname(resolve(path));
 	const wrong = (reason: string, cause?: unknown) => new DiscoError("SPEC_INVALID", `${path}: ${reason}`, { cause });
 	const parsed = async (file: string, name: string): Promise<SpecValue> => {
 		try {
@@ -59,7 +59,7 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 	};
 	const dataOf = async (given: SpecValue, where: string): Promise<Readonly<Record<string, unknown>>> => {
 		const name = given.value;
-		const whole = typeof name === "string" ? await parsed(resolve(folder, name), name) : given;
+		const whole = typeof name === "string" ? await parsed(resolve(dir, name), name) : given;
 		if (whole.value === undefined) return {};
 		if (isMap(whole.value)) return withTextValues(whole.value, whole.written);
 		throw wrong(`${where}: data must be a map or the name of a file with one`);
@@ -84,23 +84,23 @@ export async function readSpec(path: string): Promise<readonly SpecCase[]> {
 		const inherited = (key: string) => (member(given, key).value === undefined ? member(top, key) : member(given, key));
 		cases.push({
 			name,
-			template: templateOf(inherited("template").value, folder, wrongHere),
+			template: templateOf(inherited("template").value, dir, wrongHere),
 			data: { ...topData, ...(await dataOf(member(given, "data"), name)) },
 			environment: {
 				...textsByName(member(top, "environment"), "environment", wrongHere),
 				...textsByName(member(given, "environment"), "environment", wrongHere),
 			},
 			nowMs: parseSpecTime(textOf(inherited("time"), "time", wrongHere) ?? "2000-01-01T00:00:00Z", wrongHere),
-			expected: expectedOf(given, folder, wrongHere),
+			expected: expectedOf(given, dir, wrongHere),
 		});
 	}
 	return cases;
 }
 
-function expectedOf(given: SpecValue, folder: string, wrong: Wrong): Expected {
+function expectedOf(given: SpecValue, dir: string, wrong: Wrong): Expected {
 	const text = (key: string) => textOf(member(given, key), key, wrong);
 	const expect = text("expect");
-	const file = expect === undefined ? undefined : resolve(folder, expect);
+	const file = expect === undefined ? undefined : resolve(dir, expect);
 	const wholeText = text("text") ?? (file === undefined ? undefined : readIfThere(file, wrong));
 	const error = text("error");
 	return {
@@ -134,15 +134,15 @@ function refuseUnknown(map: PlainMap, known: readonly string[], wrong: Wrong): v
 }
 
 /** Returns a template's configuration from its path, or from the keys of a configuration file's `template`. */
-function templateOf(given: unknown, folder: string, wrong: Wrong): TemplateConfig {
+function templateOf(given: unknown, dir: string, wrong: Wrong): TemplateConfig {
 	const keys = typeof given === "string" ? { source: given } : given;
 	if (!isMap(keys)) throw wrong("template must be a path or a map with the keys of a template block");
 	const { source, partials } = keys;
 	const paths = partials === undefined ? undefined : Array.isArray(partials) ? partials : [partials];
 	const located = {
 		...keys,
-		...(typeof source === "string" ? { source: resolve(folder, source) } : {}),
-		...(paths === undefined ? {} : { partials: paths.map((path) => resolve(folder, String(path))) }),
+		...(typeof source === "string" ? { source: resolve(dir, source) } : {}),
+		...(paths === undefined ? {} : { partials: paths.map((path) => resolve(dir, String(path))) }),
 	};
 	try {
 		const [template] = loadConfigText(JSON.stringify({ template: [located] }), "template").templates;

@@ -10,7 +10,7 @@ import { serversId } from "../haproxy/index.ts";
 import { unifiedDiff } from "../publish/diff.ts";
 import { filesOfBundle } from "../render/bundle.ts";
 import { checkLimits } from "../render/limits.ts";
-import type { RenderingWorld } from "../render/recorder.ts";
+import type { RenderingDependencies } from "../render/recorder.ts";
 import { createPacer, type Lookup, type Rendering } from "../runner/index.ts";
 import { loadTemplate } from "../units/load-template.ts";
 import type { SpecCase } from "./read-spec.ts";
@@ -31,7 +31,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 	const failed = (failure: string, text?: string): CaseResult => ({ failure, text });
 	let rendering: Rendering;
 	try {
-		const world: RenderingWorld = {
+		const deps: RenderingDependencies = {
 			environment: spec.environment,
 			nowMs: () => spec.nowMs,
 			log: silentLogger,
@@ -41,7 +41,7 @@ export async function runCase(spec: SpecCase): Promise<CaseResult> {
 			routes: (read) =>
 				templateFunctions(() => read({ id: "routes", local: true, fetch: () => Promise.reject(noAgent) })),
 		};
-		const template = await loadTemplate(config, world);
+		const template = await loadTemplate(config, deps);
 		const lookup: Lookup = ({ id }) => (Object.hasOwn(data, id) ? { value: data[id] } : undefined);
 		rendering = await template.execute(lookup, createPacer(nodeClock));
 	} catch (error) {
@@ -92,12 +92,12 @@ function filesDifference({ expected }: SpecCase, bundle: string): string {
 }
 
 async function refusalOf({ template }: SpecCase, text: string): Promise<string | undefined> {
-	const folder = await mkdtemp(join(tmpdir(), "disco-template-test-"));
+	const dir = await mkdtemp(join(tmpdir(), "disco-template-test-"));
 	try {
 		const files =
 			template.forEach === undefined ? [{ destination: template.destination || "output", text }] : filesOfBundle(text);
 		for (const file of files) {
-			const temporary = join(folder, basename(file.destination));
+			const temporary = join(dir, basename(file.destination));
 			const bytes = bytesOfText(file.text);
 			await writeFile(temporary, bytes);
 			const environment = Object.fromEntries(
@@ -109,6 +109,6 @@ async function refusalOf({ template }: SpecCase, text: string): Promise<string |
 	} catch (error) {
 		return errorMessage(error);
 	} finally {
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	}
 }

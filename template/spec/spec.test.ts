@@ -4,24 +4,24 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { testCommand } from "./index.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "template-spec-"));
+	dir = mkdtempSync(join(tmpdir(), "template-spec-"));
 	writeFileSync(
-		join(folder, "t.ctmpl"),
+		join(dir, "t.ctmpl"),
 		'{{ env "WHO" }} {{ key "a" }}{{ range service "web" }} {{ .Address }}:{{ .Port }}{{ end }}\n',
 	);
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 async function run(spec: string, ...args: readonly string[]) {
-	const path = join(folder, "spec.yaml");
+	const path = join(dir, "spec.yaml");
 	writeFileSync(path, spec);
 	let printed = "";
 	const code = await testCommand([...args, path], (text) => {
 		printed += text;
 	});
-	return { code, printed: printed.replaceAll(`${path}: `, "").replaceAll(folder, ".") };
+	return { code, printed: printed.replaceAll(`${path}: `, "").replaceAll(dir, ".") };
 }
 
 const head = `
@@ -122,12 +122,12 @@ describe("tests of templates", () => {
 
 	it("-update writes the expected files, and -junit writes a report", async () => {
 		const spec = `${head}- { name: "<n>", expect: out.txt }\n- { name: bad, text: x }`;
-		const report = join(folder, "report.xml");
+		const report = join(dir, "report.xml");
 		expect((await run(spec, "-update", "-junit", report)).code).toBe(1);
-		expect(readFileSync(join(folder, "out.txt"), "utf8")).toBe("me 1 10.0.0.1:80\n");
+		expect(readFileSync(join(dir, "out.txt"), "utf8")).toBe("me 1 10.0.0.1:80\n");
 		const xml = readFileSync(report, "utf8");
 		expect(xml).toContain('tests="2" failures="1"');
 		expect(xml).toContain('name="&lt;n&gt;"/>');
-		expect(existsSync(join(folder, "none"))).toBe(false);
+		expect(existsSync(join(dir, "none"))).toBe(false);
 	});
 });

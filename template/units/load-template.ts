@@ -5,7 +5,7 @@ import { preloadFunctions } from "../functions/index.ts";
 import { addFieldAdvice } from "../render/field-advice.ts";
 import { forEachTemplate } from "../render/for-each.ts";
 import { loadGoTemplate } from "../render/go-template.ts";
-import type { RenderingWorld } from "../render/recorder.ts";
+import type { RenderingDependencies } from "../render/recorder.ts";
 import type { Renderer } from "../render/renderer.ts";
 import { redactError } from "../render/secret-errors.ts";
 import { readExactSourceText, readSourceText } from "../render/source-text.ts";
@@ -17,24 +17,24 @@ import { withoutValueMarks } from "./value-marks.ts";
  * Reads and parses a template in its language. Errors: `TEMPLATE_SOURCE` (no source, two sources, or an unreadable one) and
  * `TEMPLATE_PARSE`; each message begins with the source.
  */
-export async function loadTemplate(config: TemplateConfig, world: RenderingWorld): Promise<Template> {
+export async function loadTemplate(config: TemplateConfig, deps: RenderingDependencies): Promise<Template> {
 	try {
-		const template = await parsedTemplate(config, world);
+		const template = await parsedTemplate(config, deps);
 		return {
 			...template,
 			execute: async (lookup, pacer) => {
 				const rendering = await template.execute(lookup, pacer);
 				if ("failed" in rendering.result) {
-					if (!world.compat) addFieldAdvice(rendering.result.failed);
+					if (!deps.compat) addFieldAdvice(rendering.result.failed);
 					redactError(rendering.result.failed, rendering, lookup);
 					showInvisibleIn(rendering.result.failed);
 				}
-				return world.compat ? rendering : withoutValueMarks(rendering, lookup);
+				return deps.compat ? rendering : withoutValueMarks(rendering, lookup);
 			},
 		};
 	} catch (error) {
 		if (error instanceof Error) {
-			if (!world.compat) error.message = await withFunctionAdvice(error.message);
+			if (!deps.compat) error.message = await withFunctionAdvice(error.message);
 			showInvisibleIn(error);
 		}
 		throw error;
@@ -49,19 +49,19 @@ function showInvisibleIn(error: Error): void {
 	error.message = showInvisible(error.message);
 }
 
-async function parsedTemplate(config: TemplateConfig, world: RenderingWorld): Promise<Template> {
+async function parsedTemplate(config: TemplateConfig, deps: RenderingDependencies): Promise<Template> {
 	if (config.forEach !== undefined) await preloadFunctions(`${config.forEach} ${config.destination}`);
-	const renderer = await loadRenderer(config, world);
-	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach, world.log);
+	const renderer = await loadRenderer(config, deps);
+	if (config.forEach !== undefined) return forEachTemplate(renderer, config, config.forEach, deps.log);
 	const { name, text, recorder, render } = renderer;
 	return { name, text, execute: (lookup, pacer) => recorder.render(lookup, () => render(null, pacer)) };
 }
 
-async function loadRenderer(config: TemplateConfig, world: RenderingWorld): Promise<Renderer> {
-	const { name, text } = readSource(config, world.compat);
-	if (config.engine === "go") return loadGoTemplate(name, text, config, world);
+async function loadRenderer(config: TemplateConfig, deps: RenderingDependencies): Promise<Renderer> {
+	const { name, text } = readSource(config, deps.compat);
+	if (config.engine === "go") return loadGoTemplate(name, text, config, deps);
 	const { loadHandlebarsTemplate } = await import("../handlebars/index.ts");
-	return loadHandlebarsTemplate(name, text, config, world);
+	return loadHandlebarsTemplate(name, text, config, deps);
 }
 
 function readSource(config: TemplateConfig, compat: boolean): { readonly name: string; readonly text: string } {

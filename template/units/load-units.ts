@@ -1,6 +1,6 @@
 import { errorCode } from "../../lib/errors.ts";
 import type { RuntimeConfig, TemplateConfig } from "../config/index.ts";
-import type { RenderingWorld } from "../render/recorder.ts";
+import type { RenderingDependencies } from "../render/recorder.ts";
 import { type Replaceable, replaceableTemplate } from "../render/replaceable.ts";
 import type { Template } from "../runner/index.ts";
 import { loadTemplate } from "./load-template.ts";
@@ -20,14 +20,14 @@ export interface LoadedUnits {
  */
 export async function loadUnits(
 	config: RuntimeConfig,
-	world: RenderingWorld,
+	deps: RenderingDependencies,
 	{ strict, reloads }: { readonly strict: boolean; readonly reloads: boolean },
 ): Promise<LoadedUnits> {
 	const units: Unit[] = [];
 	const replaceable: Replaceable[] = [];
 
 	async function member(template: TemplateConfig): Promise<Member> {
-		const loaded = await loadTemplate(template, world).catch((error: unknown) => {
+		const loaded = await loadTemplate(template, deps).catch((error: unknown) => {
 			// consul-template parses a template when it executes it, so `error_fatal` also applies to its syntax.
 			const isTolerated = config.compat && template.errorFatal === false && errorCode(error) === "TEMPLATE_PARSE";
 			if (strict && !isTolerated) throw error;

@@ -40,7 +40,7 @@ export interface Unit {
 }
 
 /** The environment of units. */
-export interface UnitWorld {
+export interface UnitDependencies {
 	readonly log: Logger;
 	/** Returns the variables of a command, which include the agent's address and credentials. */
 	readonly variablesFor: (filter: EnvironmentFilter) => Readonly<Record<string, string>>;
@@ -64,7 +64,7 @@ export interface UnitWorld {
 }
 
 /** Returns the unit in the form that the runner needs. */
-export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
+export function runnerTemplate(given: Unit, deps: UnitDependencies): RunnerTemplate {
 	const secretFiles = new SecretFiles(given.members.map(({ template }) => template));
 	const unit = {
 		...given,
@@ -76,7 +76,7 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 	const template = several ? bundle(unit) : (unit.members[0] as Member).template;
 	const place = unit.group === undefined ? (unit.members[0]?.config.destination ?? "") : `group "${unit.group}"`;
 	const owners = unit.members.map(({ config }) => (config.prune ? createOwnership(config.destination) : undefined));
-	const variables = () => world.variablesFor(actions.commandEnvironment);
+	const variables = () => deps.variablesFor(actions.commandEnvironment);
 	const fileCache: FileCache = new Map();
 	let latest: { readonly publication: Publication; readonly files: readonly string[] } | undefined;
 
@@ -99,7 +99,7 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 		try {
 			await checkLimits(candidate, settings.limits, variables());
 		} catch (error) {
-			if (isSecret !== true) reportRefused(file, text, world.log);
+			if (isSecret !== true) reportRefused(file, text, deps.log);
 			throw error;
 		}
 	}
@@ -112,13 +112,13 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 				cause: error,
 			});
 		});
-		if (!capture) world.log.info(`ran command: ${shownCommand(action)}`);
+		if (!capture) deps.log.info(`ran command: ${shownCommand(action)}`);
 	}
 
-	const runsCommands = !world.dry && !world.noCommands;
-	const { haproxy } = world;
-	const needsMark = command !== undefined && runsCommands && world.marksPending;
-	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => world.log.warn(message)) : undefined;
+	const runsCommands = !deps.dry && !deps.noCommands;
+	const { haproxy } = deps;
+	const needsMark = command !== undefined && runsCommands && deps.marksPending;
+	const mark = needsMark ? new PendingMark(markedPath(unit), (message) => deps.log.warn(message)) : undefined;
 
 	/** Returns for each destination how its new text compares with the file that HAProxy has loaded. */
 	async function compare(files: readonly BundledFile[]): Promise<ReadonlyMap<string, "foreign" | "same" | "other">> {
@@ -132,7 +132,7 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 	return {
 		template,
 		errorFatal: actions.errorFatal ?? false,
-		...(unit.group === undefined ? {} : { snapshot: world.snapshot }),
+		...(unit.group === undefined ? {} : { snapshot: deps.snapshot }),
 		wait,
 		...(actions.maxAgeMs === undefined ? {} : { aging: { maxAgeMs: actions.maxAgeMs, onStale: actions.onStale } }),
 		...(command === undefined || !runsCommands ? {} : { commandKey: JSON.stringify(command) }),
@@ -140,8 +140,8 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 			const files = filesOf(text);
 			const destinations = destinationsByMember(files, unit.members.length);
 			try {
-				if (!world.dry) for (const { destination } of files) await world.leftovers.remove(destination);
-				if (world.dry) return { changed: await show(files.map(published), destinations, owners, secretFiles, world) };
+				if (!deps.dry) for (const { destination } of files) await deps.leftovers.remove(destination);
+				if (deps.dry) return { changed: await show(files.map(published), destinations, owners, secretFiles, deps) };
 				const isPending = latest === undefined && mark?.exists() === true;
 				await claim(owners, destinations);
 				const loaded = await compare(files);
@@ -150,7 +150,7 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 					if (changing.some((file) => !file.isStream && loaded.get(file.destination) !== "same")) await mark?.set();
 				});
 				logRendered(
-					world.log,
+					deps.log,
 					publication.changed.map(({ destination }) => destination),
 				);
 				const secret = new Map(
@@ -159,11 +159,11 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 				for (const { destination, worldReadable } of publication.changed) {
 					const member = secret.get(destination);
 					const isOpen = member !== undefined && worldReadable && unit.members[member]?.config.mode === undefined;
-					if (isOpen && world.warnsOfOpenSecrets) secretFiles.warnOnce(member, destination, world.log);
+					if (isOpen && deps.warnsOfOpenSecrets) secretFiles.warnOnce(member, destination, deps.log);
 				}
 				const pruned = await prune(owners, destinations);
 				if (pruned.length > 0) await mark?.set();
-				for (const path of pruned) world.log.info(`removed ${path}`);
+				for (const path of pruned) deps.log.info(`removed ${path}`);
 				latest = { publication, files: files.map(({ destination }) => destination) };
 				const others = publication.changed.filter(({ destination }) => loaded.get(destination) !== "same");
 				// The file may have been written by a program that was killed before it ran the command.
@@ -204,11 +204,11 @@ export function runnerTemplate(given: Unit, world: UnitWorld): RunnerTemplate {
 						const { changed } = publication;
 						await publication.rollBack();
 						latest = undefined;
-						world.log.warn(`${place}: restored the old ${changed.length === 1 ? "file" : "files"}`);
+						deps.log.warn(`${place}: restored the old ${changed.length === 1 ? "file" : "files"}`);
 						if (!reloads) return;
 
 						// Without a previous file, the command does not have to run again.
-						if (changed.some(({ former }) => former !== undefined)) {
+						if (changed.some(({ previous }) => previous !== undefined)) {
 							await run("after restoring the old file: ", command, actions.commandTimeoutMs);
 						}
 						await haproxy?.files.loaded(files, true);
@@ -309,12 +309,12 @@ async function show(
 	destinations: Destinations,
 	owners: readonly (Ownership | undefined)[],
 	secretFiles: SecretFiles,
-	world: UnitWorld,
+	deps: UnitDependencies,
 ): Promise<boolean> {
 	let changed = false;
 	const diff = async (path: string, text: string | undefined, isSecret: boolean) => {
 		const name = path || "(no destination)";
-		if (!isSecret || world.showsSecrets) return unifiedDiff(name, await currentText(path), text);
+		if (!isSecret || deps.showsSecrets) return unifiedDiff(name, await currentText(path), text);
 		// The old file has secrets that this process does not know, so no line can be shown.
 		return `--- ${name}\n+++ ${text === undefined ? "/dev/null" : name}\n[redacted] The file uses secrets; -show-secrets prints its changes.\n`;
 	};
@@ -322,13 +322,13 @@ async function show(
 		if (!(await differs(settings, bytesOfText(text)))) continue;
 		changed = true;
 		const { destination } = settings;
-		if (world.diff) world.print(await diff(destination, text, isSecret));
-		else world.print(`> ${destination}\n${text}`);
+		if (deps.diff) deps.print(await diff(destination, text, isSecret));
+		else deps.print(`> ${destination}\n${text}`);
 	}
 	for (const [member, owner] of owners.entries()) {
 		for (const path of (await owner?.surplus(destinations[member] ?? [])) ?? []) {
 			changed = true;
-			world.print(world.diff ? await diff(path, undefined, secretFiles.has(member)) : `> ${path} is removed\n`);
+			deps.print(deps.diff ? await diff(path, undefined, secretFiles.has(member)) : `> ${path} is removed\n`);
 		}
 	}
 	return changed;
@@ -340,9 +340,9 @@ async function currentText(path: string): Promise<string | undefined> {
 }
 
 /** Logs a refused change, but only if everyone can read the file, because other people can read the log. */
-function reportRefused({ destination, former, worldReadable }: PreparedFile, text: string, log: Logger): void {
+function reportRefused({ destination, previous, worldReadable }: PreparedFile, text: string, log: Logger): void {
 	if (!worldReadable) return;
-	const before = former === undefined ? undefined : textOfBytes(former);
+	const before = previous === undefined ? undefined : textOfBytes(previous);
 	log.warn(`${destination}: the refused change:`);
 	for (const line of changeExcerpt(destination, before, text, excerptLines).split("\n")) log.warn(`  ${line}`);
 }

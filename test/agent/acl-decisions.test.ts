@@ -1,13 +1,13 @@
 import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import {
-	compileRights,
+	compilePermissions,
 	explainNeed,
 	type Need,
 	nodeIdentityRules,
+	type Permissions,
 	type Policy,
 	parsePolicy,
-	type Rights,
 	ruleText,
 	serviceIdentityRules,
 	smallestPolicy,
@@ -39,7 +39,7 @@ interface Judge {
 	/** Returns the policy's ID; undefined if Consul refuses the rules. */
 	addPolicy(rules: string): Promise<string | undefined>;
 	/** Returns the secret of a new token. */
-	addToken(rights: object): Promise<string>;
+	addToken(permissions: object): Promise<string>;
 	allows(token: string, questions: readonly Question[]): Promise<readonly boolean[]>;
 	stop(): Promise<void>;
 }
@@ -72,7 +72,7 @@ async function startJudge(host: string, defaultPolicy: "allow" | "deny"): Promis
 			const response = await send("PUT", "/v1/acl/policy", { Name: `policy-${++number}`, Rules: rules });
 			return response.ok ? ((await response.json()) as { readonly ID: string }).ID : undefined;
 		},
-		addToken: async (rights) => (await created("/v1/acl/token", rights))["SecretID"] ?? "",
+		addToken: async (permissions) => (await created("/v1/acl/token", permissions))["SecretID"] ?? "",
 		async allows(token, questions) {
 			const response = await send("POST", "/v1/internal/acl/authorize", questions, token);
 			if (!response.ok) throw new Error(await response.text());
@@ -115,8 +115,8 @@ describe("decisions of the real Consul", () => {
 			async (texts, defaultPolicy, needs) => {
 				const judge = judgeOf(defaultPolicy);
 				const policies = texts.map((text) => parsePolicy(text, ""));
-				const rights = compileRights(policies, defaultPolicy);
-				const explained = needs.map((need) => ({ need, ...explainNeed(rights, need) }));
+				const permissions = compilePermissions(policies, defaultPolicy);
+				const explained = needs.map((need) => ({ need, ...explainNeed(permissions, need) }));
 				const linked = await Promise.all(texts.map(async (text) => ({ ID: await judge.addPolicy(text) })));
 				const token = await judge.addToken({ Policies: linked });
 				expect(await judge.allows(token, needs.map(questionOf))).toEqual(explained.map(({ allowed }) => allowed));
@@ -144,21 +144,31 @@ describe("decisions of the real Consul", () => {
 			}
 			expect(policy !== undefined, text).toBe(id !== undefined);
 			if (policy === undefined) continue;
-			await compareAll(judge, await judge.addToken({ Policies: [{ ID: id }] }), compileRights([policy], "deny"), text);
+			await compareAll(
+				judge,
+				await judge.addToken({ Policies: [{ ID: id }] }),
+				compilePermissions([policy], "deny"),
+				text,
+			);
 		}
 	});
 
 	it("are the same for identities", async () => {
 		const judge = judgeOf("deny");
 		const service = await judge.addToken({ ServiceIdentities: [{ ServiceName: "a" }] });
-		await compareAll(judge, service, compileRights([parsePolicy(serviceIdentityRules("a"), "")], "deny"), "service");
+		await compareAll(
+			judge,
+			service,
+			compilePermissions([parsePolicy(serviceIdentityRules("a"), "")], "deny"),
+			"service",
+		);
 		const node = await judge.addToken({ NodeIdentities: [{ NodeName: "a", Datacenter: "dc1" }] });
-		await compareAll(judge, node, compileRights([parsePolicy(nodeIdentityRules("a"), "")], "deny"), "node");
+		await compareAll(judge, node, compilePermissions([parsePolicy(nodeIdentityRules("a"), "")], "deny"), "node");
 	});
 });
 
 /** Compares the decisions for every resource, with the names in `spellings`. */
-async function compareAll(judge: Judge, token: string, rights: Rights, what: string): Promise<void> {
+async function compareAll(judge: Judge, token: string, rights: Permissions, what: string): Promise<void> {
 	const names = ["a", "b", "ab", "policy", "a-sidecar-proxy"];
 	const permissions = ["key", "service", "node", "acl", "operator"] as const;
 	const needs = permissions.flatMap((resource) =>

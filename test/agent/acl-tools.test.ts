@@ -11,8 +11,8 @@ import { type Background, background, eventually, outcome, whileRunning } from "
 
 const host = newHost();
 const management = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
-const folder = mkdtempSync(join(tmpdir(), "disco-acl-tools-"));
-const tokenFile = join(folder, "token");
+const dir = mkdtempSync(join(tmpdir(), "disco-acl-tools-"));
+const tokenFile = join(dir, "token");
 const secrets = [management];
 const programs: Background[] = [];
 let agent: DevAgent;
@@ -35,7 +35,7 @@ afterEach(async () => {
 afterAll(async () => {
 	admin?.close();
 	await agent?.stop();
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 });
 
 async function createToken(...templates: readonly string[]): Promise<AclToken> {
@@ -67,7 +67,7 @@ async function runWith(templates: readonly string[], program: string, ...args: r
 const count = (text: string, part: string) => text.split(part).length - 1;
 
 test("disco-registrator reports a missing right once, works when it is granted, and follows its token file", async () => {
-	const services = mkdtempSync(join(folder, "services-"));
+	const services = mkdtempSync(join(dir, "services-"));
 	const write = (name: string) =>
 		writeFileSync(join(services, `${name}.json`), JSON.stringify({ network_mode: "host", expose: [5000] }));
 	write("api");
@@ -95,7 +95,7 @@ const everything = `{{ range service "web" }}{{ .Address }}{{ end }} {{ key "app
 {{- with node }} {{ .Node.Node }}{{ end }}{{ range nodes }} {{ .Node }}{{ end }}{{ range services }} {{ .Name }}{{ end }}`;
 
 test("disco-template needs disco/template, reports a missing right once, and works when it is granted", async () => {
-	const [source, destination] = [join(folder, "a.ctmpl"), join(folder, "a")];
+	const [source, destination] = [join(dir, "a.ctmpl"), join(dir, "a")];
 	writeFileSync(source, everything);
 	const token = await createToken("builtin/dns");
 	writeFileSync(tokenFile, token.SecretID);
@@ -109,7 +109,7 @@ test("disco-template needs disco/template, reports a missing right once, and wor
 });
 
 test("disco-template explains an empty list", async () => {
-	const source = join(folder, "b.ctmpl");
+	const source = join(dir, "b.ctmpl");
 	writeFileSync(source, `[{{ range service "web" }}{{ .Address }}{{ end }}]`);
 	const { stderr } = await runWith(
 		["disco/metrics"],

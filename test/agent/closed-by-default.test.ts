@@ -1,40 +1,40 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { testAuthority } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-authority.ts";
 import { newHost } from "../support/addresses.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
-import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
-const folder = temporaryFolder();
-const authorities = join(folder, "authorities");
+const dir = temporaryDir();
+const caCerts = join(dir, "authorities");
 let agent: TestAgent;
 
 function file(name: string, text: string): string {
-	const path = join(folder, name);
+	const path = join(dir, name);
 	writeFileSync(path, text, { mode: 0o600 });
 	return path;
 }
 
-const authority = testAuthority("ours");
-const pair = authority.issue(["localhost"]);
+const ca = testCa("ours");
+const pair = ca.issue(["localhost"]);
 const settings = `
 	ports { https = 8501 }
 	tls { https {
-		ca_path = "${authorities}" cert_file = "${file("cert.pem", pair.cert)}" key_file = "${file("key.pem", pair.key)}" verify_incoming = true
+		ca_path = "${caCerts}" cert_file = "${file("cert.pem", pair.cert)}" key_file = "${file("key.pem", pair.key)}" verify_incoming = true
 	} }
 	acl { enabled = true default_policy = "deny" tokens { initial_management = "root" default = "root" } }`;
 
 beforeAll(async () => {
-	mkdirSync(authorities);
-	file("authorities/ca.pem", authority.cert);
+	mkdirSync(caCerts);
+	file("authorities/ca.pem", ca.cert);
 	agent = await startAgent(newHost(), { args: ["-hcl", settings] });
 	await eventually("the first token", () => agent.client.kv.put("app/color", "first"));
 });
 
 afterAll(async () => {
 	await agent.kill("SIGKILL");
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });
 
 /** Starts a program whose debugger would have an address of its own. */
@@ -88,7 +88,7 @@ it("disco-registrator closes a debugger that a signal opened while Node was star
 		"early.cjs",
 		'process.kill(process.pid, "SIGUSR1"); while (require("node:inspector").url() === undefined);',
 	);
-	const services = join(folder, "services");
+	const services = join(dir, "services");
 	mkdirSync(services);
 	const declare = (name: string) =>
 		file(`services/${name}.json`, JSON.stringify({ image: name, network_mode: "host", expose: [80] }));
@@ -111,11 +111,11 @@ it("a debugger that the user asked for stays open", async () => {
 });
 
 it("an empty ca_path is refused at a reload and at the start", async () => {
-	const path = join(authorities, "ca.pem");
+	const path = join(caCerts, "ca.pem");
 	const text = readFileSync(path);
 	rmSync(path);
 	onTestFinished(() => writeFileSync(path, text));
-	const refusal = `ca_path ${authorities} has no certificate`;
+	const refusal = `ca_path ${caCerts} has no certificate`;
 	await expect(agent.client.agent.reload()).rejects.toThrow(refusal);
 	const host = newHost();
 	const second = await outcome(process.execPath, [

@@ -4,28 +4,28 @@ import { createSecureServer, type ServerHttp2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { testAuthority } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-authority.ts";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { type Background, background, outcome, succeed, whileRunning } from "../support/programs.ts";
-import { program, temporaryFolder } from "./support.ts";
+import { program, temporaryDir } from "./support.ts";
 
-const folder = temporaryFolder();
+const dir = temporaryDir();
 const running: Background[] = [];
 afterAll(async () => {
 	await Promise.all(running.map((each) => each.stop("SIGKILL")));
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });
 
 function start(file: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): Background {
-	const started = background(process.execPath, [resolve(`dist/${file}.js`), ...args], { env, cwd: folder });
+	const started = background(process.execPath, [resolve(`dist/${file}.js`), ...args], { env, cwd: dir });
 	running.push(started);
 	return started;
 }
 
 describe("an intermediate authority in SSL_CERT_FILE", () => {
-	const company = testAuthority("company", testAuthority("root"));
-	const env = { SSL_CERT_FILE: join(folder, "company.pem"), NODE_EXTRA_CA_CERTS: "" };
+	const company = testCa("company", testCa("root"));
+	const env = { SSL_CERT_FILE: join(dir, "company.pem"), NODE_EXTRA_CA_CERTS: "" };
 	/** The requests that have arrived, which proves that their client has accepted the certificate. */
 	const seen: string[] = [];
 	const server = createSecureServer({ ...company.issue(["localhost"]), allowHTTP1: true }, (request, response) => {
@@ -58,7 +58,7 @@ describe("an intermediate authority in SSL_CERT_FILE", () => {
 			watches: [{ type: "nodes", handler_type: "http", http_handler_config: { path: `${url}/watch` } }],
 			ui_config: { enabled: true, metrics_provider: "prometheus", metrics_proxy: { base_url: url } },
 		};
-		writeFileSync(join(folder, "clients.json"), JSON.stringify(config));
+		writeFileSync(join(dir, "clients.json"), JSON.stringify(config));
 		const args = ["agent", "-dev", `-bind=${host}`, `-client=${host}`, "-config-file=clients.json"];
 		const agent = start("disco", args, { ...env, DISCO_TELEMETRY: url });
 		const api = (path: string, init?: RequestInit) => fetch(`http://${host}:8500/v1/${path}`, init);
@@ -96,7 +96,7 @@ describe("an intermediate authority in SSL_CERT_FILE", () => {
 		["disco-template", ["-template=in.ctmpl:out"], "/v1/kv/template"],
 		["disco-env", ["-prefix=env", "sleep", "600"], "/v1/kv/env"],
 	])("is trusted by %s", async (file, args, part) => {
-		writeFileSync(join(folder, "in.ctmpl"), '{{ key "template" }}');
+		writeFileSync(join(dir, "in.ctmpl"), '{{ key "template" }}');
 		const client = start(file, args, { ...env, CONSUL_HTTP_ADDR: `https://${address}` });
 		await asks(client, part);
 		await client.stop();
@@ -116,7 +116,7 @@ describe("disco tls cert create", () => {
 		["Consul", consulProgram(), ["tls", "ca", "create"]],
 		["OpenSSL", "openssl", [...openssl.split(" "), "-addext", "keyUsage=critical,keyCertSign"]],
 	])("signs with an authority of %s, and two agents accept the result", async (name, creator, args) => {
-		const cwd = join(folder, name);
+		const cwd = join(dir, name);
 		mkdirSync(cwd);
 		await succeed(creator, args, { cwd });
 		await succeed(process.execPath, [program, "tls", "cert", "create", "-server"], { cwd });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
-import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 /** A shell would create the file `ran` if it evaluated this key. */
 const awkward = "app/a b:c;$(touch ran)`touch ran`'*";
@@ -21,18 +21,18 @@ globalThis.setTimeout = (callback, ms = 0, ...rest) => real(callback, ms * 60, .
 
 /** Creates a folder with `disco` for the PATH and the completion of one shell, under the name by which this shell finds it. */
 async function prepared(shell: string, name: string) {
-	const folder = temporaryFolder();
-	writeFileSync(join(folder, "slow.cjs"), slowTimers);
-	writeFileSync(join(folder, "disco"), `#!/bin/sh\nexec ${process.execPath} -r ${folder}/slow.cjs ${program} "$@"\n`);
-	chmodSync(join(folder, "disco"), 0o755);
-	writeFileSync(join(folder, name), await succeed(process.execPath, [program, "completion", shell]));
+	const dir = temporaryDir();
+	writeFileSync(join(dir, "slow.cjs"), slowTimers);
+	writeFileSync(join(dir, "disco"), `#!/bin/sh\nexec ${process.execPath} -r ${dir}/slow.cjs ${program} "$@"\n`);
+	chmodSync(join(dir, "disco"), 0o755);
+	writeFileSync(join(dir, name), await succeed(process.execPath, [program, "completion", shell]));
 	const env = {
-		PATH: `${folder}:${process.env["PATH"]}`,
-		HOME: folder,
-		XDG_CONFIG_HOME: folder,
+		PATH: `${dir}:${process.env["PATH"]}`,
+		HOME: dir,
+		XDG_CONFIG_HOME: dir,
 		CONSUL_HTTP_ADDR: agent.httpAddress,
 	};
-	return { folder, run: (script: string, by = shell) => succeed(by, ["-c", script], { env, cwd: folder }) };
+	return { dir, run: (script: string, by = shell) => succeed(by, ["-c", script], { env, cwd: dir }) };
 }
 
 describe("completion", () => {
@@ -56,7 +56,7 @@ describe("completion", () => {
 		["zsh", "_disco", "-f", "fpath=($PWD $fpath); autoload -Uz compinit; compinit -u -D"],
 		["zsh", "_disco", "-f", "autoload -Uz compinit; compinit -u -D; source ./_disco"],
 	])("%s, %s %s after %s", async (shell, name, option, start) => {
-		const { folder, run } = await prepared(shell, name);
+		const { dir, run } = await prepared(shell, name);
 		const script = `
 zmodload zsh/zpty
 zpty -b terminal "${shell} ${option} -i"
@@ -71,7 +71,7 @@ zpty -n -w terminal $'disco kv ge\\tap\\ta\\\\ b:\\t; echo EN""DED\\n'
 read_until ENDED
 zpty -d terminal`;
 		expect(await run(script, "zsh")).toContain("the value");
-		expect(existsSync(join(folder, "ran"))).toBe(false);
+		expect(existsSync(join(dir, "ran"))).toBe(false);
 	});
 
 	it("gives no names to the script of 0.2.0, which would evaluate them", async () => {

@@ -11,17 +11,17 @@ import { background, eventually } from "../support/programs.ts";
 const host = newHost();
 
 it("the built registrator follows the files of a Compose project, and keeps its services while one is broken", async () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-compose-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
+	const dir = mkdtempSync(join(tmpdir(), "disco-compose-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
 	const write = (name: string, text: string) => {
-		writeFileSync(join(folder, "new"), text);
-		renameSync(join(folder, "new"), join(folder, name));
+		writeFileSync(join(dir, "new"), text);
+		renameSync(join(dir, "new"), join(dir, name));
 	};
 	const service = "services:\n  api:\n    image: api\n    ports: ['${PORT:-8001}:80']\n";
 	write("compose.yaml", service);
 	const agent = await startDevAgent(discoWords, host);
 	onTestFinished(() => agent.stop());
-	const words = ["-ip", host, "-source", `compose=${join(folder, "compose.yaml")}`, `consul://${host}:8500`];
+	const words = ["-ip", host, "-source", `compose=${join(dir, "compose.yaml")}`, `consul://${host}:8500`];
 	const registrator = background(process.execPath, ["dist/disco-registrator.js", ...words]);
 	onTestFinished(async () => void (await registrator.stop()));
 	const ports = async () => (await agent.client.catalog.service("api")).value.map(({ ServicePort }) => ServicePort);

@@ -5,19 +5,19 @@ import { expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { longIt } from "../support/long.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, startAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, temporaryDir } from "./support.ts";
 
 const network = newNetwork();
 
 const host = `${network}.41`;
 
 it("reloads changed configuration files, keeps the old configuration if the new one is invalid, and writes a PID file", async () => {
-	const folder = temporaryFolder();
-	const files = join(folder, "config");
+	const dir = temporaryDir();
+	const files = join(dir, "config");
 	mkdirSync(files);
 	const write = (text: string) => writeFileSync(join(files, "services.hcl"), text);
 	write('service { name = "first" }');
-	const pidFile = join(folder, "disco.pid");
+	const pidFile = join(dir, "disco.pid");
 	const agent = await startAgent(host, {
 		args: [`-config-dir=${files}`, "-auto-reload-config", `-pid-file=${pidFile}`],
 	});
@@ -42,7 +42,7 @@ it("reloads changed configuration files, keeps the old configuration if the new 
 longIt(
 	"reloads a large configuration, names a mistake in it, and ends with the newest one if reloads overlap",
 	async () => {
-		const file = join(temporaryFolder(), "services.hcl");
+		const file = join(temporaryDir(), "services.hcl");
 		const write = (count: number, tag: string, more = "") => {
 			const service = (at: number) => `services { name = "s${at}", tags = ["${tag}"], check { ttl = "1h" } }\n`;
 			writeFileSync(file, Array.from({ length: count }, (_, at) => service(at)).join("") + more);
@@ -73,13 +73,13 @@ longIt(
 );
 
 it("writes its log to syslog, with priorities", async () => {
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	// Replaces the system's `logger`, and keeps its input.
-	const got = join(folder, "got");
-	writeFileSync(join(folder, "logger"), `#!/bin/sh\nexec cat > ${got}\n`);
-	chmodSync(join(folder, "logger"), 0o755);
+	const got = join(dir, "got");
+	writeFileSync(join(dir, "logger"), `#!/bin/sh\nexec cat > ${got}\n`);
+	chmodSync(join(dir, "logger"), 0o755);
 	const path = process.env["PATH"];
-	process.env["PATH"] = `${folder}:${path}`;
+	process.env["PATH"] = `${dir}:${path}`;
 	const agent = await startAgent(`${network}.42`, {
 		args: ["-syslog", "-hcl", 'syslog_facility = "DAEMON" log_level = "info"'],
 	}).finally(() => {
@@ -92,10 +92,10 @@ it("writes its log to syslog, with priorities", async () => {
 });
 
 it("disco debug writes an archive for troubleshooting", async () => {
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	const agent = await startAgent(`${network}.43`);
 	try {
-		const output = join(folder, "fault");
+		const output = join(dir, "fault");
 		const args = ["debug", "-duration=1s", "-interval=500ms", "-output", output, "-http-addr", agent.httpAddress];
 		expect(await outcome(process.execPath, [program, ...args])).toMatchObject({ exitCode: 0, stderr: "" });
 		const list = execFileSync("tar", ["-tzf", `${output}.tar.gz`], { encoding: "utf8" });

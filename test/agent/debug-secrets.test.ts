@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const host = newHost();
 const secret = "SECRET-7391";
@@ -30,7 +30,7 @@ const run = (args: readonly string[]) =>
 	outcome(process.execPath, [program, ...args], { env: { CONSUL_HTTP_ADDR: agent.httpAddress } });
 
 it("puts no password or token into the archive of disco debug", async () => {
-	const output = join(temporaryFolder(), "fault");
+	const output = join(temporaryDir(), "fault");
 	expect(await run(["debug", "-duration=2s", "-interval=1s", `-output=${output}`])).toMatchObject({ exitCode: 0 });
 	const archive = execFileSync("tar", ["-xzOf", `${output}.tar.gz`], { encoding: "utf8" });
 	expect(archive).toContain("SERVICE_CRITICAL");

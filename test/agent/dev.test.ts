@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { childrenOf } from "../support/balancer.ts";
 import { eventually } from "../support/programs.ts";
-import { start, type TestProgram, temporaryFolder } from "./support.ts";
+import { start, type TestProgram, temporaryDir } from "./support.ts";
 
 const host = newHost();
 
@@ -29,15 +29,15 @@ afterEach(() => {
 	running.clear();
 });
 
-function dev(folder: string, args: readonly string[] = []): TestProgram {
-	const program = start(["dev", `-bind=${host}`, ...args], { cwd: folder });
+function dev(dir: string, args: readonly string[] = []): TestProgram {
+	const program = start(["dev", `-bind=${host}`, ...args], { cwd: dir });
 	running.add(program);
 	return program;
 }
 
 async function status(): Promise<DevStatus> {
-	const answer = await fetch(`http://${host}:8500/v1/disco/dev`);
-	return (await answer.json()) as DevStatus;
+	const response = await fetch(`http://${host}:8500/v1/disco/dev`);
+	return (await response.json()) as DevStatus;
 }
 
 /** Returns HAProxy's answer for a host name, or the text of an error. */
@@ -65,12 +65,12 @@ async function addresses(name: string): Promise<readonly number[]> {
 }
 
 /** Returns the IDs of all processes that `disco dev` started: their command line or environment contains the folder or the address. */
-function processesOf(folder: string): readonly string[] {
+function processesOf(dir: string): readonly string[] {
 	return readdirSync("/proc")
 		.filter((pid) => /^\d+$/.test(pid) && Number(pid) !== process.pid)
 		.filter((pid) => {
 			const text = ["cmdline", "environ"].map((name) => readOr(`/proc/${pid}/${name}`)).join("\0");
-			return text.includes(folder) || text.includes(`HOST=${host}\0`) || text.includes(`HAPROXY_BIND=${host}`);
+			return text.includes(dir) || text.includes(`HOST=${host}\0`) || text.includes(`HAPROXY_BIND=${host}`);
 		});
 }
 
@@ -82,9 +82,9 @@ function readOr(path: string): string {
 	}
 }
 
-async function expectNothingLeft(folder: string): Promise<void> {
-	await eventually("no process is left", () => processesOf(folder).length === 0);
-	expect(existsSync(join(folder, ".disco"))).toBe(false);
+async function expectNothingLeft(dir: string): Promise<void> {
+	await eventually("no process is left", () => processesOf(dir).length === 0);
+	expect(existsSync(join(dir, ".disco"))).toBe(false);
 	for (const port of [8500, 8600, 8080]) {
 		const server = createServer().listen(port, host);
 		await once(server, "listening");
@@ -94,8 +94,8 @@ async function expectNothingLeft(folder: string): Promise<void> {
 
 describe("disco dev", () => {
 	it("serves requests, follows a killed instance, and leaves nothing behind", async () => {
-		const folder = temporaryFolder();
-		const program = dev(folder);
+		const dir = temporaryDir();
+		const program = dev(dir);
 		await eventually("both instances are served", async () => (await addresses("api.service.consul")).length === 2);
 		const { Instances, Proxy: proxy } = await eventually("HAProxy runs", async () => {
 			const now = await status();
@@ -133,7 +133,7 @@ describe("disco dev", () => {
 		const isMaster = (pid: string) =>
 			readOr(`/proc/${pid}/cmdline`).startsWith("haproxy\0-W") &&
 			childrenOf(program.child.pid).flatMap(childrenOf).includes(Number(pid));
-		process.kill(Number(await eventually("HAProxy's master", () => processesOf(folder).find(isMaster))), "SIGKILL");
+		process.kill(Number(await eventually("HAProxy's master", () => processesOf(dir).find(isMaster))), "SIGKILL");
 		await eventually("HAProxy ended", async () => program.output().includes("restarting in 0.5 s"));
 		await eventually("HAProxy is started again", async () => (await ask("api.localhost")).startsWith("Hello from"));
 		expect((await status()).Proxy).toMatchObject({ Running: true, Problem: "" });
@@ -150,14 +150,14 @@ describe("disco dev", () => {
 
 		program.child.kill("SIGINT");
 		expect(await program.ended).toBe(0);
-		await expectNothingLeft(folder);
+		await expectNothingLeft(dir);
 	});
 
 	it("runs the template of -template, and keeps the former file while HAProxy refuses the new one", async () => {
-		const folder = temporaryFolder();
+		const dir = temporaryDir();
 		const text = readFileSync("examples/haproxy/haproxy.ctmpl", "utf8");
-		writeFileSync(join(folder, "own.ctmpl"), `${text}{{ keyOrDefault "extra" "# my own" }}\n`);
-		const program = dev(folder, ["-template=own.ctmpl"]);
+		writeFileSync(join(dir, "own.ctmpl"), `${text}{{ keyOrDefault "extra" "# my own" }}\n`);
+		const program = dev(dir, ["-template=own.ctmpl"]);
 		await eventually("it is ready", () => program.output().includes("disco is ready"));
 		expect((await status()).Proxy.Config).toContain("# my own");
 		await fetch(`http://${host}:8500/v1/kv/extra`, { method: "PUT", body: "nonsense" });
@@ -169,21 +169,21 @@ describe("disco dev", () => {
 		await eventually("no problem", async () => (await status()).Proxy.Problem === "");
 		program.child.kill("SIGTERM");
 		expect(await program.ended).toBe(0);
-		await expectNothingLeft(folder);
+		await expectNothingLeft(dir);
 	});
 
 	it("leaves nothing behind when it is killed", async () => {
-		const folder = temporaryFolder();
-		const program = dev(folder, ["-folder=made/for-it"]);
+		const dir = temporaryDir();
+		const program = dev(dir, ["-folder=made/for-it"]);
 		await eventually("HAProxy runs", async () => (await status()).Proxy.Running);
 		program.child.kill("SIGKILL");
 		await program.ended;
-		await expectNothingLeft(folder);
-		await eventually("the folders are removed, too", () => readdirSync(folder).length === 0);
+		await expectNothingLeft(dir);
+		await eventually("the folders are removed, too", () => readdirSync(dir).length === 0);
 	});
 
 	it("finds HAProxy outside of the PATH, and its URL answers when it is printed", async () => {
-		const program = start(["dev", `-bind=${host}`], { cwd: temporaryFolder(), inside: ["env", "PATH=/nonexistent"] });
+		const program = start(["dev", `-bind=${host}`], { cwd: temporaryDir(), inside: ["env", "PATH=/nonexistent"] });
 		running.add(program);
 		const url = await eventually("the URL", () => /HAProxy +(http:\S+)/.exec(program.output())?.[1]);
 		expect(await (await fetch(url)).text()).toMatch(/^Hello from api-/);
@@ -193,8 +193,8 @@ describe("disco dev", () => {
 	});
 
 	it("shows the file when HAProxy is not installed", async () => {
-		const folder = temporaryFolder();
-		const program = dev(folder, ["-haproxy=/nonexistent/haproxy"]);
+		const dir = temporaryDir();
+		const program = dev(dir, ["-haproxy=/nonexistent/haproxy"]);
 		const { Proxy: proxy } = await eventually("the file is rendered", async () => {
 			const now = await status();
 			return now.Proxy.Config.includes("api-2") && now;
@@ -207,7 +207,7 @@ describe("disco dev", () => {
 		expect(program.output()).toContain("/nonexistent/haproxy is not installed");
 		program.child.kill("SIGTERM");
 		expect(await program.ended).toBe(0);
-		await expectNothingLeft(folder);
+		await expectNothingLeft(dir);
 	});
 
 	it.each([
@@ -217,8 +217,8 @@ describe("disco dev", () => {
 	])("reports in one line that the port of %s is in use, and starts nothing", async (_, port, option) => {
 		const busy = createServer().listen(port, host);
 		await once(busy, "listening");
-		const folder = temporaryFolder();
-		const program = dev(folder);
+		const dir = temporaryDir();
+		const program = dev(dir);
 		expect(await program.ended).toBe(1);
 		busy.close();
 		await once(busy, "close");
@@ -226,6 +226,6 @@ describe("disco dev", () => {
 		expect(lines).toHaveLength(1);
 		expect(lines[0]).toContain(`${host}:${port}`);
 		expect(lines[0]).toContain(option);
-		await expectNothingLeft(folder);
+		await expectNothingLeft(dir);
 	});
 });

@@ -4,7 +4,7 @@ import { eventually } from "../support/programs.ts";
 import { type Pair, startPair } from "./differential/agents.ts";
 import type { Comparer } from "./differential/compare.ts";
 import type { Step } from "./differential/dice.ts";
-import { compareAnswers, comparerOf, compareState, forget } from "./differential/sequence.ts";
+import { compareResponses, comparerOf, compareState, forget } from "./differential/sequence.ts";
 import type { WireReply } from "./differential/sides.ts";
 
 // Tests what ends a session, what happens to its locks, and how long they stay locked: the real Consul and disco get the same
@@ -33,7 +33,7 @@ describe("sessions and locks behave like those of the real Consul", () => {
 			...(body === undefined ? {} : { body: typeof body === "string" ? body : JSON.stringify(body) }),
 			...(gives === undefined ? {} : { gives }),
 		};
-		const { theirs, own, differences } = await compareAnswers(pair.sides, step, comparer);
+		const { theirs, own, differences } = await compareResponses(pair.sides, step, comparer);
 		expect(differences, `${method} ${path}: ${theirs.body} | ${own.body}`).toEqual([]);
 		if (method !== "GET") expect(await compareState(pair.sides, comparer, false), `${method} ${path}`).toBeUndefined();
 		return own;

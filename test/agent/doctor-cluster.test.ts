@@ -7,7 +7,7 @@ import { type AnnouncedTool, type Client, createClient, type RouteReport } from 
 import { ClusterAgent, startCluster, type TestCluster } from "../cluster/cluster.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
-import { program, startAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, temporaryDir } from "./support.ts";
 
 const network = newNetwork();
 
@@ -43,11 +43,11 @@ function insert(words: readonly string[], host: string): readonly string[] {
 
 describe("disco doctor in a cluster that loses its servers", () => {
 	const prefix = newNetwork();
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	let cluster: TestCluster;
 	beforeAll(async () => {
 		const args = ["-hcl", 'autopilot { server_stabilization_time = "0s" }'];
-		cluster = await startCluster(prefix, { folder, args, multiplier: 2 });
+		cluster = await startCluster(prefix, { dir, args, multiplier: 2 });
 	}, 60_000);
 	afterAll(() => cluster.close());
 
@@ -63,7 +63,7 @@ describe("disco doctor in a cluster that loses its servers", () => {
 
 	it("warns that a fourth server does not improve the cluster", async () => {
 		const join = [1, 2, 3].map((number) => `-retry-join=${prefix}.${number}`);
-		const fourth = new ClusterAgent("s4", `${prefix}.5`, ["-server", `-data-dir=${temporaryFolder()}`, ...join]);
+		const fourth = new ClusterAgent("s4", `${prefix}.5`, ["-server", `-data-dir=${temporaryDir()}`, ...join]);
 		fourth.start();
 		await finds(`${prefix}.1`, ["SERVERS_EVEN"]);
 		await outcome(process.execPath, [program, "leave", "-http-addr", `${fourth.host}:8500`]);
@@ -94,7 +94,7 @@ describe("disco doctor in a cluster that loses its servers", () => {
 			expect({ words, exitCode, stderr }).toMatchObject({ exitCode: 1, stderr: expect.stringContaining("peers.json") });
 		}
 		// Follow the advice exactly: create the file that it names with the content that it shows.
-		const path = join(folder, left.name, "raft/peers.json");
+		const path = join(dir, left.name, "raft/peers.json");
 		expect(advice).toContain(path);
 		const content = advice.split("\n").find((line) => line.trim().startsWith("[")) ?? "";
 		await left.end("SIGTERM");
@@ -111,7 +111,7 @@ describe("disco doctor finds", () => {
 		const agent = new ClusterAgent(
 			name,
 			host,
-			[`-data-dir=${temporaryFolder()}`, "-retry-interval=500ms", ...args],
+			[`-data-dir=${temporaryDir()}`, "-retry-interval=500ms", ...args],
 			inside,
 		);
 		agents.push(agent);
@@ -188,9 +188,9 @@ describe("disco doctor finds", () => {
 		startOne("s2", `${network}.52`, ["-server", `-retry-join=${network}.51`, `-client=${network}.53`]);
 		// Passes on the second server's answers with the time of a machine whose clock is a minute late.
 		const late = createServer((request, response) => {
-			fetch(`http://${network}.53:8500${request.url}`).then(async (answer) => {
+			fetch(`http://${network}.53:8500${request.url}`).then(async (reply) => {
 				const date = new Date(Date.now() - 60_000).toUTCString();
-				response.writeHead(answer.status, { Date: date }).end(Buffer.from(await answer.arrayBuffer()));
+				response.writeHead(reply.status, { Date: date }).end(Buffer.from(await reply.arrayBuffer()));
 			}, response.destroy);
 		}).listen(8500, `${network}.52`);
 		await eventually("CLOCK_DIFFERS", async () => {
@@ -296,17 +296,17 @@ describe("the verdict", () => {
 	}, 180_000);
 
 	it("is unknown after a restart, gets the state of an idle tool again, and misses a registrator that was killed", async () => {
-		const [host, folder] = [`${network}.71`, temporaryFolder()];
-		let agent = await startAgent(host, { folder });
+		const [host, dir] = [`${network}.71`, temporaryDir()];
+		let agent = await startAgent(host, { dir });
 		const { httpAddress: address } = agent;
 		const balancer = await announcing(address, () => ({}));
-		const source = ["-ip", host, "-source", `dir=${temporaryFolder()}`];
+		const source = ["-ip", host, "-source", `dir=${temporaryDir()}`];
 		const registrator = background(process.execPath, ["dist/disco-registrator.js", ...source, `consul://${address}`]);
 		try {
 			await agent.client.agent.registerService(shop);
 			await eventually("both tools", async () => (await agent.client.consumers.tools()).length === 2);
 			await agent.kill("SIGKILL");
-			agent = await startAgent(host, { folder, httpPort: Number(address.split(":")[1]) });
+			agent = await startAgent(host, { dir, httpPort: Number(address.split(":")[1]) });
 			const first = await agent.client.status.verdict({ routes: true });
 			expect(first.Status).toBeOneOf(first.Balancers?.length === 0 ? ["unknown"] : ["unknown", "ok"]);
 			await expectCodes(agent.client, []);

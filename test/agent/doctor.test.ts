@@ -9,7 +9,7 @@ import { decode, encode } from "dns-packet";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome, whileRunning } from "../support/programs.ts";
-import { program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const network = newNetwork();
 
@@ -53,15 +53,15 @@ async function emptyResolver(): Promise<string> {
 
 /** Creates `NAME.pem` with the key `key.pem`, and returns the path of the certificate. */
 function certificate(name: string, days: number): string {
-	const folder = temporaryFolder();
-	const file = join(folder, `${name}.pem`);
+	const dir = temporaryDir();
+	const file = join(dir, `${name}.pem`);
 	execFileSync(
 		"openssl",
 		["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", String(days)].concat([
 			"-subj",
 			"/CN=doctor.test",
 			"-keyout",
-			join(folder, "key.pem"),
+			join(dir, "key.pem"),
 			"-out",
 			file,
 		]),
@@ -133,10 +133,10 @@ describe("disco doctor finds", () => {
 
 	it("CLOCK_DIFFERS", async () => {
 		const passedOn = await instead((request, response) => {
-			fetch(`http://${agent.httpAddress}${request.url}`).then(async (answer) => {
-				const body = Buffer.from(await answer.arrayBuffer());
+			fetch(`http://${agent.httpAddress}${request.url}`).then(async (reply) => {
+				const body = Buffer.from(await reply.arrayBuffer());
 				const late = new Date(Date.now() - 60_000).toUTCString();
-				response.writeHead(answer.status, { "Content-Type": "application/json", Date: late }).end(body);
+				response.writeHead(reply.status, { "Content-Type": "application/json", Date: late }).end(body);
 			}, response.destroy);
 		});
 		expect((await doctor(passedOn)).codes).toEqual(["CLOCK_DIFFERS"]);
@@ -144,7 +144,7 @@ describe("disco doctor finds", () => {
 
 	it("NO_LEADER", async () => {
 		const alone = start([
-			...["agent", "-data-dir", temporaryFolder(), `-bind=${network}.32`, `-client=${network}.32`, "-node=n2"],
+			...["agent", "-data-dir", temporaryDir(), `-bind=${network}.32`, `-client=${network}.32`, "-node=n2"],
 			...["-http-port=18500", "-dns-port=-1", "-log-level=warn"],
 		]);
 		try {
@@ -260,7 +260,7 @@ describe("disco doctor finds", () => {
 
 	it("DESCRIPTORS_FEW", async () => {
 		const few = await startAgent(`${network}.35`, {
-			folder: temporaryFolder(),
+			dir: temporaryDir(),
 			inside: ["prlimit", "--nofile=1000:1000"],
 		});
 		try {
@@ -271,17 +271,17 @@ describe("disco doctor finds", () => {
 	});
 
 	it("DISK_FULL", async () => {
-		const folder = temporaryFolder();
-		execFileSync("mount", ["-t", "tmpfs", "-o", "size=64m,mode=700", "tmpfs", folder]);
+		const dir = temporaryDir();
+		execFileSync("mount", ["-t", "tmpfs", "-o", "size=64m,mode=700", "tmpfs", dir]);
 		try {
-			const full = await startAgent(`${network}.37`, { folder });
+			const full = await startAgent(`${network}.37`, { dir });
 			try {
 				expect((await doctor(full.httpAddress)).codes).toEqual(["DISK_FULL"]);
 			} finally {
 				await full.kill("SIGKILL");
 			}
 		} finally {
-			execFileSync("umount", ["-l", folder]);
+			execFileSync("umount", ["-l", dir]);
 		}
 	});
 
@@ -313,14 +313,14 @@ describe("disco doctor finds", () => {
 	});
 
 	it("SCRIPTS_OPEN and FOLDER_OPEN", async () => {
-		const folder = temporaryFolder();
-		writeFileSync(join(folder, "config.json"), '{"enable_script_checks": true}');
+		const dir = temporaryDir();
+		writeFileSync(join(dir, "config.json"), '{"enable_script_checks": true}');
 		const open = await startAgent(`${network}.33`, {
-			folder,
-			args: ["-client=0.0.0.0", `-config-file=${join(folder, "config.json")}`],
+			dir,
+			args: ["-client=0.0.0.0", `-config-file=${join(dir, "config.json")}`],
 		});
 		try {
-			chmodSync(folder, 0o777);
+			chmodSync(dir, 0o777);
 			// A socket for all addresses uses the machine's first address for its answers.
 			const address = open.httpAddress.replace(open.host, "127.0.0.1");
 			// Whether API_OPEN is found depends on the addresses of this machine.

@@ -5,14 +5,14 @@ import { describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { freePort, program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { freePort, program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 /** Each agent has its own address, so that all can use the usual ports. */
 const prefix = newNetwork();
 
 /** Starts a client agent and resolves when its HTTP API answers. */
 async function startClientAgent(host: string, args: readonly string[]): Promise<TestAgent> {
-	const started = start(["agent", `-data-dir=${temporaryFolder()}`, `-bind=${host}`, `-client=${host}`, ...args]);
+	const started = start(["agent", `-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`, ...args]);
 	const httpAddress = `${host}:8500`;
 	const client = createClient({ address: httpAddress });
 	await eventually(`the agent at ${host}`, async () => (await client.agent.members()).length > 0);
@@ -45,7 +45,7 @@ describe("an agent whose port is in use ends with 1 and names the option", () =>
 		await once(stream, "listening");
 		const datagrams = createSocket("udp4").bind(port, host);
 		await once(datagrams, "listening");
-		const args = ["agent", `-data-dir=${temporaryFolder()}`, `-bind=${host}`, `-client=${host}`, ...mode];
+		const args = ["agent", `-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`, ...mode];
 		const { exitCode, stderr } = await outcome(process.execPath, [program, ...args, `${option}=${port}`]);
 		expect(exitCode).toBe(1);
 		expect(stderr).toContain(`${host}:${port}`);
@@ -63,7 +63,7 @@ it.each([
 	["SIGINT", [], 1],
 	["SIGINT", ["-hcl", "skip_leave_on_interrupt = false"], 0],
 ] as const)("a server ends on %s with %j with %i", async (signal, args, exitCode) => {
-	const agent = await startAgent(`${prefix}.2`, { folder: temporaryFolder(), args });
+	const agent = await startAgent(`${prefix}.2`, { dir: temporaryDir(), args });
 	agent.client.close();
 	agent.child.kill(signal);
 	expect(await agent.ended).toBe(exitCode);
@@ -90,13 +90,13 @@ it("-join continues to try until the other agent runs; members -wan and leave wo
 });
 
 it("an agent whose name is in use ends with 1 and says what to do", async () => {
-	const server = await startAgent(`${prefix}.5`, { folder: temporaryFolder() });
+	const server = await startAgent(`${prefix}.5`, { dir: temporaryDir() });
 	const join = `-retry-join=${prefix}.5`;
 	const first = await startClientAgent(`${prefix}.6`, ["-node=same", join]);
 	try {
 		await eventually("both are in one pool", async () => (await server.client.agent.members()).length === 2);
 		const host = `${prefix}.7`;
-		const args = [`-data-dir=${temporaryFolder()}`, `-bind=${host}`, `-client=${host}`, "-node=same", join];
+		const args = [`-data-dir=${temporaryDir()}`, `-bind=${host}`, `-client=${host}`, "-node=same", join];
 		const second = start(["agent", ...args]);
 		expect(await second.ended).toBe(1);
 		expect(second.output()).toContain("another agent has the name same");

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import { DiscoError } from "../../lib/errors.ts";
 import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { freePort, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { freePort, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const host = newHost();
 const kills = process.env["DISCO_EXPLORE"] === undefined ? 6 : 20;
@@ -42,11 +42,11 @@ async function writeUntilGone(agent: TestAgent, round: number, worker: number, k
 }
 
 it(`loses no acknowledged write when it is killed ${kills} times at random moments`, async () => {
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	const httpPort = await freePort(host);
 	const known: Acknowledged = { values: new Map(), services: new Set() };
 	for (let round = 0; round < kills; round++) {
-		const agent = await startAgent(host, { folder, httpPort });
+		const agent = await startAgent(host, { dir, httpPort });
 		for (const [key, value] of known.values) {
 			const kept = (await agent.client.kv.raw(key)).value?.toString() ?? "nothing";
 			// The write after the last acknowledged one may have been stored although it was not answered.

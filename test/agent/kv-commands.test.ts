@@ -4,13 +4,13 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { cleanKey } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const host = newHost();
 
 describe("disco kv", () => {
 	let agent: TestAgent;
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	beforeAll(async () => {
 		agent = await startAgent(host, { args: ["-hcl", 'kv_history { "kept/" = "20" }'] });
 	});
@@ -19,7 +19,7 @@ describe("disco kv", () => {
 	const kv = (args: readonly string[], env: Record<string, string> = {}) =>
 		outcome(process.execPath, [program, "kv", ...args], { env: { CONSUL_HTTP_ADDR: agent.httpAddress, ...env } });
 	const file = (name: string, content: string | Uint8Array): string => {
-		const path = join(folder, name);
+		const path = join(dir, name);
 		writeFileSync(path, content);
 		return `@${path}`;
 	};
@@ -93,7 +93,7 @@ describe("disco kv", () => {
 			[["-recurse", "-detailed"], []],
 			[["-recurse", "-base64"], ["-base64"]],
 		] as const) {
-			const path = join(folder, "binary");
+			const path = join(dir, "binary");
 			await outcome("sh", ["-c", `"$@" > ${path}`, "sh", process.execPath, program, "kv", "get", ...args, "binary/"], {
 				env: { CONSUL_HTTP_ADDR: agent.httpAddress },
 			});

@@ -5,12 +5,12 @@ import { RaftLog, type StateMachine } from "../../agent/raft/index.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
-import { start, temporaryFolder } from "./support.ts";
+import { start, temporaryDir } from "./support.ts";
 
 const host = newHost();
 const id = "b1a5c3d2-0000-4000-8000-000000000001";
-const folder = temporaryFolder();
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = temporaryDir();
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 /** A state machine of tomorrow: its snapshots have records of type 99. */
 const machine: StateMachine<undefined> = {
@@ -20,13 +20,13 @@ const machine: StateMachine<undefined> = {
 };
 
 /** Writes the data folder of a single server that a newer version has used. */
-async function writeData(dataFolder: string, snapshotAfterEntries: number): Promise<void> {
-	mkdirSync(dataFolder, { recursive: true });
-	writeFileSync(join(dataFolder, "node-id"), id);
+async function writeData(dataDir: string, snapshotAfterEntries: number): Promise<void> {
+	mkdirSync(dataDir, { recursive: true });
+	writeFileSync(join(dataDir, "node-id"), id);
 	const self = { id, address: `${host}:8300` };
 	const log = new RaftLog<undefined>({
 		...{ self, machine, snapshotAfterEntries, clock: nodeClock, disk: nodeDisk, random: nodeRandom },
-		folder: join(dataFolder, "raft"),
+		dir: join(dataDir, "raft"),
 		transport: { call: () => Promise.reject(new Error("there is no other server")) },
 		timings: {
 			heartbeatTimeoutMs: 50,
@@ -42,7 +42,7 @@ async function writeData(dataFolder: string, snapshotAfterEntries: number): Prom
 	await log.propose(Uint8Array.of(99));
 	if (snapshotAfterEntries === 1)
 		await eventually("a snapshot", () =>
-			readdirSync(join(dataFolder, "raft")).some((name) => /^snapshot-\d+$/.test(name)),
+			readdirSync(join(dataDir, "raft")).some((name) => /^snapshot-\d+$/.test(name)),
 		);
 	await log.close();
 }
@@ -53,16 +53,9 @@ it.each([
 ])(
 	"a server stops if a newer version wrote a %s that it does not know, and says what to do",
 	async (kind, after, what) => {
-		const dataFolder = join(folder, kind);
-		await writeData(dataFolder, after);
-		const agent = start([
-			"agent",
-			"-server",
-			"-bootstrap",
-			`-bind=${host}`,
-			`-client=${host}`,
-			`-data-dir=${dataFolder}`,
-		]);
+		const dataDir = join(dir, kind);
+		await writeData(dataDir, after);
+		const agent = start(["agent", "-server", "-bootstrap", `-bind=${host}`, `-client=${host}`, `-data-dir=${dataDir}`]);
 		expect(await agent.ended).toBe(1);
 		expect(agent.output()).toContain(`a newer version of disco wrote ${what}`);
 		expect(agent.output()).toContain("Install the newer version again, and start it with the same data directory");

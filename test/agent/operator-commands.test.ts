@@ -5,13 +5,13 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import packageJson from "../../package.json" with { type: "json" };
 import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const host = newHost();
 
 describe("commands of newer versions of Consul", () => {
 	let agent: TestAgent;
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	beforeAll(async () => {
 		agent = await startAgent(host);
 		await agent.client.kv.put("a/b", "läuft", { flags: 7 });
@@ -21,7 +21,7 @@ describe("commands of newer versions of Consul", () => {
 
 	const run = (args: readonly string[], env: Record<string, string> = {}) =>
 		outcome(process.execPath, [program, ...args], {
-			cwd: folder,
+			cwd: dir,
 			env: { CONSUL_HTTP_ADDR: agent.httpAddress, ...env },
 		});
 
@@ -29,7 +29,7 @@ describe("commands of newer versions of Consul", () => {
 		expect(await run(["snapshot", "save", "-append-filename=node,version,dc,status", "backup.snap"])).toMatchObject({
 			exitCode: 0,
 		});
-		const [file = ""] = readdirSync(folder).filter((name) => name.endsWith(".snap"));
+		const [file = ""] = readdirSync(dir).filter((name) => name.endsWith(".snap"));
 		expect(file).toBe("backup-1.14.4-dc1-n1-leader.snap");
 		const { stdout } = await run(["snapshot", "decode", file]);
 		const lines = stdout
@@ -75,7 +75,7 @@ describe("commands of newer versions of Consul", () => {
 		try {
 			const env = { CONSUL_HTTP_ADDR: `${consulHost}:${port}` };
 			await eventually("consul", async () => (await run(["kv", "put", "c/d", "text"], env)).exitCode === 0);
-			await outcome("consul", ["snapshot", "save", join(folder, "consul.snap")], { env });
+			await outcome("consul", ["snapshot", "save", join(dir, "consul.snap")], { env });
 			const { exitCode, stdout } = await run(["snapshot", "decode", "consul.snap"]);
 			expect(exitCode).toBe(0);
 			expect(stdout).toMatch(/^\{"Type":"KVS","Data":\{.*"Key":"c\/d".*"Value":"dGV4dA=="/m);

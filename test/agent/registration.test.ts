@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, start, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, start, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const network = newNetwork();
 
@@ -41,8 +41,8 @@ describe("an agent in memory", () => {
 		await once(service, "listening");
 		const { port } = service.address() as AddressInfo;
 		const body = `{"service":{"id":"api-1","name":"api","tags":["demo"],"address":"${host}","port":${port},"checks":{"name":"Health api","http":"http://${host}:${port}/api/health","interval":"1h"}}}`;
-		const answer = await fetch(`http://${agent.httpAddress}/v1/agent/service/register`, { method: "PUT", body });
-		expect([answer.status, await answer.text()]).toEqual([200, ""]);
+		const response = await fetch(`http://${agent.httpAddress}/v1/agent/service/register`, { method: "PUT", body });
+		expect([response.status, await response.text()]).toEqual([200, ""]);
 		// The first probe does not wait for the interval.
 		await eventually(
 			"the check passes",
@@ -78,14 +78,14 @@ describe("an agent in memory", () => {
 	});
 
 	it("refuses a data folder that another agent uses, and one without write permission", async () => {
-		const folder = temporaryFolder();
-		const holder = await startAgent(`${network}.13`, { folder });
+		const dir = temporaryDir();
+		const holder = await startAgent(`${network}.13`, { dir });
 		const second = start([
 			"agent",
 			"-server",
 			"-bootstrap",
 			"-data-dir",
-			folder,
+			dir,
 			`-bind=${network}.14`,
 			`-client=${network}.14`,
 		]);

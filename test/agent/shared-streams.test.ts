@@ -118,11 +118,11 @@ describe("shared event streams", () => {
 
 	it("end with an error when their token is deleted, and refuse it afterwards", async () => {
 		let isDeleted = false;
-		const rightsOf = () => {
+		const permissionsOf = () => {
 			if (isDeleted) throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
-			return { accessorId: "a", rights: allowAll };
+			return { accessorId: "a", permissions: allowAll };
 		};
-		const { base, port, store } = await agent({}, { rights: { rightsOf } as never });
+		const { base, port, store } = await agent({}, { permissions: { permissionsOf } as never });
 		await put(`${base}/v1/kv/a`, "1");
 		const clients = await many(4, `${base}/v1/kv/a?stream`);
 		await reached(clients, store.kvGet("a").index);

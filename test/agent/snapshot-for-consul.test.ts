@@ -27,7 +27,7 @@ interface Recorded {
 }
 
 describe("a snapshot that disco saves for Consul", () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-for-consul-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-for-consul-"));
 	let disco: DevAgent;
 	let consul: DevAgent;
 	const run = (...args: readonly string[]) =>
@@ -44,23 +44,23 @@ describe("a snapshot that disco saves for Consul", () => {
 	beforeAll(() => start());
 	afterAll(async () => {
 		await Promise.all([disco?.stop(), consul?.stop()]);
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	const restoreInConsul = async (file: string) => {
 		const headers = { "X-Consul-Token": management };
-		const answer = await fetch(`http://${consul.address}/v1/snapshot`, {
+		const response = await fetch(`http://${consul.address}/v1/snapshot`, {
 			method: "PUT",
 			headers,
 			body: readFileSync(file),
 		});
-		expect(answer.status).toBe(200);
+		expect(response.status).toBe(200);
 	};
 
 	it.each(["catalog", "keys"])("makes the real Consul answer as before (%s)", async (name) => {
-		const file = join(folder, `${name}.snap`);
+		const file = join(dir, `${name}.snap`);
 		// The command saves the present state next to the file that it restores.
-		const copy = join(folder, `recorded-${name}.snap`);
+		const copy = join(dir, `recorded-${name}.snap`);
 		copyFileSync(`${recorded}/${name}.snap`, copy);
 		await run("restore", copy);
 		expect(await run("save", "-format=consul", file)).toMatch(/^Saved: /);
@@ -69,11 +69,11 @@ describe("a snapshot that disco saves for Consul", () => {
 			readonly requests: readonly Recorded[];
 		};
 		for (const { path, status, index, body } of requests) {
-			const answer = await fetch(`http://${consul.address}${path}`);
-			const text = await answer.text();
-			expect(answer.status, path).toBe(status);
+			const response = await fetch(`http://${consul.address}${path}`);
+			const text = await response.text();
+			expect(response.status, path).toBe(status);
 			expect(text === "" ? "" : JSON.parse(text), path).toEqual(body ?? "");
-			if (index > 0) expect(Number(answer.headers.get("x-consul-index")), path).toBeGreaterThanOrEqual(index);
+			if (index > 0) expect(Number(response.headers.get("x-consul-index")), path).toBeGreaterThanOrEqual(index);
 		}
 	});
 
@@ -113,13 +113,13 @@ describe("a snapshot that disco saves for Consul", () => {
 			});
 		}
 		client.close();
-		const file = join(folder, "random.snap");
+		const file = join(dir, "random.snap");
 		await run("save", "-format=consul", file);
 		await restoreInConsul(file);
 		const answerOf = async (agent: DevAgent, path: string) => {
-			const answer = await fetch(`http://${agent.address}${path}`, { headers: { "X-Consul-Token": management } });
+			const response = await fetch(`http://${agent.address}${path}`, { headers: { "X-Consul-Token": management } });
 			const known = (field: string, value: unknown) => (meshFields.includes(field) ? undefined : value);
-			const body = JSON.parse(await answer.text(), known) as readonly object[] | object;
+			const body = JSON.parse(await response.text(), known) as readonly object[] | object;
 			// Tokens have no particular order.
 			return Array.isArray(body) ? body.map((each) => JSON.stringify(each)).sort() : body;
 		};

@@ -11,7 +11,7 @@ import { whileRunning } from "../support/programs.ts";
 /** The built program. */
 export const program = resolve("dist/disco.js");
 
-export function temporaryFolder(): string {
+export function temporaryDir(): string {
 	return mkdtempSync(join(tmpdir(), "disco-agent-test-"));
 }
 
@@ -72,11 +72,11 @@ export interface TestAgent extends TestProgram {
 	kill(signal: NodeJS.Signals): Promise<void>;
 }
 
-/** Starts an agent and waits for its API: with `folder` a server that stores its data there, otherwise one that stores it in memory. */
+/** Starts an agent and waits for its API: with `dir` a server that stores its data there, otherwise one that stores it in memory. */
 export async function startAgent(
 	host: string,
 	options: {
-		readonly folder?: string;
+		readonly dir?: string;
 		readonly httpPort?: number;
 		readonly args?: readonly string[];
 		readonly inside?: readonly string[];
@@ -84,7 +84,7 @@ export async function startAgent(
 ): Promise<TestAgent> {
 	const httpPort = options.httpPort ?? (await freePort(host));
 	const dnsPort = await freePort(host);
-	const mode = options.folder === undefined ? ["-dev"] : ["-server", "-bootstrap", "-data-dir", options.folder];
+	const mode = options.dir === undefined ? ["-dev"] : ["-server", "-bootstrap", "-data-dir", options.dir];
 	const words = [
 		"agent",
 		...mode,

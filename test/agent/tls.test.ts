@@ -6,24 +6,24 @@ import { expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
-import { freePort, program, startAgent, temporaryFolder } from "./support.ts";
+import { freePort, program, startAgent, temporaryDir } from "./support.ts";
 
 const network = newNetwork();
 
-const disco = (folder: string, ...args: string[]) => succeed(process.execPath, [program, ...args], { cwd: folder });
+const disco = (dir: string, ...args: string[]) => succeed(process.execPath, [program, ...args], { cwd: dir });
 
 /** Creates an authority, and certificates for the agent and the command line, with `disco tls`. */
-async function certificates(folder: string): Promise<void> {
-	await disco(folder, "tls", "ca", "create");
-	await disco(folder, "tls", "cert", "create", "-server");
-	await disco(folder, "tls", "cert", "create", "-cli");
+async function certificates(dir: string): Promise<void> {
+	await disco(dir, "tls", "ca", "create");
+	await disco(dir, "tls", "cert", "create", "-server");
+	await disco(dir, "tls", "cert", "create", "-cli");
 }
 
 it("serves HTTPS with the certificates of disco tls, verifies clients, and reads new files after SIGHUP", async () => {
 	const host = `${network}.61`;
-	const folder = temporaryFolder();
-	await certificates(folder);
-	const file = (name: string) => join(folder, name);
+	const dir = temporaryDir();
+	await certificates(dir);
+	const file = (name: string) => join(dir, name);
 	const port = await freePort(host);
 	const files = file("config");
 	mkdirSync(files);
@@ -77,7 +77,7 @@ it("serves HTTPS with the certificates of disco tls, verifies clients, and reads
 		});
 		const { index } = await client.kv.get("a");
 		const waiting = client.kv.get("a", { index, waitMs: 60_000 });
-		await disco(folder, "tls", "cert", "create", "-server");
+		await disco(dir, "tls", "cert", "create", "-server");
 		configure(1, false);
 		agent.child.kill("SIGHUP");
 		await eventually("the change", async () => (await ask(...named)).stdout === "b\n");
@@ -99,9 +99,9 @@ it("serves HTTPS with the certificates of disco tls, verifies clients, and reads
 
 it("serves only HTTPS on port 8500, also to its own watches", async () => {
 	const host = `${network}.62`;
-	const folder = temporaryFolder();
-	await certificates(folder);
-	const seen = join(folder, "seen");
+	const dir = temporaryDir();
+	await certificates(dir);
+	const seen = join(dir, "seen");
 	const child = spawn(
 		process.execPath,
 		[
@@ -119,7 +119,7 @@ it("serves only HTTPS on port 8500, also to its own watches", async () => {
 			...["-hcl", 'cert_file = "dc1-server-consul-0.pem" key_file = "dc1-server-consul-0-key.pem"'],
 			...["-hcl", `watches = [{ type = "nodes", args = ["sh", "-c", "cat > ${seen}.new; mv ${seen}.new ${seen}"] }]`],
 		],
-		{ cwd: folder, stdio: "ignore" },
+		{ cwd: dir, stdio: "ignore" },
 	);
 	try {
 		await eventually("the watch's handler", () => statSync(seen).size > 2);
@@ -131,8 +131,8 @@ it("serves only HTTPS on port 8500, also to its own watches", async () => {
 
 it("listens on a Unix socket with the configured owner and mode", async () => {
 	const host = `${network}.63`;
-	const folder = temporaryFolder();
-	const socket = join(folder, "http.sock");
+	const dir = temporaryDir();
+	const socket = join(dir, "http.sock");
 	const agent = await startAgent(host, {
 		args: [
 			"-hcl",

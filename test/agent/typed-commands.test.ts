@@ -3,23 +3,23 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
-import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 /** Runs command lines with typing errors. If a line cannot be meant like this, it is refused with an error that says what to do. */
 describe("disco with mistyped words", () => {
 	const host = newHost();
 	let agent: TestAgent;
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	beforeAll(async () => {
 		agent = await startAgent(host);
 		await agent.client.agent.registerService({ Name: "web", ID: "web-1", Port: 80 });
-		writeFileSync(join(folder, "api.json"), '{"Name": "api", "Port": 81}');
-		writeFileSync(join(folder, "empty.json"), "{}");
-		writeFileSync(join(folder, "notepad.hcl"), '\uFEFFservice {\r\n  name = "saved"\r\n  port = 82\r\n}\r\n');
-		writeFileSync(join(folder, "-old.json"), "{}");
-		writeFileSync(join(folder, "text"), "hello");
-		writeFileSync(join(folder, "blank.hcl"), "\n");
-		mkdirSync(join(folder, "folder"));
+		writeFileSync(join(dir, "api.json"), '{"Name": "api", "Port": 81}');
+		writeFileSync(join(dir, "empty.json"), "{}");
+		writeFileSync(join(dir, "notepad.hcl"), '\uFEFFservice {\r\n  name = "saved"\r\n  port = 82\r\n}\r\n');
+		writeFileSync(join(dir, "-old.json"), "{}");
+		writeFileSync(join(dir, "text"), "hello");
+		writeFileSync(join(dir, "blank.hcl"), "\n");
+		mkdirSync(join(dir, "folder"));
 	});
 	afterAll(() => agent.kill("SIGKILL"));
 
@@ -60,7 +60,7 @@ describe("disco with mistyped words", () => {
 		["exec uptime", 0, /disable_remote_exec = false/],
 	])("%s", async (line, exitCode, text) => {
 		const found = await outcome(process.execPath, [program, ...line.split(" ")], {
-			cwd: folder,
+			cwd: dir,
 			env: { CONSUL_HTTP_ADDR: agent.httpAddress },
 		});
 		expect({ exitCode: found.exitCode, output: found.stdout + found.stderr }).toEqual({
@@ -87,7 +87,7 @@ describe("disco with mistyped words", () => {
 
 	it("registers the checks next to a service, and follows a changed file", async () => {
 		const register = (text: string) => {
-			const file = join(folder, "shop.hcl");
+			const file = join(dir, "shop.hcl");
 			writeFileSync(file, text);
 			return outcome(process.execPath, [program, "services", "register", file], {
 				env: { CONSUL_HTTP_ADDR: agent.httpAddress },

@@ -3,15 +3,15 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { outcome } from "../support/programs.ts";
-import { program, startAgent, type TestAgent, temporaryFolder } from "./support.ts";
+import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";
 
 const host = newHost();
 
 describe("disco ui", () => {
 	let agent: TestAgent;
-	const folder = temporaryFolder();
-	const opened = join(folder, "opened");
-	const browser = join(folder, "browser");
+	const dir = temporaryDir();
+	const opened = join(dir, "opened");
+	const browser = join(dir, "browser");
 	beforeAll(async () => {
 		// It writes the URL that it was given and the one to which that redirects.
 		const code = `fetch(process.argv[1], { redirect: "manual" }).then(({ headers }) =>
@@ -38,8 +38,8 @@ describe("disco ui", () => {
 	});
 
 	it("uses xdg-open only on a desktop or if BROWSER names it, and prints the tunnel on a server", async () => {
-		symlinkSync(browser, join(folder, "xdg-open"));
-		const server = { PATH: folder, BROWSER: "", DISPLAY: "", WAYLAND_DISPLAY: "", WSL_DISTRO_NAME: "" };
+		symlinkSync(browser, join(dir, "xdg-open"));
+		const server = { PATH: dir, BROWSER: "", DISPLAY: "", WAYLAND_DISPLAY: "", WSL_DISTRO_NAME: "" };
 
 		expect(await ui(server)).toMatchObject({ exitCode: 0, stdout: expect.stringContaining("ssh -L") });
 		for (const name of ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME", "BROWSER"]) {
@@ -49,7 +49,7 @@ describe("disco ui", () => {
 	});
 
 	it("reports a browser that cannot be started", async () => {
-		const { exitCode, stderr } = await ui({ BROWSER: join(folder, "none"), CONSUL_HTTP_TOKEN: "secret" });
+		const { exitCode, stderr } = await ui({ BROWSER: join(dir, "none"), CONSUL_HTTP_TOKEN: "secret" });
 		expect(exitCode).toBe(1);
 		expect(stderr).toContain("no browser could be opened");
 	});

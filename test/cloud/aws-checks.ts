@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { discoverAddresses } from "../../lib/cloud/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { testAuthority } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-authority.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
 import { awsStandIn, region, secretPrefix } from "./aws-stand-in.ts";
@@ -18,13 +18,13 @@ import { awsStandIn, region, secretPrefix } from "./aws-stand-in.ts";
 if (Object.keys(networkInterfaces()).join() !== "lo")
 	throw new Error("this program needs a network that has only loopback");
 
-const folder = mkdtempSync(join(tmpdir(), "disco-aws-"));
+const dir = mkdtempSync(join(tmpdir(), "disco-aws-"));
 const signers: string[] = [];
 const handler = awsStandIn("127.0.0.1", signers);
 const url = "http://127.0.0.1:9000";
 await once(createServer(handler).listen(9000, "127.0.0.1").unref(), "listening");
 
-const base = { HOME: folder, AWS_EC2_METADATA_SERVICE_ENDPOINT: url };
+const base = { HOME: dir, AWS_EC2_METADATA_SERVICE_ENDPOINT: url };
 const server = `provider=aws endpoint=${url} tag_key=role tag_value=server`;
 const many = server.replace("=server", '="many & more"');
 const keys = `region=${region} access_key_id=given secret_access_key=${secretPrefix}given`;
@@ -59,7 +59,7 @@ await finds([`${server} service=ecs ecs_cluster=2`], "10.2.0.1 by instance");
 await finds([`${server} service=ecs ecs_family=other`], /no running task in eu-west-1 has the tag role=server/);
 
 const inVariables = { AWS_ACCESS_KEY_ID: "variable", AWS_SECRET_ACCESS_KEY: `${secretPrefix}variable` };
-const file = join(folder, "credentials");
+const file = join(dir, "credentials");
 const profile = (name: string) =>
 	`[${name}]\r\naws_access_key_id = ${name}\r\naws_secret_access_key=${secretPrefix}${name}\r\n`;
 writeFileSync(file, `\ufeff${profile("work")}${profile("default")}`);
@@ -82,11 +82,11 @@ await finds([`${server} ${keys}wrong`, "provider=gce", "10.0.0.7"], "10.0.0.7 by
 
 // The proxy leads to the stand-in, which has a certificate for the usual name of the endpoint.
 const usualName = `ec2.${region}.amazonaws.com`;
-const authority = testAuthority("AWS");
-process.env["SSL_CERT_FILE"] = join(folder, "ca.pem");
-writeFileSync(join(folder, "ca.pem"), authority.cert);
+const ca = testCa("AWS");
+process.env["SSL_CERT_FILE"] = join(dir, "ca.pem");
+writeFileSync(join(dir, "ca.pem"), ca.cert);
 await once(
-	createTlsServer(authority.issue([usualName]), handler)
+	createTlsServer(ca.issue([usualName]), handler)
 		.listen(9001, "127.0.0.1")
 		.unref(),
 	"listening",
@@ -106,7 +106,7 @@ await finds(["provider=aws tag_key=role tag_value=server"], "127.0.0.1 by instan
 const running: Background[] = [];
 function agent(program: readonly string[], name: string, args: readonly string[]): Background {
 	const [command = "", ...first] = program;
-	const own = [`-node=${name}`, `-data-dir=${join(folder, name)}`, "-hcl=disable_update_check = true", "-dns-port=-1"];
+	const own = [`-node=${name}`, `-data-dir=${join(dir, name)}`, "-hcl=disable_update_check = true", "-dns-port=-1"];
 	const started = background(command, [...first, "agent", ...own, ...args], { env: base });
 	running.push(started);
 	return started;
@@ -136,5 +136,5 @@ await check("an agent joins, and shows no secrets", async () => {
 await check("a server joins another datacenter", async () => void (await joined("far.dc2", "?wan=1")));
 await check("Consul accepts the stand-in", async () => void (await joined("reference")));
 await Promise.all(running.map((each) => each.stop("SIGKILL")));
-rmSync(folder, { recursive: true });
+rmSync(dir, { recursive: true });
 process.stdout.write(`${counts.passed} passed, ${counts.failed} failed\n`);

@@ -8,16 +8,16 @@ import { text } from "node:stream/consumers";
 export const secretPrefix = "secret-of-";
 export const region = "eu-west-1";
 
-type Answer = readonly [status: number, body: string];
+type Response = readonly [status: number, body: string];
 
-const roleKeys = (id: string): Answer => [
+const roleKeys = (id: string): Response => [
 	200,
 	JSON.stringify({ AccessKeyId: id, SecretAccessKey: `${secretPrefix}${id}`, Token: "session" }),
 ];
 
 /** Returns a handler of requests. `signers` gets the ID of the key of each correctly signed request. */
 export function awsStandIn(serverAddress: string, signers: string[]): RequestListener {
-	function answer(request: IncomingMessage, body: string): Answer {
+	function reply(request: IncomingMessage, body: string): Response {
 		if (request.method !== "POST") return metadata(request);
 		const signer = signerOf(request, body);
 		if (signer === undefined)
@@ -33,13 +33,13 @@ export function awsStandIn(serverAddress: string, signers: string[]): RequestLis
 	}
 	return (request, response) =>
 		void text(request).then((body) => {
-			const [status, content] = answer(request, body);
+			const [status, content] = reply(request, body);
 			response.writeHead(status).end(content);
 		});
 }
 
 /** Below `/v1`, the instance's metadata have no sessions. */
-function metadata({ url = "", method, headers }: IncomingMessage): Answer {
+function metadata({ url = "", method, headers }: IncomingMessage): Response {
 	if (url === "/task/task") return [200, JSON.stringify({ TaskARN: `arn:aws:ecs:${region}:1:task/a/b` })];
 	if (url === "/task/keys") return headers.authorization === "task-token" ? roleKeys("task") : [401, ""];
 	if (url === "/latest/api/token" && method === "PUT") return [200, "imds-token"];

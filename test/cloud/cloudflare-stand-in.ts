@@ -7,7 +7,7 @@ const zones = [
 	...zoneNames.map((name) => ({ name })),
 ].map((each, at) => ({ id: `zone${at}`, status: "active", type: "full", name_servers: ["ns.example.org"], ...each }));
 
-const rights: Readonly<Record<string, readonly string[]>> = {
+const permissions: Readonly<Record<string, readonly string[]>> = {
 	"Bearer token-for-all": ["zones", "read", "write"],
 	"Bearer token-for-reading": ["zones", "read"],
 	"Bearer token-for-records": ["read", "write"],
@@ -40,8 +40,8 @@ export function cloudflareStandIn(mirror?: Mirror): Api {
 		if (!deletes.every(({ id }) => records.delete(id)))
 			return cloudflareError(404, 81_044, "the record does not exist");
 		for (const post of posts) {
-			const answer = await create(zone, JSON.stringify(post));
-			if (answer[0] !== 200) return answer;
+			const response = await create(zone, JSON.stringify(post));
+			if (response[0] !== 200) return response;
 		}
 		return [200, JSON.stringify({ success: true, errors: [], result: { deletes, posts } })];
 	}
@@ -49,7 +49,7 @@ export function cloudflareStandIn(mirror?: Mirror): Api {
 	return async ({ method, headers }, { pathname, searchParams: query }, body) => {
 		const [path, zone, id = ""] = /^\/client\/v4\/zones(?:\/(\w+)\/dns_records(?:\/(.+))?)?$/.exec(pathname) ?? [];
 		if (path === undefined) return cloudflareError(400, 7_003, "no such route");
-		const allowed = rights[headers.authorization ?? [headers["x-auth-email"], headers["x-auth-key"]].join(" ")];
+		const allowed = permissions[headers.authorization ?? [headers["x-auth-email"], headers["x-auth-key"]].join(" ")];
 		if (allowed === undefined) return cloudflareError(403, 9_109, "Invalid access token");
 		if (zone === undefined) return page(allowed.includes("zones") ? zones : [], query);
 		if (!allowed.includes(method === "GET" ? "read" : "write"))

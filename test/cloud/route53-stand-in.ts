@@ -60,9 +60,9 @@ export function route53StandIn(mirror?: Mirror): Api {
 			return route53Error(403, "SignatureDoesNotMatch", `wrong signature\n\n${request.rawHeaders.join()}`);
 		if (pathname === "/2013-04-01/hostedzonesbyname") return listZones(query);
 		if (pathname === "/2013-04-01/change/C1") {
-			const answer = success("GetChange", info());
+			const response = success("GetChange", info());
 			status = "INSYNC";
-			return answer;
+			return response;
 		}
 		const id = /^\/2013-04-01\/hostedzone\/(\w+)\/rrset\/?$/.exec(pathname)?.[1] ?? "";
 		const sets = setsOf.get(id);

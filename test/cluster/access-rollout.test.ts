@@ -2,7 +2,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
@@ -19,12 +19,12 @@ async function restartServers({ servers, isBack }: TestCluster, token?: string):
 }
 
 it("an open cluster gets access control that denies by default, without a failed write", async () => {
-	const folder = temporaryFolder();
-	const file = join(folder, "access.hcl");
+	const dir = temporaryDir();
+	const file = join(dir, "access.hcl");
 	const setDefault = (policy: string) =>
 		writeFileSync(file, `acl { enabled = true default_policy = "${policy}" enable_token_persistence = true }`);
 	writeFileSync(file, "");
-	const cluster = await startCluster(newNetwork(), { folder, args: [`-config-file=${file}`] });
+	const cluster = await startCluster(newNetwork(), { dir, args: [`-config-file=${file}`] });
 	const { servers, clientAgent } = cluster;
 	const restartClientAgent = async () => {
 		await clientAgent.end("SIGTERM");

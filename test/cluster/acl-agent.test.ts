@@ -1,7 +1,7 @@
 import { chmodSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { onlyLong } from "../support/long.ts";
@@ -29,17 +29,17 @@ afterEach(async () => {
 type Maker = "disco" | "consul";
 
 interface StartedAgent extends Background {
-	readonly folder: string;
+	readonly dir: string;
 }
 
 /** Starts an agent whose tokens are only in a file that others cannot read. */
 function startAgent(maker: Maker, host: string, settings: object, tokens: object): StartedAgent {
-	const folder = temporaryFolder();
-	ends.push(() => rmSync(folder, { recursive: true, force: true }));
-	const file = join(folder, "agent.json");
+	const dir = temporaryDir();
+	ends.push(() => rmSync(dir, { recursive: true, force: true }));
+	const file = join(dir, "agent.json");
 	const acl = { enabled: true, default_policy: "deny", token_ttl: "1s", policy_ttl: "1s", role_ttl: "1s", tokens };
 	const config = {
-		data_dir: join(folder, "data"),
+		data_dir: join(dir, "data"),
 		node_name: `n${host.replaceAll(".", "-")}`,
 		bind_addr: host,
 		client_addr: host,
@@ -54,14 +54,14 @@ function startAgent(maker: Maker, host: string, settings: object, tokens: object
 	const [command, ...words] = maker === "consul" ? [consul] : [process.execPath, program];
 	const started = background(command, [...words, "agent", `-config-file=${file}`]);
 	ends.push(() => started.stop("SIGKILL"));
-	return { ...started, folder };
+	return { ...started, dir };
 }
 
 async function send(host: string, request: string, token: string, body?: object) {
 	const [method = "", path = ""] = request.split(" ");
 	const text = body === undefined ? {} : { body: JSON.stringify(body) };
-	const answer = await fetch(`http://${host}:8500${path}`, { method, headers: { "X-Consul-Token": token }, ...text });
-	return { status: answer.status, text: await answer.text() };
+	const response = await fetch(`http://${host}:8500${path}`, { method, headers: { "X-Consul-Token": token }, ...text });
+	return { status: response.status, text: await response.text() };
 }
 
 /** Starts a server and a client agent, whose tokens have only the documented rights. */
@@ -71,17 +71,17 @@ async function startPair(server: Maker, client: Maker, prefix: string) {
 	const serverAgent = startAgent(server, serverHost, role, { initial_management: secrets.management });
 	const manage = (request: string, body?: object) => send(serverHost, request, secrets.management, body);
 	await eventually("the server knows its first token", async () => {
-		const answer = await manage("GET /v1/acl/tokens").catch(() => undefined);
-		return answer?.status === 200;
+		const response = await manage("GET /v1/acl/tokens").catch(() => undefined);
+		return response?.status === 200;
 	});
-	const rights: Readonly<Record<string, string>> = {
+	const permissions: Readonly<Record<string, string>> = {
 		agent: `node_prefix "" { policy = "write" } service_prefix "" { policy = "read" } key_prefix "_rexec/" { policy = "write" }`,
 		web: 'service "web" { policy = "write" }',
 		exec: `agent_prefix "" { policy = "read" } session_prefix "" { policy = "write" } key_prefix "_rexec/" { policy = "write" }
 			event "_rexec" { policy = "write" }`,
 		dns: 'node_prefix "" { policy = "read" } service "web" { policy = "read" }',
 	};
-	for (const [name, rules] of Object.entries(rights)) {
+	for (const [name, rules] of Object.entries(permissions)) {
 		expect(await manage("PUT /v1/acl/policy", { Name: name, Rules: rules })).toMatchObject({ status: 200 });
 		const token = { SecretID: secrets[name as keyof typeof secrets], Policies: [{ Name: name }] };
 		expect(await manage("PUT /v1/acl/token", token)).toMatchObject({ status: 200 });
@@ -107,8 +107,8 @@ async function expectExplanations(host: string, server: Maker): Promise<void> {
 	const explain = async (request: string, secret: string = secrets.management, body: object = {}) => {
 		const [Method, Path] = request.split(" ");
 		const question = { AccessorID, Method, Path, Body: JSON.stringify(body) };
-		const answer = await send(host, "POST /v1/acl/explain", secret, question);
-		return answer.status === 200 ? JSON.parse(answer.text) : answer;
+		const response = await send(host, "POST /v1/acl/explain", secret, question);
+		return response.status === 200 ? JSON.parse(response.text) : response;
 	};
 	const node = `n${host.replaceAll(".", "-")}`;
 	const lacks = (Permission: string, Name: string) => ({ Needs: [{ Permission, Name, Allowed: false }] });
@@ -233,7 +233,7 @@ describe("a client agent with ACLs", () => {
 			}
 			await look(host, "PUT /v1/agent/reload", secrets.management);
 			const env = { CONSUL_HTTP_ADDR: `${host}:8500`, CONSUL_HTTP_TOKEN: secrets.management };
-			const archive = join(clientAgent.folder, `debug-${host}`);
+			const archive = join(clientAgent.dir, `debug-${host}`);
 			for (const args of [["debug", "-duration=2s", "-interval=1s", `-output=${archive}`], ["info"], ["doctor"]]) {
 				const { stdout, stderr } = await outcome(process.execPath, [program, ...args], { env });
 				shown.push(stdout, stderr);
@@ -250,7 +250,7 @@ describe("a client agent with ACLs", () => {
 			const [where] = shown.filter((text) => text.includes(secret)).map((text) => around(text, secret));
 			expect([name, where]).toEqual([name, undefined]);
 		}
-		const readable = [serverAgent, clientAgent].flatMap(({ folder }) => filesWith(folder, Object.values(secrets)));
+		const readable = [serverAgent, clientAgent].flatMap(({ dir }) => filesWith(dir, Object.values(secrets)));
 		expect(readable.length).toBeGreaterThan(0);
 		for (const path of readable) expect([path, statSync(path).mode & 0o077]).toEqual([path, 0]);
 		expect(await manage("GET /v1/status/leader").catch(() => "gone")).toBe("gone");
@@ -262,8 +262,8 @@ function around(text: string, secret: string): string {
 	return text.slice(Math.max(0, at - 120), at + secret.length + 20);
 }
 
-function filesWith(folder: string, texts: readonly string[]): string[] {
-	return readdirSync(folder, { recursive: true, withFileTypes: true })
+function filesWith(dir: string, texts: readonly string[]): string[] {
+	return readdirSync(dir, { recursive: true, withFileTypes: true })
 		.filter((entry) => entry.isFile())
 		.map((entry) => join(entry.parentPath, entry.name))
 		.filter((path) => {

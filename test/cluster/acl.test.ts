@@ -1,6 +1,6 @@
 import { rm } from "node:fs/promises";
 import { afterEach, describe, expect, it } from "vitest";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { onlyLong } from "../support/long.ts";
@@ -34,10 +34,10 @@ afterEach(async () => {
 type Maker = "disco" | "consul";
 
 function startAgent(maker: Maker, host: string, args: readonly string[], copiesTokens = true): void {
-	const folder = temporaryFolder();
-	ends.push(() => rm(folder, { recursive: true, force: true }));
+	const dir = temporaryDir();
+	ends.push(() => rm(dir, { recursive: true, force: true }));
 	const words = [
-		`-data-dir=${folder}`,
+		`-data-dir=${dir}`,
 		"-retry-interval=500ms",
 		"-log-level=warn",
 		"-hcl",
@@ -59,15 +59,15 @@ function startAgent(maker: Maker, host: string, args: readonly string[], copiesT
 	});
 }
 
-interface Answer {
+interface Response {
 	readonly status: number;
 	readonly body: string;
 }
 
-async function send(host: string, method: string, path: string, body?: object, token = management): Promise<Answer> {
+async function send(host: string, method: string, path: string, body?: object, token = management): Promise<Response> {
 	const text = body === undefined ? {} : { body: JSON.stringify(body) };
-	const answer = await fetch(`http://${host}:8500${path}`, { method, headers: { "X-Consul-Token": token }, ...text });
-	return { status: answer.status, body: await answer.text() };
+	const response = await fetch(`http://${host}:8500${path}`, { method, headers: { "X-Consul-Token": token }, ...text });
+	return { status: response.status, body: await response.text() };
 }
 
 interface Created {
@@ -89,8 +89,8 @@ async function create(host: string, path: string, body: object): Promise<Created
 async function isReady(host: string, secret = management): Promise<void> {
 	await eventually(`${host} knows the token`, async () => {
 		// With `stale`, a follower answers from its own state.
-		const answer = await send(host, "GET", "/v1/acl/token/self?stale", undefined, secret).catch(() => undefined);
-		if (answer?.status !== 200 || secret !== management) return answer?.status === 200;
+		const response = await send(host, "GET", "/v1/acl/token/self?stale", undefined, secret).catch(() => undefined);
+		if (response?.status !== 200 || secret !== management) return response?.status === 200;
 		return (await send(host, "GET", "/v1/agent/self")).status === 200;
 	});
 }
@@ -107,7 +107,7 @@ async function createToken(host: string): Promise<Created> {
 }
 
 /** Requires that the token may register `web` and `api` at this agent, but not `db`. */
-async function expectRights(host: string, { SecretID, AccessorID }: Created): Promise<void> {
+async function expectPermissions(host: string, { SecretID, AccessorID }: Created): Promise<void> {
 	const register = (Name: string) => send(host, "PUT", "/v1/agent/service/register", { Name }, SecretID);
 	for (const name of ["web", "api"]) expect(await register(name)).toMatchObject({ status: 200 });
 	expect(await register("db")).toEqual({
@@ -129,11 +129,11 @@ describe("tokens and their rights", () => {
 		for (const host of hosts) {
 			// A follower learns of a change with the leader's next message.
 			await isReady(host, token.SecretID);
-			await expectRights(host, token);
+			await expectPermissions(host, token);
 		}
 		// At the server that created it, a token is valid immediately, also if that server is a follower.
 		for (const host of hosts.slice(0, 3)) {
-			await expectRights(host, await create(host, "/v1/acl/token", { Roles: [{ Name: "r" }] }));
+			await expectPermissions(host, await create(host, "/v1/acl/token", { Roles: [{ Name: "r" }] }));
 		}
 		await send(first, "DELETE", `/v1/acl/token/${token.AccessorID}`);
 		for (const host of hosts.slice(0, 3)) {
@@ -151,7 +151,7 @@ describe("tokens and their rights", () => {
 		startAgent(server, serverHost, ["-server", "-bootstrap-expect=1"]);
 		startAgent(client, clientHost, [`-retry-join=${serverHost}`]);
 		await isReady(clientHost);
-		await expectRights(clientHost, await createToken(clientHost));
+		await expectPermissions(clientHost, await createToken(clientHost));
 		if (server === "consul") return;
 		const template = { TemplateName: "builtin/service", TemplateVariables: { Name: "tpl" } };
 		const token = await create(serverHost, "/v1/acl/token", { TemplatedPolicies: [template] });
@@ -177,7 +177,7 @@ describe("tokens and their rights", () => {
 		for (const path of ["policy/name/web", "role/name/r"]) {
 			await eventually(`${path} is copied`, async () => (await send(far, "GET", `/v1/acl/${path}`)).status === 200);
 		}
-		await expectRights(far, token);
+		await expectPermissions(far, token);
 		// Global tokens are created in the primary datacenter, local ones where the request arrives.
 		const global = await create(far, "/v1/acl/token", {});
 		const local = await create(far, "/v1/acl/token", { Local: true });
@@ -200,7 +200,7 @@ describe("tokens and their rights", () => {
 			const token = await createToken(near);
 			const unknown = "0f6a6bd5-6a39-4d2b-8c88-3b3d5b0f5d52";
 			for (const host of [far, client]) {
-				await expectRights(host, token);
+				await expectPermissions(host, token);
 				expect(await send(host, "GET", "/v1/kv/a", undefined, unknown)).toEqual({ status: 403, body: "ACL not found" });
 			}
 			const seen = async (secret: string) => (await send(far, "GET", "/v1/health/service/web", undefined, secret)).body;

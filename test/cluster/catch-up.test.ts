@@ -1,7 +1,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, it } from "vitest";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
@@ -14,11 +14,11 @@ const isLong = process.env["DISCO_LONG"] !== undefined;
 const threshold = isLong ? 16_384 : 200;
 const writersPerAgent = 8;
 
-const folder = temporaryFolder();
+const dir = temporaryDir();
 let cluster: TestCluster;
 beforeAll(async () => {
 	const keeping = `raft_snapshot_threshold = ${threshold} raft_trailing_logs = ${Math.floor(threshold / 10)}`;
-	cluster = await startCluster(newNetwork(), { folder, args: ["-hcl", keeping] });
+	cluster = await startCluster(newNetwork(), { dir, args: ["-hcl", keeping] });
 });
 afterAll(async () => {
 	await cluster.close();
@@ -30,7 +30,7 @@ async function lastIndex({ client }: ClusterAgent): Promise<number> {
 
 /** Returns the first entry that the server still has. */
 function firstKept({ name }: ClusterAgent): number {
-	const segments = readdirSync(join(folder, name, "raft")).filter((file) => file.startsWith("log-"));
+	const segments = readdirSync(join(dir, name, "raft")).filter((file) => file.startsWith("log-"));
 	return Math.min(...segments.map((file) => Number(file.slice("log-".length))));
 }
 

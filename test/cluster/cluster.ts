@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, start, type TestProgram, temporaryFolder } from "../agent/support.ts";
+import { program, start, type TestProgram, temporaryDir } from "../agent/support.ts";
 import { startEtcd } from "../support/etcd.ts";
 import { eventually } from "../support/programs.ts";
 
@@ -65,7 +65,7 @@ export interface ClusterOptions {
 	/** The `disco.js` of another build. */
 	readonly build?: string;
 	/** The folder for the agents' data folders, which have their names. It is removed when the cluster is closed. */
-	readonly folder?: string;
+	readonly dir?: string;
 	/**
 	 * The address of etcd, in which the servers keep their log; they then have no data folders. Without it, `DISCO_TEST_ENGINE=etcd` runs a test
 	 * with an etcd of its own.
@@ -83,7 +83,7 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 		multiplier = 5,
 		args = [],
 		build = program,
-		folder = temporaryFolder(),
+		dir = temporaryDir(),
 		inside = () => [],
 		hasDisks = false,
 	} = options;
@@ -106,7 +106,7 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 		made.build = build;
 		return made;
 	};
-	const dataOf = (name: string) => `-data-dir=${join(folder, name)}`;
+	const dataOf = (name: string) => `-data-dir=${join(dir, name)}`;
 	const servers = [1, 2, 3].map((number) => {
 		const store =
 			engine === undefined
@@ -155,7 +155,7 @@ export async function startCluster(prefix: string, options: ClusterOptions = {})
 			for (const each of agents) each.client.close();
 			await Promise.all(agents.map((each) => each.end("SIGKILL")));
 			await etcd?.stop();
-			await rm(folder, { recursive: true, force: true });
+			await rm(dir, { recursive: true, force: true });
 		},
 	};
 	for (const each of agents) each.start();

@@ -2,7 +2,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
@@ -14,8 +14,8 @@ const network = newNetwork();
 const hosts = { s1: `${network}.1`, k1: `${network}.2`, k2: `${network}.3` } as const;
 const consul = consulProgram();
 
-const folder = temporaryFolder();
-const env = { HOME: folder, CONSUL_HTTP_ADDR: `${hosts.s1}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" };
+const dir = temporaryDir();
+const env = { HOME: dir, CONSUL_HTTP_ADDR: `${hosts.s1}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" };
 const disco = (...words: readonly string[]) => succeed(process.execPath, [program, ...words], { env });
 const running: Background[] = [];
 const clients: Client[] = [];
@@ -29,7 +29,7 @@ function clientOf(address: string, token: string): Client {
 
 /** Runs the script that disco prints, and then the agent with nothing but its files. */
 async function startConsul(node: "k1" | "k2", token: string, ...options: readonly string[]): Promise<Client> {
-	const files = join(folder, node);
+	const files = join(dir, node);
 	const script = await disco(
 		"cluster",
 		"token",
@@ -41,7 +41,7 @@ async function startConsul(node: "k1" | "k2", token: string, ...options: readonl
 		"client",
 	);
 	await succeed("sh", ["-c", script]);
-	const own = [`-bind=${hosts[node]}`, `-client=${hosts[node]}`, `-data-dir=${join(folder, `${node}-data`)}`];
+	const own = [`-bind=${hosts[node]}`, `-client=${hosts[node]}`, `-data-dir=${join(dir, `${node}-data`)}`];
 	running.push(background(consul, ["agent", `-config-dir=${files}`, ...own]));
 	const client = clientOf(`${hosts[node]}:8500`, token);
 	await eventually(`${node} has a server`, async () => (await client.status.leader()) !== "");
@@ -53,9 +53,9 @@ describe("client agents of Consul", () => {
 	let asking: Client;
 
 	beforeAll(async () => {
-		const own = [`-bind=${hosts.s1}`, `-client=${hosts.s1}`, `-data-dir=${join(folder, "s1")}`, "-log-level=warn"];
+		const own = [`-bind=${hosts.s1}`, `-client=${hosts.s1}`, `-data-dir=${join(dir, "s1")}`, "-log-level=warn"];
 		running.push(background(process.execPath, [program, "cluster", "init", "-node=s1", ...own], { env }));
-		const path = join(folder, ".config", "disco", "profile.json");
+		const path = join(dir, ".config", "disco", "profile.json");
 		const profile = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8")));
 		server = clientOf(profile.address, profile.token);
 		certified = await startConsul("k1", profile.token);
@@ -64,7 +64,7 @@ describe("client agents of Consul", () => {
 	afterAll(async () => {
 		for (const client of clients) client.close();
 		await Promise.all(running.map((each) => each.stop("SIGKILL")));
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	});
 
 	it("read, write and follow services with the printed configuration", async () => {

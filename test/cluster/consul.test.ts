@@ -2,7 +2,7 @@ import { readdirSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { afterEach, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
@@ -29,8 +29,8 @@ afterEach(async () => {
 	for (const end of ends.splice(0).reverse()) await end();
 });
 
-function folder(): string {
-	const made = temporaryFolder();
+function dir(): string {
+	const made = temporaryDir();
 	ends.push(() => rm(made, { recursive: true, force: true }));
 	return made;
 }
@@ -38,12 +38,12 @@ function folder(): string {
 function startConsulAgent(host: string, args: readonly string[]): void {
 	const hcl = `enable_script_checks = true ${telemetry}`;
 	const base = ["agent", "-node", `n${host}`.replaceAll(".", "-"), "-bind", host, "-client", host, "-log-level=warn"];
-	const agent = background(consul, [...base, "-data-dir", folder(), "-hcl", hcl, ...args]);
+	const agent = background(consul, [...base, "-data-dir", dir(), "-hcl", hcl, ...args]);
 	ends.push(() => agent.stop("SIGKILL"));
 }
 
 function startOurs(name: string, host: string, args: readonly string[]): void {
-	const common = ["-compat", "-enable-script-checks", "-hcl", telemetry, `-data-dir=${folder()}`];
+	const common = ["-compat", "-enable-script-checks", "-hcl", telemetry, `-data-dir=${dir()}`];
 	const agent = new ClusterAgent(name, host, [...common, ...args]);
 	agent.start();
 	ends.push(async () => {

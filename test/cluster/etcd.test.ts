@@ -1,7 +1,7 @@
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { program, startAgent, temporaryFolder } from "../agent/support.ts";
+import { program, startAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type EtcdCluster, startEtcd } from "../support/etcd.ts";
 import { eventually, outcome } from "../support/programs.ts";
@@ -59,11 +59,11 @@ describe("three servers without disks whose log is in etcd", () => {
 	});
 
 	it("take over the state of a server with Raft, and give it back", async () => {
-		const folder = temporaryFolder();
-		const raft = await startAgent(`${prefix}.5`, { folder: join(folder, "raft") });
+		const dir = temporaryDir();
+		const raft = await startAgent(`${prefix}.5`, { dir: join(dir, "raft") });
 		const { client, host } = cluster.clientAgent;
 		const move = async (from: string, to: string) => {
-			const file = join(folder, "state.snap");
+			const file = join(dir, "state.snap");
 			expect(await disco("snapshot", "save", `-http-addr=${from}`, file)).toMatchObject({ exitCode: 0 });
 			expect(await disco("snapshot", "restore", `-http-addr=${to}`, file)).toMatchObject({ exitCode: 0 });
 		};
@@ -79,7 +79,7 @@ describe("three servers without disks whose log is in etcd", () => {
 			expect((await raft.client.kv.get("moved")).value).toEqual(after);
 		} finally {
 			await raft.kill("SIGKILL");
-			rmSync(folder, { recursive: true });
+			rmSync(dir, { recursive: true });
 		}
 	});
 });

@@ -9,11 +9,11 @@ export const releases = { "0.1.0": "cce24ccb", "0.2.0": "cc4d7c82", "0.3.0": "a5
 const cache = resolve("node_modules/.cache/former-builds");
 
 /** Builds a commit from the git history, unless an earlier test has. Returns the folder of its source, which has the build in dist/. */
-async function formerCheckout(commit: string): Promise<string> {
-	const folder = join(cache, commit);
-	if (existsSync(folder)) return folder;
+async function previousCheckout(commit: string): Promise<string> {
+	const dir = join(cache, commit);
+	if (existsSync(dir)) return dir;
 	mkdirSync(cache, { recursive: true });
-	const work = mkdtempSync(`${folder}-`);
+	const work = mkdtempSync(`${dir}-`);
 	try {
 		const archive = join(work, "source.tar");
 		await succeed("git", ["archive", `--output=${archive}`, commit]).catch((error: unknown) => {
@@ -25,14 +25,14 @@ async function formerCheckout(commit: string): Promise<string> {
 		symlinkSync(resolve("node_modules"), join(work, "node_modules"));
 		await succeed(process.execPath, ["scripts/build.mjs", "disco"], { cwd: work, timeoutMs: 120_000 });
 		// A test in another worker may have been faster.
-		if (!existsSync(folder)) renameSync(work, folder);
+		if (!existsSync(dir)) renameSync(work, dir);
 	} finally {
 		rmSync(work, { recursive: true, force: true });
 	}
-	return folder;
+	return dir;
 }
 
 /** Returns the path of `disco.js` in the build of a commit. */
-export async function formerBuild(commit = releases["0.1.0"]): Promise<string> {
-	return join(await formerCheckout(commit), "dist/disco.js");
+export async function previousBuild(commit = releases["0.1.0"]): Promise<string> {
+	return join(await previousCheckout(commit), "dist/disco.js");
 }

@@ -2,36 +2,36 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { start, temporaryFolder } from "../agent/support.ts";
+import { start, temporaryDir } from "../agent/support.ts";
 import { eventually, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
-import { answersOf, formerAnswers, formerArchive, formerPrefix } from "./former-data.ts";
+import { answersOf, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
 
 // Opens the data folders of servers of the former build (record-former-data.ts) with this build.
 
-const recorded = JSON.parse(readFileSync(formerAnswers, "utf8")) as unknown;
+const recorded = JSON.parse(readFileSync(previousAnswers, "utf8")) as unknown;
 
-let folder = "";
+let dir = "";
 let cluster: TestCluster | undefined;
 afterEach(async () => {
 	await cluster?.close();
 	cluster = undefined;
-	await rm(folder, { recursive: true, force: true });
+	await rm(dir, { recursive: true, force: true });
 });
 
 async function unpack(): Promise<void> {
-	folder = temporaryFolder();
-	mkdirSync(folder, { recursive: true });
-	await succeed("tar", ["-xzf", formerArchive, "-C", folder]);
+	dir = temporaryDir();
+	mkdirSync(dir, { recursive: true });
+	await succeed("tar", ["-xzf", previousArchive, "-C", dir]);
 }
 
 it("servers open the data of the former build completely, and continue to use it", async () => {
 	await unpack();
-	cluster = await startCluster(formerPrefix, { folder });
+	cluster = await startCluster(previousPrefix, { dir });
 	for (const { client, name } of cluster.servers)
 		await eventually(`${name} has applied it all`, async () => {
-			const answers = await answersOf(client);
-			expect(answers).toEqual(recorded);
+			const responses = await answersOf(client);
+			expect(responses).toEqual(recorded);
 			return true;
 		});
 	const { client } = cluster.clientAgent;
@@ -44,11 +44,11 @@ it.each([
 	["Consul's database", "raft/raft.db", "\u0000\u0000\u0000\u0000\u0000\u0000\u0000\u0000", /raft\.db/],
 ])("%s is refused and stays unchanged", async (_, name, content, text) => {
 	await unpack();
-	const file = join(folder, "s1", name);
+	const file = join(dir, "s1", name);
 	writeFileSync(file, content);
-	const host = `${formerPrefix}.1`;
+	const host = `${previousPrefix}.1`;
 	const args = ["agent", "-server", "-bootstrap-expect=3", `-bind=${host}`, `-client=${host}`, "-node=s1"];
-	const program = start([...args, `-data-dir=${join(folder, "s1")}`]);
+	const program = start([...args, `-data-dir=${join(dir, "s1")}`]);
 	expect(await program.ended).toBe(1);
 	expect(program.output()).toMatch(text);
 	expect(readFileSync(file, "utf8")).toBe(content);

@@ -1,9 +1,9 @@
 import type { Client } from "../../client/index.ts";
 
 /** The servers must use these addresses, because they are part of the stored data. */
-export const formerPrefix = "127.77.6";
-export const formerArchive = "test/cluster/former-data.tar.gz";
-export const formerAnswers = "test/cluster/former-data.json";
+export const previousPrefix = "127.77.6";
+export const previousArchive = "test/cluster/former-data.tar.gz";
+export const previousAnswers = "test/cluster/former-data.json";
 
 /** Writes at least one of everything that servers store: enough for a snapshot and some entries after it. */
 export async function fillCluster(client: Client): Promise<void> {
@@ -49,11 +49,11 @@ const questions = [
 
 /** Returns the answers that a server gives from its own state, with their indexes. */
 export async function answersOf(client: Client): Promise<Readonly<Record<string, unknown>>> {
-	const answers: Record<string, unknown> = {};
+	const responses: Record<string, unknown> = {};
 	for (const question of questions) {
 		const [path = "", query = ""] = question.split("?");
 		const { body } = await client.call({ path, query: Object.fromEntries(new URLSearchParams(query)) });
-		answers[question] = JSON.parse(body.toString("utf8"));
+		responses[question] = JSON.parse(body.toString("utf8"));
 	}
-	return answers;
+	return responses;
 }

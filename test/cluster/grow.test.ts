@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, describe, expect, it } from "vitest";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
@@ -19,15 +19,15 @@ afterEach(async () => {
 	for (const end of ends.splice(0).reverse()) await end();
 });
 
-function folder(): string {
-	const made = temporaryFolder();
+function dir(): string {
+	const made = temporaryDir();
 	ends.push(() => rm(made, { recursive: true, force: true }));
 	return made;
 }
 
 /** Starts a server that knows the first server's address. All except the first one join it. */
 function server(name: string, host: string, args: readonly string[]): ClusterAgent {
-	const common = ["-server", `-data-dir=${join(folder(), "data")}`, "-retry-interval=500ms", "-log-level=info"];
+	const common = ["-server", `-data-dir=${join(dir(), "data")}`, "-retry-interval=500ms", "-log-level=info"];
 	const agent = new ClusterAgent(name, host, [...common, "-hcl", hcl, ...args]);
 	ends.push(async () => {
 		agent.client.close();
@@ -130,7 +130,7 @@ const consul = consulProgram();
 
 describe("servers of the real Consul", () => {
 	function startConsul(name: string, host: string, args: readonly string[]): void {
-		const base = ["agent", "-server", "-node", name, "-bind", host, "-client", host, "-data-dir", folder()];
+		const base = ["agent", "-server", "-node", name, "-bind", host, "-client", host, "-data-dir", dir()];
 		const agent = background(consul, [...base, "-hcl", "performance { raft_multiplier = 1 }", ...args]);
 		ends.push(() => agent.stop("SIGKILL"));
 	}

@@ -68,9 +68,9 @@ export class Histories {
 		while (!this.#over) {
 			const { key, history } = this.#present();
 			const invokedMs = performance.now();
-			const answer = await read(`http://${host}:8500/v1/kv/${key}?raw`, connection, this.#options.token);
-			const value = answer?.status === 200 ? answer.body : undefined;
-			if (answer?.status === 200 || answer?.status === 404) {
+			const response = await read(`http://${host}:8500/v1/kv/${key}?raw`, connection, this.#options.token);
+			const value = response?.status === 200 ? response.body : undefined;
+			if (response?.status === 200 || response?.status === 404) {
 				history.push({ client: name, operation: { kind: "read", value }, invokedMs, returnedMs: performance.now() });
 			}
 			await pause(this.#options.readPauseMs);
@@ -105,8 +105,8 @@ async function read(
 	});
 	request.on("timeout", () => request.destroy());
 	try {
-		const [answer] = (await once(request, "response")) as [IncomingMessage];
-		return { status: answer.statusCode ?? 0, body: await text(answer) };
+		const [response] = (await once(request, "response")) as [IncomingMessage];
+		return { status: response.statusCode ?? 0, body: await text(response) };
 	} catch {
 		return undefined;
 	}

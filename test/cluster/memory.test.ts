@@ -1,18 +1,18 @@
 import { rm } from "node:fs/promises";
 import { afterAll, expect, it } from "vitest";
 import { isHttpStatus } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 
 const network = newNetwork();
-const folder = temporaryFolder();
+const dir = temporaryDir();
 const running: ClusterAgent[] = [];
 
 /** Starts the server with a limit for its heap, and further settings. */
 function startServer(heapMebibytes: number, ...settings: readonly string[]): ClusterAgent {
-	const args = ["-server", "-bootstrap", `-data-dir=${folder}`, ...settings.flatMap((each) => ["-hcl", each])];
+	const args = ["-server", "-bootstrap", `-data-dir=${dir}`, ...settings.flatMap((each) => ["-hcl", each])];
 	const server = new ClusterAgent("s1", `${network}.1`, args, [
 		"env",
 		`NODE_OPTIONS=--max-old-space-size=${heapMebibytes}`,
@@ -27,7 +27,7 @@ afterAll(async () => {
 		agent.client.close();
 		await agent.end("SIGKILL");
 	}
-	await rm(folder, { recursive: true });
+	await rm(dir, { recursive: true });
 });
 
 /** Writes 400 KB of names, which are in the heap. */
@@ -54,7 +54,7 @@ it("refuses writes above the quota, and names the setting if stored data does no
 		await small.client.call({ method: "DELETE", path: "/v1/kv/k", query: { recurse: true } });
 		expect(await fill(small, `k${round}`)).toSatisfy((error) => isHttpStatus(error, 507));
 	}
-	const agent = new ClusterAgent("c1", `${network}.2`, [`-data-dir=${folder}/client`, `-retry-join=${small.host}`]);
+	const agent = new ClusterAgent("c1", `${network}.2`, [`-data-dir=${dir}/client`, `-retry-join=${small.host}`]);
 	running.push(agent);
 	agent.start();
 	await eventually("the finding at a client agent", async () => {

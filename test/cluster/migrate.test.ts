@@ -2,7 +2,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { longIt } from "../support/long.ts";
@@ -36,7 +36,7 @@ const settings = (token: string) =>
 	`performance { raft_multiplier = ${raftMultiplier} } acl { enabled = true, default_policy = "deny", tokens { initial_management = "${token}", agent = "${token}", default = "${token}" } }`;
 
 describe("disco migrate", () => {
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	const running: Background[] = [];
 	let user: Client;
 	const written = new Set<string>();
@@ -48,12 +48,12 @@ describe("disco migrate", () => {
 			`-bind=${host}`,
 			`-client=${host}`,
 			`-encrypt=${key}`,
-			`-pid-file=${join(folder, `${name}.pid`)}`,
+			`-pid-file=${join(dir, `${name}.pid`)}`,
 		];
 		const line = [
 			"agent",
 			...own,
-			`-data-dir=${join(folder, name)}`,
+			`-data-dir=${join(dir, name)}`,
 			"-log-level=warn",
 			"-hcl",
 			settings(tokens.old),
@@ -70,7 +70,7 @@ describe("disco migrate", () => {
 		return [program, "migrate", ...own, ...args];
 	};
 
-	const stop = `kill $(cat "${folder}/$NODE.pid")`;
+	const stop = `kill $(cat "${dir}/$NODE.pid")`;
 	async function newLeader(): Promise<string> {
 		const fresh = createClient({ address: `${hosts.new[0]}:8500` });
 		const leader = async () => (await fresh.status.leader()) || undefined;
@@ -147,8 +147,8 @@ describe("disco migrate", () => {
 				`-bind=${host}`,
 				`-client=${host}`,
 				`-encrypt=${key}`,
-				`-data-dir=${join(folder, `new-${at}`)}`,
-				`-pid-file=${join(folder, `new-${at}.pid`)}`,
+				`-data-dir=${join(dir, `new-${at}`)}`,
+				`-pid-file=${join(dir, `new-${at}.pid`)}`,
 				`-hcl=${settings(tokens.new)}`,
 			];
 			const among = [
@@ -169,7 +169,7 @@ describe("disco migrate", () => {
 		await writers?.stop();
 		user?.close();
 		await Promise.all(running.map((each) => each.stop("SIGKILL")));
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	});
 
 	it("moves a datacenter without losing a write, a lock or a service", async () => {
@@ -187,7 +187,7 @@ describe("disco migrate", () => {
 			/The move can begin[\s\S]*2\. Stop Consul/,
 		);
 		const waiting = user.kv.get("later", { index: (await user.kv.get("lock")).index, waitMs: 60_000 });
-		const args = disco("-run", `-stop=${stop}`, `-file=${join(folder, "moved.snap")}`);
+		const args = disco("-run", `-stop=${stop}`, `-file=${join(dir, "moved.snap")}`);
 		const said = await moved(args, async () => (await user.status.leader()) ?? "");
 		expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
 		await eventually("a write", () => user.kv.put("later", "2"));
@@ -209,7 +209,7 @@ describe("disco migrate", () => {
 			back.close();
 			startWriters("out");
 			const own = [`-http-addr=${hosts.back[0]}:8500`, `-token=${tokens.old}`, "-run", `-stop=${stop}`];
-			const said = await moved([program, "migrate", ...own, `-file=${join(folder, "back.snap")}`], newLeader);
+			const said = await moved([program, "migrate", ...own, `-file=${join(dir, "back.snap")}`], newLeader);
 			expect(said).toMatch(/^Done: the datacenter uses the new servers/m);
 			await eventually("a write", () => user.kv.put("later", "3"));
 			expect((await user.kv.get("lock-2")).value?.Session).toBe(token);

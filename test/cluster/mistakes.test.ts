@@ -1,15 +1,15 @@
 import { cpSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { ClusterAgent } from "./cluster.ts";
 
 const network = newNetwork();
 
-const folder = temporaryFolder();
-const dataOf = (name: string) => join(folder, name);
+const dir = temporaryDir();
+const dataOf = (name: string) => join(dir, name);
 const addressOf = (number: number) => `${network}.${number}`;
 const running: ClusterAgent[] = [];
 const settings = 'performance { raft_multiplier = 2 } autopilot { server_stabilization_time = "0s" }';
@@ -60,7 +60,7 @@ describe("a cluster whose operators make mistakes keeps its data", () => {
 	}, 120_000);
 	afterAll(async () => {
 		await Promise.all(running.map((agent) => stop(agent, "SIGKILL")));
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	it("when the server that began it is started with -bootstrap and an empty data folder", async () => {

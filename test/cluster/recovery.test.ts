@@ -2,7 +2,7 @@ import { copyFile, readdir, readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
@@ -21,12 +21,12 @@ type Name = keyof typeof hosts;
 /** Two servers can elect a leader among themselves when they return. */
 const isLong = process.env["DISCO_LONG"] !== undefined;
 const others = isLong ? (["s2", "s3"] as const) : (["s2"] as const);
-let folder: string;
+let dir: string;
 const running = new Map<Name, Background>();
 const clients: Client[] = [];
 
 const env = (server: Name = "s1") => ({
-	HOME: folder,
+	HOME: dir,
 	CONSUL_HTTP_ADDR: `${hosts[server]}:8500`,
 	XDG_CONFIG_HOME: "",
 	XDG_DATA_HOME: "",
@@ -34,7 +34,7 @@ const env = (server: Name = "s1") => ({
 const disco = (...words: readonly string[]) => succeed(process.execPath, [program, ...words], { env: env() });
 const line = (name: Name, ...words: readonly string[]) => [
 	...[program, "cluster", ...words, `-node=${name}`, `-bind=${hosts[name]}`, `-client=${hosts[name]}`],
-	...[`-data-dir=${join(folder, name)}`, "-log-level=warn"],
+	...[`-data-dir=${join(dir, name)}`, "-log-level=warn"],
 ];
 function start(name: Name, ...words: readonly string[]) {
 	running.set(name, background(process.execPath, line(name, ...words), { env: env(name) }));
@@ -43,7 +43,7 @@ const stop = (...names: readonly Name[]) => Promise.all(names.map((name) => runn
 
 /** Returns a client of an agent, with the management token. */
 async function clientOf(name: Name): Promise<Client> {
-	const { token } = JSON.parse(await readFile(join(folder, ".config", "disco", "profile.json"), "utf8"));
+	const { token } = JSON.parse(await readFile(join(dir, ".config", "disco", "profile.json"), "utf8"));
 	const client = createClient({ address: `${hosts[name]}:8500`, token });
 	clients.push(client);
 	return client;
@@ -63,7 +63,7 @@ async function add(name: Name, kind: "server" | "client") {
 
 describe("a cluster that has lost its servers", () => {
 	beforeAll(async () => {
-		folder = await temporaryFolder();
+		dir = await temporaryDir();
 		start("s1", "init");
 		const client = await eventually("the management token", () => clientOf("s1"));
 		await eventually("the cluster", async () => client.kv.put("a", "1"));
@@ -77,7 +77,7 @@ describe("a cluster that has lost its servers", () => {
 	afterAll(async () => {
 		for (const client of clients) client.close();
 		await Promise.all([...running.values()].map((each) => each.stop("SIGKILL")));
-		if (folder !== undefined) await rm(folder, { recursive: true, force: true });
+		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
 	});
 
 	it("continues with the last server", async () => {
@@ -92,9 +92,7 @@ describe("a cluster that has lost its servers", () => {
 		start("s1", "recover");
 		const client = await clientOf("s1");
 		await eventually("s1 alone", async () => client.kv.put("b", "2"));
-		expect((await readdir(join(folder, "s1"))).filter((name) => name.startsWith("raft-before-recovery"))).toHaveLength(
-			1,
-		);
+		expect((await readdir(join(dir, "s1"))).filter((name) => name.startsWith("raft-before-recovery"))).toHaveLength(1);
 		expect([await textOf(client, "a"), await textOf(client, "b")]).toEqual(["1", "2"]);
 	}, 240_000);
 
@@ -127,19 +125,14 @@ describe("a cluster that has lost its servers", () => {
 	);
 
 	it("begins again from a snapshot and an identity file, and its client returns by itself", async () => {
-		await disco("snapshot", "save", join(folder, "backup.snap"));
-		await copyFile(join(folder, "s1", "cluster", "identity.json"), join(folder, "identity.json"));
-		const { gossipKey } = JSON.parse(await readFile(join(folder, "identity.json"), "utf8"));
-		expect(JSON.parse(await readFile(join(folder, "c1", "serf", "local.keyring"), "utf8"))).toEqual([gossipKey]);
+		await disco("snapshot", "save", join(dir, "backup.snap"));
+		await copyFile(join(dir, "s1", "cluster", "identity.json"), join(dir, "identity.json"));
+		const { gossipKey } = JSON.parse(await readFile(join(dir, "identity.json"), "utf8"));
+		expect(JSON.parse(await readFile(join(dir, "c1", "serf", "local.keyring"), "utf8"))).toEqual([gossipKey]);
 		await stop("s1");
-		await rm(join(folder, "s1"), { recursive: true });
-		await rm(join(folder, ".config"), { recursive: true });
-		start(
-			"s1",
-			"init",
-			`-restore=${join(folder, "backup.snap")}`,
-			`-restore-identity=${join(folder, "identity.json")}`,
-		);
+		await rm(join(dir, "s1"), { recursive: true });
+		await rm(join(dir, ".config"), { recursive: true });
+		start("s1", "init", `-restore=${join(dir, "backup.snap")}`, `-restore-identity=${join(dir, "identity.json")}`);
 		const client = await eventually("the new management token", () => clientOf("c1"));
 		await eventually("c1 has a server", async () => (await textOf(client, "b")) === "2");
 		await eventually("c1 in the pool", async () =>
@@ -151,11 +144,11 @@ describe("a cluster that has lost its servers", () => {
 	it("saves backups by itself, restores none next to the running cluster, and does not mix the two when the old server returns", async () => {
 		const status = async (name: Name) =>
 			(await outcome(process.execPath, [program, "status"], { env: env(name) })).stdout;
-		const backups = join(folder, "s1", "backups");
+		const backups = join(dir, "s1", "backups");
 		const file = await eventually("a backup", async () =>
 			(await readdir(backups)).find((name) => name.endsWith(".snap")),
 		);
-		const identity = join(folder, "s1", "cluster", "identity.json");
+		const identity = join(dir, "s1", "cluster", "identity.json");
 		expect(await disco("snapshot", "verify", `-identity=${identity}`, join(backups, file))).toMatch(/^Keys +2$/m);
 		expect(await status("s1")).toMatch(/^Backup: +\d+ (seconds|minutes) old, on s1$/m);
 		const restore = ["init", `-restore=${join(backups, file)}`, `-restore-identity=${identity}`];
@@ -164,7 +157,7 @@ describe("a cluster that has lost its servers", () => {
 
 		const original = await clientOf("s1");
 		await stop("s1");
-		await rm(join(folder, ".config"), { recursive: true });
+		await rm(join(dir, ".config"), { recursive: true });
 		start("s5", ...restore);
 		const client = await eventually("the new management token", () => clientOf("c1"));
 		await eventually("c1 uses the restored server", () => client.kv.put("after", "1"));

@@ -3,7 +3,7 @@ import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
@@ -12,7 +12,7 @@ const network = newNetwork();
 const hosts = { s1: `${network}.1`, s2: `${network}.2`, c2: `${network}.3`, gone: `${network}.4` } as const;
 type Name = keyof typeof hosts;
 
-let folder: string;
+let dir: string;
 /** The management token of the first datacenter. */
 let token = "";
 let clients: Readonly<Record<Name, Client>>;
@@ -20,14 +20,14 @@ const running = new Map<Name, Background>();
 
 const env = (name: Name = "s1") => ({
 	CONSUL_HTTP_TOKEN: token,
-	...{ HOME: folder, CONSUL_HTTP_ADDR: `${hosts[name]}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" },
+	...{ HOME: dir, CONSUL_HTTP_ADDR: `${hosts[name]}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" },
 });
 const disco = (name: Name, ...words: readonly string[]) =>
 	succeed(process.execPath, [program, ...words], { env: env(name) });
 
 function start(name: Name, ...words: readonly string[]) {
 	const options = [`-node=${name}`, `-bind=${hosts[name]}`, `-client=${hosts[name]}`, "-log-level=warn"];
-	const line = [program, "cluster", ...words, ...options, `-data-dir=${join(folder, name)}`];
+	const line = [program, "cluster", ...words, ...options, `-data-dir=${join(dir, name)}`];
 	running.set(name, background(process.execPath, line, { env: env(name) }));
 }
 
@@ -42,9 +42,9 @@ const valueAt = async (name: Name, key: string) =>
 
 describe("a second datacenter from disco cluster token create datacenter", () => {
 	beforeAll(async () => {
-		folder = await temporaryFolder();
+		dir = await temporaryDir();
 		start("s1", "init");
-		const path = join(folder, ".config", "disco", "profile.json");
+		const path = join(dir, ".config", "disco", "profile.json");
 		({ token } = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8"))));
 		const clientOf = (name: Name) => createClient({ address: `${hosts[name]}:8500`, token });
 		clients = { s1: clientOf("s1"), s2: clientOf("s2"), c2: clientOf("c2"), gone: clientOf("gone") };
@@ -54,7 +54,7 @@ describe("a second datacenter from disco cluster token create datacenter", () =>
 	afterAll(async () => {
 		for (const client of Object.values(clients ?? {})) client.close();
 		await Promise.all([...running.values()].map((each) => each.stop("SIGKILL")));
-		if (folder !== undefined) await rm(folder, { recursive: true, force: true });
+		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
 	});
 
 	it("answers requests in both directions, with the same tokens", async () => {
@@ -80,7 +80,7 @@ describe("a second datacenter from disco cluster token create datacenter", () =>
 		await eventually("the new server reaches dc2", write);
 		await disco("s1", "cluster", "remove", "-force", "-keep-gossip-key", "gone");
 		await eventually("dc2 knows the removed server", () =>
-			readFile(join(folder, "s2", "cluster", "removed-elsewhere.json")),
+			readFile(join(dir, "s2", "cluster", "removed-elsewhere.json")),
 		);
 		await clients.s2.kv.put("gone", "2");
 		await expect(write()).rejects.toThrow();

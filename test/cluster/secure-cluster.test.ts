@@ -6,7 +6,7 @@ import { connect as connectTls, type TLSSocket } from "node:tls";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { isLong, longIt } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
@@ -15,16 +15,16 @@ const network = newNetwork();
 const hosts = { s1: `${network}.1`, s2: `${network}.2`, s3: `${network}.3`, c1: `${network}.4` } as const;
 type Name = keyof typeof hosts;
 
-let folder: string;
+let dir: string;
 let client: Client;
 let profile: { readonly address: string; readonly token: string };
 const running = new Map<Name, Background>();
 
-const env = () => ({ HOME: folder, CONSUL_HTTP_ADDR: `${hosts.s1}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" });
+const env = () => ({ HOME: dir, CONSUL_HTTP_ADDR: `${hosts.s1}:8500`, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" });
 const disco = (...words: readonly string[]) => succeed(process.execPath, [program, ...words], { env: env() });
 const line = (name: Name, ...words: readonly string[]) => [
 	...[program, "cluster", ...words, `-node=${name}`, `-bind=${hosts[name]}`, `-client=${hosts[name]}`],
-	...[`-data-dir=${join(folder, name)}`, "-log-level=warn"],
+	...[`-data-dir=${join(dir, name)}`, "-log-level=warn"],
 ];
 function start(name: Name, ...words: readonly string[]) {
 	running.set(name, background(process.execPath, line(name, ...words), { env: env() }));
@@ -68,7 +68,7 @@ function startLoad() {
 }
 
 const identityOf = async (name: Name) =>
-	JSON.parse(await readFile(join(folder, name, "cluster", "identity.json"), "utf8"));
+	JSON.parse(await readFile(join(dir, name, "cluster", "identity.json"), "utf8"));
 
 /** Opens a connection to a server with the certificate of an identity. Fails if the server refuses it. */
 async function connectWith(identity: Awaited<ReturnType<typeof identityOf>>): Promise<TLSSocket> {
@@ -85,9 +85,9 @@ async function connectWith(identity: Awaited<ReturnType<typeof identityOf>>): Pr
 
 describe("a cluster from disco cluster init and join", () => {
 	beforeAll(async () => {
-		folder = await temporaryFolder();
+		dir = await temporaryDir();
 		start("s1", "init", "-balancers");
-		const path = join(folder, ".config", "disco", "profile.json");
+		const path = join(dir, ".config", "disco", "profile.json");
 		profile = await eventually("the profile", async () => JSON.parse(await readFile(path, "utf8")));
 		client = createClient(profile);
 		await add("s2", "server");
@@ -96,23 +96,23 @@ describe("a cluster from disco cluster init and join", () => {
 	afterAll(async () => {
 		client?.close();
 		await Promise.all([...running.values()].map((each) => each.stop("SIGKILL")));
-		if (folder !== undefined) await rm(folder, { recursive: true, force: true });
+		if (dir !== undefined) await rm(dir, { recursive: true, force: true });
 	});
 
 	it.each(["s1", "c1"] as const)("leaves tokens for the tools on %s, and serves the web UI there", async (name) => {
-		const rights = async (tool: string) => {
-			const tokenFile = join(folder, name, "cluster", `${tool}.token`);
+		const permissions = async (tool: string) => {
+			const tokenFile = join(dir, name, "cluster", `${tool}.token`);
 			expect((await stat(tokenFile)).mode & 0o777).toBe(0o600);
 			const own = createClient({ address: `${hosts[name]}:8500`, tokenFile });
 			const questions = ["service", "node", "key", "agent", "acl"].flatMap((Resource) =>
 				(["read", "write"] as const).map((Access) => ({ Resource, Access, Segment: name })),
 			);
-			const answers = await eventually("the agent knows the token", () => own.acl.authorize(questions));
+			const responses = await eventually("the agent knows the token", () => own.acl.authorize(questions));
 			own.close();
-			return answers.filter(({ Allow }) => Allow).map(({ Resource, Access }) => `${Resource}:${Access}`);
+			return responses.filter(({ Allow }) => Allow).map(({ Resource, Access }) => `${Resource}:${Access}`);
 		};
-		expect(await rights("registrator")).toEqual(["service:read", "service:write"]);
-		expect(await rights("template")).toEqual(["service:read", "node:read"]);
+		expect(await permissions("registrator")).toEqual(["service:read", "service:write"]);
+		expect(await permissions("template")).toEqual(["service:read", "node:read"]);
 		const url = await eventually(
 			"the address",
 			() => /Web UI.*(http:\S+)/.exec(running.get(name)?.output() ?? "")?.[1],
@@ -132,14 +132,14 @@ describe("a cluster from disco cluster init and join", () => {
 		anonymous.close();
 		const plain = await outcome(process.execPath, [program, "keyring", "-list", "-token=x"], { env: env() });
 		expect(plain.exitCode).toBe(1);
-		expect((await stat(join(folder, "c1", "cluster", "identity.json"))).mode & 0o777).toBe(0o600);
+		expect((await stat(join(dir, "c1", "cluster", "identity.json"))).mode & 0o777).toBe(0o600);
 	});
 
 	it("lets another server manage the cluster, but only with access to its data directory", async () => {
-		const home = join(folder, "operator");
+		const home = join(dir, "operator");
 		const there = { ...env(), HOME: home, CONSUL_HTTP_ADDR: `${hosts.s2}:8500` };
 		const run = (...words: readonly string[]) => outcome(process.execPath, [program, ...words], { env: there });
-		const login = (name: Name) => run("login", "-server", `-data-dir=${join(folder, name)}`);
+		const login = (name: Name) => run("login", "-server", `-data-dir=${join(dir, name)}`);
 		const tokenCount = async () => (await client.acl.tokens()).value.length;
 		const countBefore = await tokenCount();
 
@@ -183,15 +183,15 @@ describe("a cluster from disco cluster init and join", () => {
 			await eventually("c1 has failed", async () => !(await aliveNames()).includes("c1"));
 			const load = startLoad();
 			await disco("cluster", "rotate", "gossip");
-			const { ID: former } = await client.membership.authority();
+			const { ID: previous } = await client.membership.authority();
 			expect(await disco("cluster", "rotate", "ca")).toMatch(/^c1 +20/m);
 			start("c1", "join", "disco-join-1-used");
 			await eventually("c1 in the pool again", async () => (await aliveNames()).includes("c1"));
 			await eventually("the old authority is gone", async () => (await client.membership.authority()).Step === "none");
 			expect(await load.stop()).toEqual([]);
-			expect((await client.membership.authority()).ID).not.toBe(former);
+			expect((await client.membership.authority()).ID).not.toBe(previous);
 			for (const name of ["s1", "s2", "c1"]) {
-				const path = join(folder, name, "cluster", "identity.json");
+				const path = join(dir, name, "cluster", "identity.json");
 				await eventually(
 					`${name} trusts only the new authority`,
 					async () => JSON.parse(await readFile(path, "utf8")).authorities.length === 1,
@@ -216,7 +216,7 @@ describe("a cluster from disco cluster init and join", () => {
 		const [after] = await keyrings();
 		expect(Object.keys(after?.Keys ?? {})).toHaveLength(1);
 		expect(after?.Keys).not.toEqual(before[0]?.Keys);
-		const kept = JSON.parse(await readFile(join(folder, "c1", "serf", "local.keyring"), "utf8"));
+		const kept = JSON.parse(await readFile(join(dir, "c1", "serf", "local.keyring"), "utf8"));
 		expect(kept).toEqual(Object.keys(before[0]?.Keys ?? {}));
 		await running.get("c1")?.stop("SIGKILL");
 		start("c1", "join", "disco-join-1-used");
@@ -226,7 +226,7 @@ describe("a cluster from disco cluster init and join", () => {
 	});
 
 	it("gives a rotated routes key to the members, and not to the removed agent or a snapshot", async () => {
-		const path = (name: Name) => join(folder, name, "cluster", "routes.key");
+		const path = (name: Name) => join(dir, name, "cluster", "routes.key");
 		const keyOf = async (name: Name) => (await readFile(path(name), "utf8")).trim();
 		const previous = await keyOf("s1");
 
@@ -239,21 +239,21 @@ describe("a cluster from disco cluster init and join", () => {
 		}
 
 		expect(await keyOf("c1")).toBe(previous);
-		await disco("snapshot", "save", join(folder, "snapshot"));
-		expect(gunzipSync(await readFile(join(folder, "snapshot"))).includes(next)).toBe(false);
+		await disco("snapshot", "save", join(dir, "snapshot"));
+		expect(gunzipSync(await readFile(join(dir, "snapshot"))).includes(next)).toBe(false);
 	});
 
 	it("replaces the authority after a theft, and closes the connections that were opened with its certificates", async () => {
-		const former = await identityOf("s2");
-		const open = await connectWith(former);
+		const previous = await identityOf("s2");
+		const open = await connectWith(previous);
 		const closed = once(open, "close");
 		expect(await disco("cluster", "rotate", "ca", "-now")).toContain("The old one is removed.");
 		await closed;
-		await expect(connectWith(former)).rejects.toThrow();
+		await expect(connectWith(previous)).rejects.toThrow();
 		for (const name of ["s1", "s2"] as const)
 			await eventually(`${name} trusts only the new authority`, async () => {
 				const { authorities } = await identityOf(name);
-				return authorities.length === 1 && !former.authorities.includes(authorities[0]);
+				return authorities.length === 1 && !previous.authorities.includes(authorities[0]);
 			});
 		expect(await disco("kv", "put", "after", "1")).toContain("after");
 		const status = JSON.parse(await disco("cluster", "status", "-format=json"));
@@ -266,8 +266,8 @@ describe("a cluster from disco cluster init and join", () => {
 		const voters = async () =>
 			(await survivor.operator.raftConfiguration()).Servers.filter(({ Voter }) => Voter).map(({ Node }) => Node);
 		await eventually("three voters", async () => (await voters()).length === 3);
-		const onThird = { ...env(), HOME: join(folder, "third"), CONSUL_HTTP_ADDR: `${hosts.s3}:8500` };
-		await succeed(process.execPath, [program, "login", "-server", `-data-dir=${join(folder, "s3")}`], { env: onThird });
+		const onThird = { ...env(), HOME: join(dir, "third"), CONSUL_HTTP_ADDR: `${hosts.s3}:8500` };
+		await succeed(process.execPath, [program, "login", "-server", `-data-dir=${join(dir, "s3")}`], { env: onThird });
 		await running.get("s3")?.stop("SIGKILL");
 
 		for (const name of ["s3", "s1"]) {

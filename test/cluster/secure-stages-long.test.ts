@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
@@ -10,8 +10,8 @@ import { PatientWriters } from "./patient-writers.ts";
 
 const network = newNetwork();
 
-const home = temporaryFolder();
-const folder = temporaryFolder();
+const home = temporaryDir();
+const dir = temporaryDir();
 let token = "";
 const environment = (host: string) => ({
 	...{ HOME: home, XDG_CONFIG_HOME: "", CONSUL_HTTP_ADDR: `${host}:8500` },
@@ -30,8 +30,8 @@ describe("the way of an open cluster to a secure one", () => {
 	const secure = async (...words: readonly string[]) => disco((await cluster.leader()).host, "secure", ...words);
 
 	beforeAll(async () => {
-		cluster = await startCluster(network, { folder });
-		const words = [`-data-dir=${join(folder, "other")}`, `-retry-join=${network}.1`, "-retry-interval=500ms"];
+		cluster = await startCluster(network, { dir });
+		const words = [`-data-dir=${join(dir, "other")}`, `-retry-join=${network}.1`, "-retry-interval=500ms"];
 		other = new ClusterAgent("Web1.Example", `${network}.5`, words);
 		other.start();
 		await eventually("the other agent", () => other.client.kv.keys(""));

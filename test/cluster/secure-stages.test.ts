@@ -2,7 +2,7 @@ import { readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { startCluster, type TestCluster } from "./cluster.ts";
@@ -10,7 +10,7 @@ import { PatientWriters } from "./patient-writers.ts";
 
 // Follows docs/operate/secure-a-cluster.md while programs write through a client agent. No agent restarts.
 
-const home = temporaryFolder();
+const home = temporaryDir();
 let cluster: TestCluster;
 
 const env = (host: string) => ({ HOME: home, XDG_CONFIG_HOME: "", CONSUL_HTTP_ADDR: `${host}:8500` });

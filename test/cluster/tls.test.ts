@@ -3,7 +3,7 @@ import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { background, eventually, succeed } from "../support/programs.ts";
@@ -12,35 +12,35 @@ import { ClusterAgent } from "./cluster.ts";
 // Tests agents that verify each other's certificates, which were created with disco's own commands.
 
 const prefix = newNetwork();
-const folder = temporaryFolder();
+const dir = temporaryDir();
 const consul = consulProgram();
 
 const ends: (() => Promise<unknown>)[] = [];
 afterAll(async () => {
 	await Promise.all(ends.map((end) => end()));
-	await rm(folder, { recursive: true, force: true });
+	await rm(dir, { recursive: true, force: true });
 });
 
 const joinFirst = `-retry-join=${prefix}.1`;
-const disco = (...args: readonly string[]) => succeed(process.execPath, [program, ...args], { cwd: folder });
+const disco = (...args: readonly string[]) => succeed(process.execPath, [program, ...args], { cwd: dir });
 const verifyAll = "verify_incoming = true verify_outgoing = true";
 
 /** Returns the TLS settings for a pair of `tls cert create`, such as `dc1-server-consul-0`. */
 function tlsOf(pair: string, verify = verifyAll): string {
-	const path = (name: string) => `"${join(folder, name)}"`;
+	const path = (name: string) => `"${join(dir, name)}"`;
 	const files = `ca_file = ${path("consul-agent-ca.pem")} cert_file = ${path(`${pair}.pem`)} key_file = ${path(`${pair}-key.pem`)}`;
 	return `tls { internal_rpc { ${files} ${verify} verify_server_hostname = ${verify !== ""} } }`;
 }
 
 /** The settings of a client that gets its certificate from the servers. */
 const askingHcl = () => {
-	const authority = `ca_file = "${join(folder, "consul-agent-ca.pem")}"`;
+	const ca = `ca_file = "${join(dir, "consul-agent-ca.pem")}"`;
 	const verify = "verify_outgoing = true verify_server_hostname = true";
-	return `auto_encrypt { tls = true } tls { internal_rpc { ${authority} ${verify} } }`;
+	return `auto_encrypt { tls = true } tls { internal_rpc { ${ca} ${verify} } }`;
 };
 
 const common = (name: string, hcl: string) => [
-	`-data-dir=${join(folder, name)}`,
+	`-data-dir=${join(dir, name)}`,
 	"-retry-interval=500ms",
 	"-hcl",
 	`${hcl} performance { raft_multiplier = 2 }`,
@@ -83,9 +83,9 @@ async function serves(one: Client, other: Client, name: string): Promise<void> {
 /** Returns the services with this name, with blocking queries. Other changes in the catalog can end a wait, too. */
 async function untilThere(client: Client, name: string): Promise<string[]> {
 	for (let index = 0; ; ) {
-		const answer = await client.health.service(name, index === 0 ? {} : { index, waitMs: 60_000 });
-		if (answer.value.length > 0) return answer.value.map(({ Service }) => Service.Service);
-		index = answer.index;
+		const response = await client.health.service(name, index === 0 ? {} : { index, waitMs: 60_000 });
+		if (response.value.length > 0) return response.value.map(({ Service }) => Service.Service);
+		index = response.index;
 	}
 }
 
@@ -94,8 +94,7 @@ beforeAll(async () => {
 	for (let count = 0; count < 3; count++) await disco("tls", "cert", "create", "-server");
 	await disco("tls", "cert", "create", "-client");
 	// Copy the files for the agent, because they are replaced later.
-	for (const end of [".pem", "-key.pem"])
-		copyFileSync(join(folder, `dc1-server-consul-0${end}`), join(folder, `s3${end}`));
+	for (const end of [".pem", "-key.pem"]) copyFileSync(join(dir, `dc1-server-consul-0${end}`), join(dir, `s3${end}`));
 });
 
 describe("agents that verify everything", () => {
@@ -116,7 +115,7 @@ describe("agents that verify everything", () => {
 
 	it("answer, save and restore", async () => {
 		for (const server of servers) await serves(client.client, server.client, server.name);
-		const archive = join(folder, "saved.snap");
+		const archive = join(dir, "saved.snap");
 		await disco("snapshot", "save", `-http-addr=${prefix}.4:8500`, archive);
 		await client.client.kv.put("of/s1", "changed");
 		await disco("snapshot", "restore", `-http-addr=${prefix}.4:8500`, archive);
@@ -157,10 +156,9 @@ describe("agents that verify everything", () => {
 		await client.client.kv.put("held", "0");
 		const { index } = await client.client.kv.raw("held");
 		const held = client.client.kv.raw("held", { index, waitMs: 60_000 });
-		for (const end of [".pem", "-key.pem"]) writeFileSync(join(folder, `s3${end}`), "");
+		for (const end of [".pem", "-key.pem"]) writeFileSync(join(dir, `s3${end}`), "");
 		await expect(third.client.agent.reload()).rejects.toThrow(/s3\.pem has no certificate/);
-		for (const end of [".pem", "-key.pem"])
-			copyFileSync(join(folder, `dc1-server-consul-2${end}`), join(folder, `s3${end}`));
+		for (const end of [".pem", "-key.pem"]) copyFileSync(join(dir, `dc1-server-consul-2${end}`), join(dir, `s3${end}`));
 		await third.client.agent.reload();
 		await eventually("written", () => client.client.kv.put("held", "1"));
 		expect((await held).value?.toString()).toBe("1");
@@ -181,7 +179,7 @@ describe("agents that verify everything", () => {
 		const client = ours("c2", 11, `${askingHcl()} ports { https = 8501 }`, [joinFirst]);
 		await serves(client.client, (servers[1] as ClusterAgent).client, "c2");
 		const roots = await fetch(`http://${prefix}.11:8500/v1/connect/ca/roots`);
-		const caFile = join(folder, "roots.pem");
+		const caFile = join(dir, "roots.pem");
 		writeFileSync(
 			caFile,
 			((await roots.json()) as { readonly Roots: { readonly RootCert: string }[] }).Roots.map(

@@ -2,21 +2,21 @@ import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually, outcome, whileRunning } from "../support/programs.ts";
 
 const network = newNetwork();
-const folder = temporaryFolder();
+const dir = temporaryDir();
 const settings = 'performance { raft_multiplier = 2 } autopilot { server_stabilization_time = "0s" }';
-const env = { HOME: folder, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" };
+const env = { HOME: dir, XDG_CONFIG_HOME: "", XDG_DATA_HOME: "" };
 const first = createClient({ address: `${network}.1:8500` });
 const second = createClient({ address: `${network}.2:8500` });
 const running: Background[] = [];
 
 const optionsOf = (number: 1 | 2) => [
 	...["-server", `-node=s${number}`, `-bind=${network}.${number}`, `-client=${network}.${number}`],
-	...[`-data-dir=${join(folder, `s${number}`)}`, "-bootstrap-expect=2", "-hcl", settings],
+	...[`-data-dir=${join(dir, `s${number}`)}`, "-bootstrap-expect=2", "-hcl", settings],
 	...[`-retry-join=${network}.${3 - number}`, "-retry-interval=500ms"],
 ];
 
@@ -37,7 +37,7 @@ afterAll(async () => {
 	first.close();
 	second.close();
 	await Promise.all(running.map((each) => each.stop("SIGKILL")));
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 });
 
 it("recovers as disco doctor advises after one of two servers has lost its data", async () => {
@@ -47,7 +47,7 @@ it("recovers as disco doctor advises after one of two servers has lost its data"
 
 	await lost.stop("SIGKILL");
 	await eventually("no leader", async () => (await first.status.leader()) === "");
-	rmSync(join(folder, "s2"), { recursive: true });
+	rmSync(join(dir, "s2"), { recursive: true });
 	const emptied = start("agent", ...optionsOf(2));
 	await whileRunning([kept, emptied], "the advice", async () =>
 		(await disco("doctor", `-http-addr=${network}.1:8500`)).stdout.replaceAll(/\s+/g, " ").includes("recover -force"),

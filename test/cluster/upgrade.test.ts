@@ -4,7 +4,7 @@ import { newNetwork } from "../support/addresses.ts";
 import { isLong, longIt } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
-import { formerBuild, releases } from "./former-build.ts";
+import { previousBuild, releases } from "./former-build.ts";
 import { PatientWriters } from "./patient-writers.ts";
 
 // The former build is created from the git history. former-data.test.ts tests its data folders without it.
@@ -13,7 +13,7 @@ describe.each(Object.entries(releases).slice(0, isLong ? undefined : 1))("a clus
 	let cluster: TestCluster | undefined;
 	let build = "";
 	beforeAll(async () => {
-		build = await formerBuild(commit);
+		build = await previousBuild(commit);
 		cluster = await startCluster(newNetwork(), { build });
 	});
 	afterAll(async () => {
@@ -35,12 +35,12 @@ describe.each(Object.entries(releases).slice(0, isLong ? undefined : 1))("a clus
 			agent.start();
 		}
 
-		const throughFormer = new PatientWriters("servers/", clientAgent.client, 4);
+		const throughPrevious = new PatientWriters("servers/", clientAgent.client, 4);
 		for (const server of servers) {
 			await upgrade(server);
 			await isBack(server);
 		}
-		await throughFormer.stop();
+		await throughPrevious.stop();
 		const lock = await clientAgent.client.kv.get("lock", { consistency: "consistent" });
 		expect(lock.value?.Session).toBe(session);
 
@@ -52,14 +52,14 @@ describe.each(Object.entries(releases).slice(0, isLong ? undefined : 1))("a clus
 		for (const { client, name } of [...servers, clientAgent])
 			await eventually(`${name} has it all`, async () => {
 				const keys = (await client.kv.keys("", { consistency: "stale" })).value;
-				return keys.length === throughFormer.count + throughServer.count + 1;
+				return keys.length === throughPrevious.count + throughServer.count + 1;
 			});
 		// An agent that is stopped leaves the cluster, and its services are removed until it returns.
 		await eventually("the client's service is back", async () => {
 			const { value } = await clientAgent.client.health.service("web", { passing: true });
 			return value.length === 1;
 		});
-		process.stdout.write(`servers upgraded: ${throughFormer}\nclient upgraded: ${throughServer}\n`);
+		process.stdout.write(`servers upgraded: ${throughPrevious}\nclient upgraded: ${throughServer}\n`);
 	});
 
 	it("lets a server go back to the former build, with its data folder", async () => {
@@ -80,7 +80,7 @@ describe.each(Object.entries(releases).slice(0, isLong ? undefined : 1))("a clus
 });
 
 longIt("a cluster of 0.1.0 gets its first tokens only when every server can store them", async () => {
-	const build = await formerBuild();
+	const build = await previousBuild();
 	const secret = "6e0f2c1a-2f35-4b43-9d3c-6a1f0d1c9b7e";
 	const tokens = `tokens { initial_management = "${secret}" agent = "${secret}" }`;
 	// The former build accepts this configuration, but it has no effect there.

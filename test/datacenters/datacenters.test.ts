@@ -137,9 +137,9 @@ describe.each(worlds)("with a datacenter of $other", ({ other, consul: program, 
 			const { index } = await there.health.service("waited");
 			const waiting = there.health.service("waited", { index, waitMs: 60_000 });
 			await register(2);
-			const answer = await waiting;
-			expect(answer.value.map(({ Service }) => Service.Port)).toEqual([2]);
-			expect(answer.index).toBeGreaterThan(index);
+			const response = await waiting;
+			expect(response.value.map(({ Service }) => Service.Port)).toEqual([2]);
+			expect(response.index).toBeGreaterThan(index);
 			await away.servers[0].client.catalog.deregister({ Node: "n1" });
 		}
 	});

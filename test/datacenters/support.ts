@@ -2,7 +2,7 @@ import { Resolver } from "node:dns/promises";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { type Client, createClient } from "../../client/index.ts";
-import { program, temporaryFolder } from "../agent/support.ts";
+import { program, temporaryDir } from "../agent/support.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
 
 /** An agent as a process, with its own address and the usual ports. */
@@ -93,7 +93,7 @@ export async function startDatacenter(
 		readonly consul?: string;
 	},
 ): Promise<TestDatacenter> {
-	const folder = temporaryFolder();
+	const dir = temporaryDir();
 	// Our first server leads immediately, so it can have the default times, with which it stays the leader on a busy machine. Consul's waits for a time-out.
 	const raft =
 		consul === undefined ? 'autopilot { server_stabilization_time = "0s" }' : "performance { raft_multiplier = 1 }";
@@ -107,7 +107,7 @@ export async function startDatacenter(
 			`-node=${node}`,
 			`-bind=${host}`,
 			`-client=${host}`,
-			`-data-dir=${join(folder, node)}`,
+			`-data-dir=${join(dir, node)}`,
 			`-encrypt=${gossipKey}`,
 			`-retry-join=${prefix}.1`,
 			"-retry-interval=300ms",
@@ -128,7 +128,7 @@ export async function startDatacenter(
 	const close = async () => {
 		for (const each of all) each.closeClients();
 		await Promise.all(all.map((each) => each.end()));
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	};
 	for (const each of all) each.start();
 	try {

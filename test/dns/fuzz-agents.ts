@@ -12,8 +12,8 @@ export interface FuzzAgent {
 
 /** Starts a development agent with this configuration and catalog. */
 export async function startFuzzAgent(command: readonly string[], host: string, world: FuzzWorld): Promise<FuzzAgent> {
-	const folder = mkdtempSync(join(tmpdir(), "disco-dns-"));
-	const file = join(folder, "config.json");
+	const dir = mkdtempSync(join(tmpdir(), "disco-dns-"));
+	const file = join(dir, "config.json");
 	const ports = { dns: 8600, http: 8500, grpc: -1, grpc_tls: -1 };
 	const fixed = { node_name: "agent-node", bind_addr: host, client_addr: host, ports };
 	writeFileSync(file, JSON.stringify({ ...world.config, ...fixed, log_level: "error" }));
@@ -38,7 +38,7 @@ export async function startFuzzAgent(command: readonly string[], host: string, w
 		dns: { host, port: 8600 },
 		async stop() {
 			await agent.stop("SIGKILL");
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		},
 	};
 }

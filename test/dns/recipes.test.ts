@@ -32,7 +32,7 @@ function recipe(language: string, agentPort: number): string {
 
 describe("recipes of docs/reference/dns.md", () => {
 	let agent: TestAgent;
-	let folder: string;
+	let dir: string;
 	let started: Background | undefined;
 	const sites: Server[] = [];
 
@@ -55,14 +55,14 @@ describe("recipes of docs/reference/dns.md", () => {
 	});
 	afterEach(async () => {
 		await started?.stop();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	/** Creates a folder that a daemon can use without root's rights. */
-	function workFolder(): string {
-		folder = mkdtempSync(join(tmpdir(), "disco-recipe-"));
-		chmodSync(folder, 0o777);
-		return folder;
+	function workDir(): string {
+		dir = mkdtempSync(join(tmpdir(), "disco-recipe-"));
+		chmodSync(dir, 0o777);
+		return dir;
 	}
 
 	const question = (name: string, type: number) =>
@@ -90,8 +90,8 @@ describe("recipes of docs/reference/dns.md", () => {
 	const dnsmasq = programPath("dnsmasq");
 	test("dnsmasq", async () => {
 		const port = await freePort(host);
-		const file = join(workFolder(), "dnsmasq.conf");
-		const own = `port=${port}\nlisten-address=${host}\nbind-interfaces\nno-resolv\nno-hosts\nuser=root\npid-file=${folder}/pid\n`;
+		const file = join(workDir(), "dnsmasq.conf");
+		const own = `port=${port}\nlisten-address=${host}\nbind-interfaces\nno-resolv\nno-hosts\nuser=root\npid-file=${dir}/pid\n`;
 		writeFileSync(file, own + recipe("dnsmasq", agent.dnsPort));
 		started = background(dnsmasq ?? "", ["--keep-in-foreground", "--log-facility=-", `--conf-file=${file}`]);
 		await expectForwarded(port);
@@ -102,7 +102,7 @@ describe("recipes of docs/reference/dns.md", () => {
 	const unbound = programPath("unbound");
 	test("Unbound", async () => {
 		const port = await freePort(host);
-		const file = join(workFolder(), "unbound.conf");
+		const file = join(workDir(), "unbound.conf");
 		const own = `server:\n\tinterface: ${host}@${port}\n\taccess-control: 127.0.0.0/8 allow\n\tusername: ""\n\tchroot: ""\n\tpidfile: ""\n\tuse-syslog: no\n`;
 		writeFileSync(file, own + recipe("unbound", agent.dnsPort));
 		started = background(unbound ?? "", ["-d", "-c", file]);
@@ -114,8 +114,8 @@ describe("recipes of docs/reference/dns.md", () => {
 		// BIND listens only on addresses of an interface, and the loopback interface has only this one.
 		const loopback = "127.0.0.1";
 		const port = await freePort(loopback);
-		const file = join(workFolder(), "named.conf");
-		const own = `directory "${folder}"; pid-file none; session-keyfile none; listen-on port ${port} { ${loopback}; }; listen-on-v6 { none; }; recursion yes; allow-query { any; };`;
+		const file = join(workDir(), "named.conf");
+		const own = `directory "${dir}"; pid-file none; session-keyfile none; listen-on port ${port} { ${loopback}; }; listen-on-v6 { none; }; recursion yes; allow-query { any; };`;
 		const text = recipe("bind", agent.dnsPort).replace("options {", `options {\n\t${own}`);
 		writeFileSync(file, `controls { };\n${text}`);
 		started = background(named ?? "", ["-f", "-g", "-c", file]);
@@ -135,7 +135,7 @@ describe("recipes of docs/reference/dns.md", () => {
 	const haproxy = programPath("haproxy");
 	test("HAProxy", async () => {
 		const port = await freePort(host);
-		const file = join(workFolder(), "haproxy.cfg");
+		const file = join(workDir(), "haproxy.cfg");
 		const own = `defaults\n\tmode http\n\ttimeout connect 2s\n\ttimeout client 5s\n\ttimeout server 5s\nfrontend site\n\tbind ${host}:${port}\n\tdefault_backend web\n`;
 		writeFileSync(file, own + recipe("haproxy", agent.dnsPort));
 		started = background(haproxy ?? "", ["-db", "-f", file]);
@@ -157,11 +157,11 @@ describe("recipes of docs/reference/dns.md", () => {
 	const nginx = programPath("nginx");
 	test("nginx", async () => {
 		const port = await freePort(host);
-		const file = join(workFolder(), "nginx.conf");
+		const file = join(workDir(), "nginx.conf");
 		const text = recipe("nginx", agent.dnsPort).replace("127.0.0.1:8080", `${host}:${port}`);
-		const own = `daemon off;\npid ${folder}/pid;\nerror_log stderr notice;\nevents { }\n`;
-		writeFileSync(file, `${own}http {\naccess_log off;\nclient_body_temp_path ${folder}/body;\n${text}}\n`);
-		started = background(nginx ?? "", ["-c", file, "-p", folder]);
+		const own = `daemon off;\npid ${dir}/pid;\nerror_log stderr notice;\nevents { }\n`;
+		writeFileSync(file, `${own}http {\naccess_log off;\nclient_body_temp_path ${dir}/body;\n${text}}\n`);
+		started = background(nginx ?? "", ["-c", file, "-p", dir]);
 		await expectBalanced(port);
 	});
 });

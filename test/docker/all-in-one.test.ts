@@ -1,7 +1,7 @@
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFailed } from "vitest";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 
 // Tests the beginning of the README: one container runs everything, and every container with SERVICE_* variables can be reached
@@ -73,7 +73,7 @@ describe("disco-all", () => {
 			];
 			const options = ["--name=all-own", "--link=all-in-one:disco", "--publish=127.0.0.1:8088:8088"];
 			if (which.includes("mounted")) {
-				const path = join(temporaryFolder(), "haproxy.ctmpl");
+				const path = join(temporaryDir(), "haproxy.ctmpl");
 				writeFileSync(path, await succeed("git", ["show", "a5270d74:examples/demo/haproxy/haproxy.ctmpl"]));
 				options.push(`--volume=${path}:/etc/disco/haproxy.ctmpl:ro`);
 			}

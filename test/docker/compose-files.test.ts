@@ -9,7 +9,7 @@ import { outcome } from "../support/programs.ts";
 // The registrator must find the same containers in each file of compose-files/ and in the output of `docker compose config` for
 // it, which has no variables, extensions and references to other files.
 
-const folder = "test/docker/compose-files";
+const dir = "test/docker/compose-files";
 const variables = { WHERE: "home", EMPTY: "", NUMBER: "07", TRICKY: "a: #b", COMPOSE_PROFILES: "active,x" };
 const work = mkdtempSync(join(tmpdir(), "disco-compose-"));
 afterAll(() => rmSync(work, { recursive: true }));
@@ -49,7 +49,7 @@ function comparable(inspect: Readonly<Record<string, unknown>>) {
 }
 
 describe("Compose files as Docker Compose reads them", () => {
-	const files = readdirSync(folder).filter((name) => name.endsWith(".yaml"));
+	const files = readdirSync(dir).filter((name) => name.endsWith(".yaml"));
 	const sets = [
 		...files.map((name) => [name]),
 		["lists.yaml", "scalars.yaml"],
@@ -57,7 +57,7 @@ describe("Compose files as Docker Compose reads them", () => {
 		["ports.yaml", "merge-keys.yaml", "variables.yaml"],
 	];
 	it.each(sets.map((names) => ({ names, title: names.join(" and ") })))("$title", async ({ names }) => {
-		const paths = names.map((name) => join(folder, name));
+		const paths = names.map((name) => join(dir, name));
 		const result = await canonical(paths);
 		if ("refusal" in result) throw new Error(result.refusal);
 		const printed = join(work, "canonical.yaml");
@@ -67,7 +67,7 @@ describe("Compose files as Docker Compose reads them", () => {
 });
 
 describe("Compose files that Docker Compose refuses", () => {
-	const files = readdirSync(join(folder, "refused")).map((name) => join(folder, "refused", name));
+	const files = readdirSync(join(dir, "refused")).map((name) => join(dir, "refused", name));
 	const [whole, single] = [true, false].map((all) => files.filter((path) => path.includes("whole-") === all));
 
 	it.each(files)("%s: Docker Compose refuses it, too", async (path) => {

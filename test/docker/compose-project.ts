@@ -47,8 +47,8 @@ export const apiHost = "api.haproxy.service.consul";
 export async function answering(requests: number): Promise<Set<string>> {
 	const seen = new Set<string>();
 	for (let turn = 0; turn < requests; turn++) {
-		const answer = await curl("-f", "-H", `Host: ${apiHost}`, "http://127.0.0.1:8080/");
-		seen.add((JSON.parse(answer) as { instance: string }).instance);
+		const response = await curl("-f", "-H", `Host: ${apiHost}`, "http://127.0.0.1:8080/");
+		seen.add((JSON.parse(response) as { instance: string }).instance);
 	}
 	return seen;
 }

@@ -75,9 +75,9 @@ describe("docker compose up demo", () => {
 
 	it("follows `docker stop`, without a failed request", async () => {
 		const stopping = succeed("docker", ["stop", "disco-api-1"]);
-		const answers = await answering(40);
+		const responses = await answering(40);
 		await stopping;
-		expect(answers.size).toBeGreaterThanOrEqual(3);
+		expect(responses.size).toBeGreaterThanOrEqual(3);
 		await healthyCount(3);
 		await answeringExactly(3);
 	});

@@ -7,20 +7,20 @@ import { eventually, outcome, succeed } from "../support/programs.ts";
 // Tests definitions that were written for Consul's official image. agent/config/image.test.ts has the details.
 
 const [server, client] = ["like-consul-1", "like-consul-2"] as const;
-const folder = mkdtempSync(join(tmpdir(), "disco-image-"));
-chmodSync(folder, 0o755);
+const dir = mkdtempSync(join(tmpdir(), "disco-image-"));
+chmodSync(dir, 0o755);
 const docker = (...words: readonly string[]) => succeed("docker", words);
 
 afterAll(async () => {
 	await outcome("docker", ["rm", "-f", "-v", server, client]);
 	await outcome("docker", ["volume", "rm", server]);
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });
 
 it("runs a server and a client of definitions for Consul's image, without root", async () => {
-	writeFileSync(join(folder, "server.json"), '{"server": true, "bootstrap_expect": 1, "data_dir": "/opt/consul"}');
+	writeFileSync(join(dir, "server.json"), '{"server": true, "bootstrap_expect": 1, "data_dir": "/opt/consul"}');
 	const common = ["-e", 'CONSUL_LOCAL_CONFIG={"datacenter": "east"}', "-e", "CONSUL_BIND_INTERFACE=eth0"];
-	const mounts = ["-v", `${folder}:/consul/config:ro`, "-v", `${server}:/consul/data`];
+	const mounts = ["-v", `${dir}:/consul/config:ro`, "-v", `${server}:/consul/data`];
 	await docker(
 		"run",
 		"-d",
@@ -45,7 +45,7 @@ it("runs a server and a client of definitions for Consul's image, without root",
 
 it("runs other programs, and explains a data folder that belongs to root", async () => {
 	const { stdout, stderr } = await outcome("docker", [
-		...["run", "--rm", "--network=none", "-v", `${folder}:/consul/data`, "disco"],
+		...["run", "--rm", "--network=none", "-v", `${dir}:/consul/data`, "disco"],
 		...["sh", "-c", "docker-entrypoint.sh version && consul agent"],
 	]);
 	expect(stdout).toMatch(/disco/i);

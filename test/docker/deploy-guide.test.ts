@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { it } from "vitest";
 import { blocksOf, expectScript } from "../documents/pages.ts";
-import { newFolder } from "../routes/support.ts";
+import { newDir } from "../routes/support.ts";
 import { background, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
@@ -31,26 +31,26 @@ async function startSshServers(cluster: ThreeMachines, directory: string) {
 }
 
 it("follows the guide on three machines over SSH, and changes nothing without a quorum", async (test) => {
-	const [cluster, folder] = [new ThreeMachines("203.0.113"), newFolder()];
-	test.onTestFinished(() => cluster.stop().finally(folder.remove), 180_000);
+	const [cluster, dir] = [new ThreeMachines("203.0.113"), newDir()];
+	test.onTestFinished(() => cluster.stop().finally(dir.remove), 180_000);
 
 	// The shop uses this machine's psql.
 	const { volumes, environment } = postgres();
 	const shop = { volumes, environment, stop_signal: "SIGKILL" };
-	writeFileSync(join(folder.path, "shop"), readFileSync("test/docker/deploy-shop.sh"), { mode: 0o755 });
+	writeFileSync(join(dir.path, "shop"), readFileSync("test/docker/deploy-shop.sh"), { mode: 0o755 });
 	for (const version of [1, 2, 3]) {
 		const page = "/shop/cgi-bin/index.cgi";
 		writeFileSync(
-			join(folder.path, "Dockerfile"),
+			join(dir.path, "Dockerfile"),
 			`FROM busybox:static\nCOPY shop ${page}\nENTRYPOINT ["${page}"]\nENV VERSION=${version}\n`,
 		);
-		await succeed("docker", ["build", "-t", `shop:${version}`, folder.path]);
+		await succeed("docker", ["build", "-t", `shop:${version}`, dir.path]);
 	}
 
 	await cluster.start("busybox:static", "shop");
 	await cluster.formCluster();
 	await cluster.allVote();
-	const { config, servers } = await startSshServers(cluster, folder.path);
+	const { config, servers } = await startSshServers(cluster, dir.path);
 	test.onTestFinished(async () => void (await Promise.all(servers.map((server) => server.stop()))));
 
 	const [bad = "", undo] = commands("Deploy a bad version");

@@ -22,15 +22,15 @@ describe("DNS for containers", () => {
 			"-dns-port=53",
 		]);
 		await eventually(`the agent on ${bridge}: ${agent.output()}`, async () => {
-			const answer = await fetch(`http://${bridge}:8500/v1/health/service/consul?passing`);
-			return answer.ok && (await answer.text()).length > 10;
+			const response = await fetch(`http://${bridge}:8500/v1/health/service/consul?passing`);
+			return response.ok && (await response.text()).length > 10;
 		});
 	});
 	afterAll(() => agent.stop("SIGKILL"));
 
 	const put = async (path: string, body: object) => {
-		const answer = await fetch(`http://${bridge}:8500/v1${path}`, { method: "PUT", body: JSON.stringify(body) });
-		expect(answer.status).toBe(200);
+		const response = await fetch(`http://${bridge}:8500/v1${path}`, { method: "PUT", body: JSON.stringify(body) });
+		expect(response.status).toBe(200);
 	};
 	/** Returns how a container's own resolver library resolves a name. */
 	const resolved = (name: string, ...options: string[]) =>

@@ -9,7 +9,7 @@ import { edgeMachine } from "./edge-machine.ts";
 // The first lines of the README, with Pebble as the authority. The engine's network namespace has no other program on these ports.
 
 const machine = edgeMachine();
-const folder = mkdtempSync(join(tmpdir(), "disco-edge-"));
+const dir = mkdtempSync(join(tmpdir(), "disco-edge-"));
 let pebble: Pebble | undefined;
 afterAll(async () => {
 	await machine.remove("edge-shop");
@@ -18,9 +18,9 @@ afterAll(async () => {
 
 it("one variable gives a container verified HTTPS over HTTP/2, as soon as its DNS record is right", async () => {
 	onTestFailed(async () => console.error(await machine.logs()));
-	chmodSync(folder, 0o755);
-	pebble = await startPebble({ host: "127.0.0.1", folder, httpPort: 80 });
-	const root = join(folder, "root.pem");
+	chmodSync(dir, 0o755);
+	pebble = await startPebble({ host: "127.0.0.1", dir, httpPort: 80 });
+	const root = join(dir, "root.pem");
 	writeFileSync(root, pebble.root);
 	const variables = {
 		...pebble.env,
@@ -32,7 +32,7 @@ it("one variable gives a container verified HTTPS over HTTP/2, as soon as its DN
 		[],
 		[
 			`--volume=${process.env["DOCKER_HOST"]?.replace("unix://", "")}:/var/run/docker.sock`,
-			`--volume=${folder}:${folder}:ro`,
+			`--volume=${dir}:${dir}:ro`,
 			...Object.entries(variables).map(([name, value]) => `--env=${name}=${value}`),
 		],
 	);

@@ -3,7 +3,7 @@ import { copyFileSync, mkdirSync, realpathSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { hashSync } from "bcryptjs";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { newFolder } from "../routes/support.ts";
+import { newDir } from "../routes/support.ts";
 import { eventually, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { edgeMachine } from "./edge-machine.ts";
@@ -11,7 +11,7 @@ import { edgeMachine } from "./edge-machine.ts";
 // Tests real clients against real servers through disco-edge. All of them run in the engine's network namespace, which has no way out.
 
 const machine = edgeMachine();
-const directory = newFolder();
+const directory = newDir();
 const path = (name: string) => join(directory.path, name);
 const servers = ["clients-seaweedfs", "clients-webdav", "clients-registry"] as const;
 const hosts = ["s3.test", "dav.test", "grpc.test"];

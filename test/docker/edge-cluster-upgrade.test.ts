@@ -2,7 +2,7 @@ import { chmodSync } from "node:fs";
 import { hashSync } from "bcryptjs";
 import { beforeAll, expect, it } from "vitest";
 import { releases } from "../cluster/former-build.ts";
-import { newFolder } from "../routes/support.ts";
+import { newDir } from "../routes/support.ts";
 import { startLoad } from "../support/load.ts";
 import { startPebble } from "../support/pebble.ts";
 import { eventually, succeed } from "../support/programs.ts";
@@ -16,11 +16,11 @@ beforeAll(async () => {
 }, 600_000);
 
 it("a single machine keeps the certificates, routes, owners and keys in a volume of 0.3.0", async (test) => {
-	const [machine, folder] = [edgeMachine(), newFolder()];
+	const [machine, dir] = [edgeMachine(), newDir()];
 	const { docker, disco } = machine;
-	chmodSync(folder.path, 0o755);
-	const pebble = await startPebble({ host: "127.0.0.1", folder: folder.path, httpPort: 80 });
-	test.onTestFinished(() => Promise.all([machine.remove("shop", "wiki"), pebble.stop()]).then(folder.remove), 60_000);
+	chmodSync(dir.path, 0o755);
+	const pebble = await startPebble({ host: "127.0.0.1", dir: dir.path, httpPort: 80 });
+	test.onTestFinished(() => Promise.all([machine.remove("shop", "wiki"), pebble.stop()]).then(dir.remove), 60_000);
 	await pebble.resolve("shop.example.com", "127.0.0.1");
 	const acme = {
 		DISCO_ACME_EMAIL: "me@example.com",
@@ -28,7 +28,7 @@ it("a single machine keeps the certificates, routes, owners and keys in a volume
 		DISCO_ACME_CA_FILE: pebble.caFile,
 	};
 	const variables = Object.entries({ ...pebble.env, ...acme }).map(([name, value]) => `--env=${name}=${value}`);
-	const options = [...machine.socketOptions, `--volume=${folder.path}:${folder.path}:ro`, ...variables];
+	const options = [...machine.socketOptions, `--volume=${dir.path}:${dir.path}:ro`, ...variables];
 	const curl = (host: string, ...words: readonly string[]) =>
 		succeed("curl", ["-sSk", "--resolve", `${host}:443:127.0.0.1`, ...words, `https://${host}/`]);
 	const certificate = () => curl("shop.example.com", "-o", "/dev/null", "-w", "%{certs}");

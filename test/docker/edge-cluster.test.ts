@@ -60,7 +60,7 @@ it("the link admits a balancer's certificate, and refuses that of the server age
 	const ask = ({ certificate: cert, privateKey: key }: Record<"certificate" | "privateKey", string>) => {
 		const options = { cert, key, servername: "ping.x.link", rejectUnauthorized: false, agent: false };
 		return once(get({ host: addressOf(1), port: 8303, ...options }), "response").then(
-			([answer]) => answer.resume().statusCode,
+			([response]) => response.resume().statusCode,
 			() => "refused",
 		);
 	};
@@ -125,8 +125,8 @@ it("a machine that stops withdraws its containers, and serves them at their new 
 	await own.docker("kill", "shop");
 	await own.run("other", "-p", `${addressOf(1)}:${port}:5000`);
 	await own.docker("start", "shop", "disco");
-	const firstAnswer = (at: number) => eventually("an answer", () => machine(at).get("shop.test", ca), 90_000);
-	expect(await firstAnswer(1)).toContain(shop);
+	const firstResponse = (at: number) => eventually("an answer", () => machine(at).get("shop.test", ca), 90_000);
+	expect(await firstResponse(1)).toContain(shop);
 
 	await own.docker("rm", "-f", "closed");
 	await own.answers("closed.test", await own.run("successor", ...closedOptions), ca);
@@ -135,11 +135,11 @@ it("a machine that stops withdraws its containers, and serves them at their new 
 	await machine(2).docker("start", "disco");
 	await machine(0).docker("start", "disco");
 	const other = (await own.docker("inspect", "-f", "{{.Config.Hostname}}", "other")).trim();
-	const answers: string[] = [];
+	const responses: string[] = [];
 	const reachesShop = async () => {
-		answers.push(await firstAnswer(2));
-		return answers.at(-1)?.includes(shop);
+		responses.push(await firstResponse(2));
+		return responses.at(-1)?.includes(shop);
 	};
 	await eventually("the other machine serves it", reachesShop, 90_000);
-	expect(answers.filter((text) => text.includes(other))).toEqual([]);
+	expect(responses.filter((text) => text.includes(other))).toEqual([]);
 }, 600_000);

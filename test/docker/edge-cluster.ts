@@ -33,9 +33,9 @@ export class ThreeMachines {
 		const starts = [0, 1, 2].map(async (at) => {
 			const engine = await startEngine(this.#versions[at]);
 			this.#engines.push(engine);
-			this.all[at] = edgeMachine(engine.inside, join(engine.folder, "docker.sock"));
+			this.all[at] = edgeMachine(engine.inside, join(engine.dir, "docker.sock"));
 			const inside = engine.inside.join(" ");
-			const namespace = readFileSync(join(engine.folder, "netns"), "utf8").trim();
+			const namespace = readFileSync(join(engine.dir, "netns"), "utf8").trim();
 			const script = `ip link add machine${at} type veth peer name lan netns ${namespace}
 				ip link set machine${at} master machines up
 				${inside} sh -ec 'ip addr flush dev v0; ip addr add ${this.addressOf(at)}/24 dev lan; ip link set lan up'

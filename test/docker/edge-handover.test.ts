@@ -26,10 +26,10 @@ async function beginRequest(): Promise<() => Promise<string>> {
 	const options = { method: "POST", headers: { host: "echo.test" }, rejectUnauthorized: false, agent: false };
 	const asked = request("https://127.0.0.1/", options);
 	asked.write("begun");
-	const [answer] = await once(asked, "response");
+	const [response] = await once(asked, "response");
 	return () => {
 		asked.end(" and ended");
-		return text(answer);
+		return text(response);
 	};
 }
 

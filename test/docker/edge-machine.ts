@@ -53,8 +53,8 @@ export function edgeMachine(
 			(await docker("run", "-d", "--name", name, ...options, "disco-demo-api")).slice(0, 12),
 		answers(host: string, instance: string, ca?: string) {
 			const isAnswered = async () => {
-				const answer = await get(host, ca);
-				if (!answer.includes(instance)) throw new Error(`the answer is: ${answer}`);
+				const response = await get(host, ca);
+				if (!response.includes(instance)) throw new Error(`the answer is: ${response}`);
 				return true;
 			};
 			return eventually(`${instance} answers at ${host}`, isAnswered, 90_000);

@@ -10,7 +10,7 @@ import { edgeMachine } from "./edge-machine.ts";
 
 const machine = edgeMachine();
 const socket = `${process.env["DOCKER_HOST"]?.replace("unix://", "")}:/var/run/docker.sock`;
-const folder = mkdtempSync(join(tmpdir(), "disco-monitoring-"));
+const dir = mkdtempSync(join(tmpdir(), "disco-monitoring-"));
 const topic = "http://127.0.0.1:9481/secret-topic";
 const running: Background[] = [];
 const text = async (url: string) => (await fetch(url)).text();
@@ -18,12 +18,12 @@ const messages = () => text(`${topic}/raw?poll=1`);
 
 beforeAll(async () => {
 	const job = { job_name: "disco-edge", scrape_interval: "1s", static_configs: [{ targets: ["127.0.0.1:9480"] }] };
-	writeFileSync(join(folder, "prometheus.yaml"), JSON.stringify({ scrape_configs: [job] }));
+	writeFileSync(join(dir, "prometheus.yaml"), JSON.stringify({ scrape_configs: [job] }));
 	running.push(
 		background("ntfy", ["serve", "--listen-http=127.0.0.1:9481", "--visitor-request-limit-exempt-hosts=127.0.0.1"]),
 		background("prometheus", [
-			`--config.file=${folder}/prometheus.yaml`,
-			`--storage.tsdb.path=${folder}/data`,
+			`--config.file=${dir}/prometheus.yaml`,
+			`--storage.tsdb.path=${dir}/data`,
 			"--web.listen-address=127.0.0.1:9482",
 		]),
 	);
@@ -36,7 +36,7 @@ beforeAll(async () => {
 afterAll(async () => {
 	await Promise.all(running.map((each) => each.stop()));
 	await machine.remove("edge-shop");
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 }, 60_000);
 
 const uiStatus = async () =>

@@ -10,8 +10,8 @@ import { type SocketProxy, startSocketProxy } from "./socket-proxy.ts";
 // Replaces applications, and disco-edge itself, on one machine. Docker is reached through a proxy that only reads.
 
 const machine = edgeMachine();
-const folder = mkdtempSync(join(tmpdir(), "disco-edge-"));
-const deliveries = join(folder, "deliveries");
+const dir = mkdtempSync(join(tmpdir(), "disco-edge-"));
+const deliveries = join(dir, "deliveries");
 
 /** An ordinary application: it needs a second to start, and closes its port half a second after the stop signal. */
 const application = `
@@ -27,11 +27,11 @@ services:
   web:
     image: edge-app:\${TAG}
     command: [node, /test/application.cjs]
-    volumes: ["${folder}:/test"]
+    volumes: ["${dir}:/test"]
     environment: { SERVICE_5000_ROUTE: "\${COMPOSE_PROJECT_NAME}.test", ANSWER: "\${COMPOSE_PROJECT_NAME} \${TAG}" }
 `;
 const compose = (project: string, tag: number, ...words: string[]) =>
-	succeed("docker-compose", ["-f", join(folder, "compose.yaml"), ...words], {
+	succeed("docker-compose", ["-f", join(dir, "compose.yaml"), ...words], {
 		env: { COMPOSE_PROJECT_NAME: project, TAG: String(tag) },
 	});
 
@@ -39,8 +39,8 @@ let proxy: SocketProxy;
 const start = () => machine.start([], ["-e", `DOCKER_HOST=${proxy.address}`, "-e", "DISCO_LABELS=nginx-proxy,traefik"]);
 
 beforeAll(async () => {
-	writeFileSync(join(folder, "application.cjs"), application);
-	writeFileSync(join(folder, "compose.yaml"), composeFile);
+	writeFileSync(join(dir, "application.cjs"), application);
+	writeFileSync(join(dir, "compose.yaml"), composeFile);
 	for (const tag of [1, 2]) await machine.docker("tag", "node:24-trixie-slim", `edge-app:${tag}`);
 	proxy = await startSocketProxy();
 	await start();
@@ -62,7 +62,7 @@ it("two Compose projects with the same image answer on their own hosts", async (
 
 it("docker compose up -d with a new image fails no request, and delivers no POST twice", async () => {
 	const agent = new Agent({ keepAlive: true, ca: readFileSync(await machine.authority()) });
-	const answers: string[] = [];
+	const responses: string[] = [];
 	const post = (path: string) =>
 		new Promise<string>((resolve) => {
 			const options = {
@@ -73,8 +73,8 @@ it("docker compose up -d with a new image fails no request, and delivers no POST
 				method: "POST",
 				path,
 			};
-			httpsRequest(options, (answer) =>
-				resolve(answer.toArray().then((parts) => `${answer.statusCode} ${parts.join("")}`)),
+			httpsRequest(options, (response) =>
+				resolve(response.toArray().then((parts) => `${response.statusCode} ${parts.join("")}`)),
 			)
 				.on("error", (error) => resolve(error.message))
 				.end("body");
@@ -82,12 +82,14 @@ it("docker compose up -d with a new image fails no request, and delivers no POST
 	let sent = 0;
 	let isRunning = true;
 	const clients = Array.from({ length: 8 }, async () => {
-		while (isRunning) answers.push(await post(`/${sent++}`));
+		while (isRunning) responses.push(await post(`/${sent++}`));
 	});
 	try {
 		for (const tag of [2, 1, 2, 1, 2]) {
 			await compose("shop", tag, "up", "-d");
-			await eventually(`version ${tag} answers`, () => answers.slice(-100).every((each) => each === `200 shop ${tag}`));
+			await eventually(`version ${tag} answers`, () =>
+				responses.slice(-100).every((each) => each === `200 shop ${tag}`),
+			);
 		}
 	} finally {
 		isRunning = false;
@@ -95,7 +97,7 @@ it("docker compose up -d with a new image fails no request, and delivers no POST
 		agent.destroy();
 	}
 	console.info(`${sent} requests`);
-	expect(answers.filter((each) => !each.startsWith("200 "))).toEqual([]);
+	expect(responses.filter((each) => !each.startsWith("200 "))).toEqual([]);
 	const delivered = readFileSync(deliveries, "utf8").trim().split("\n");
 	expect([delivered.length, new Set(delivered).size]).toEqual([sent, sent]);
 }, 300_000);

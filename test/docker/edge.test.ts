@@ -28,12 +28,12 @@ afterAll(async () => {
 /** Sends one request for the shop. Returns the name of the container that answers, or else the status or the error. */
 async function visit(): Promise<string> {
 	try {
-		const [answer] = await once(
+		const [response] = await once(
 			get("http://127.0.0.1/", { headers: { host: "plain.test" }, agent: false }),
 			"response",
 		);
-		const text = Buffer.concat(await answer.toArray()).toString();
-		return answer.statusCode === 200 ? JSON.parse(text).instance : String(answer.statusCode);
+		const text = Buffer.concat(await response.toArray()).toString();
+		return response.statusCode === 200 ? JSON.parse(text).instance : String(response.statusCode);
 	} catch (error) {
 		return String(error);
 	}

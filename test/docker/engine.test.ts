@@ -8,8 +8,8 @@ describe("the private Docker engine", () => {
 		try {
 			const published = (await succeed("docker", ["port", container, "5000/tcp"])).trim();
 			// The port is open before the program in the container listens.
-			const answer = await eventually("an answer", () => succeed("curl", ["-sS", `http://${published}/hello`]));
-			expect(JSON.parse(answer)).toEqual({ service: "api", instance: container.slice(0, 12), path: "/hello" });
+			const response = await eventually("an answer", () => succeed("curl", ["-sS", `http://${published}/hello`]));
+			expect(JSON.parse(response)).toEqual({ service: "api", instance: container.slice(0, 12), path: "/hello" });
 		} finally {
 			await succeed("docker", ["rm", "-f", container]);
 		}

@@ -15,7 +15,7 @@ const socket = (process.env["DOCKER_HOST"] ?? "unix:///var/run/docker.sock").rep
 
 describe("examples with containers", () => {
 	const running: Background[] = [];
-	const folder = mkdtempSync(join(tmpdir(), "disco-examples-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-examples-"));
 	const env = { DOCKER_SOCK: socket };
 	const compose = (...args: string[]) =>
 		succeed("docker", ["compose", "--ansi", "never", "-f", "examples/kubernetes/compose.yaml", ...args], {
@@ -37,12 +37,12 @@ describe("examples with containers", () => {
 	afterAll(async () => {
 		await outcome("docker", ["compose", "-f", "examples/kubernetes/compose.yaml", "down", "-t", "1"], { env });
 		await Promise.all(running.map((one) => one.stop("SIGKILL")));
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	const services = async () => {
-		const answer = await fetch(`http://${bridge}:8500/v1/catalog/services`);
-		return answer.ok ? ((await answer.json()) as Record<string, unknown>) : undefined;
+		const response = await fetch(`http://${bridge}:8500/v1/catalog/services`);
+		return response.ok ? ((await response.json()) as Record<string, unknown>) : undefined;
 	};
 
 	it.runIf(isLong)("docker-dns: Docker's alias also returns containers that hang, disco does not", async () => {
@@ -61,8 +61,8 @@ describe("examples with containers", () => {
 		const inspect = async (format: string) =>
 			(await succeed("docker", ["inspect", "pods-pod-1", "--format", format])).trim();
 		const healthy = async () => {
-			const answer = await fetch(`http://${bridge}:8500/v1/health/service/pod?passing`);
-			return ((await answer.json()) as unknown[]).length;
+			const response = await fetch(`http://${bridge}:8500/v1/health/service/pod?passing`);
+			return ((await response.json()) as unknown[]).length;
 		};
 		await eventually("two healthy pods", async () => (await healthy()) === 2, 60_000);
 		const before = Number(await inspect("{{.RestartCount}}"));

@@ -10,14 +10,14 @@ import { answeringExactly, composeEnvironment, curl } from "./compose-project.ts
 // Runs the lines of the README and of docs/start/try.md word for word in `git archive` of the commit, with a real engine, HAProxy and Flask. The programs come
 // from the image that these lines build, so changes that are not committed are not tested here.
 
-const folder = mkdtempSync(join(tmpdir(), "disco-front-page-"));
-const clone = join(folder, "clone");
+const dir = mkdtempSync(join(tmpdir(), "disco-front-page-"));
+const clone = join(dir, "clone");
 const images = ["disco", "disco-registrator", "disco-haproxy", "disco-demo-api", "disco-demo", "disco-all"];
 const socket = composeEnvironment["DOCKER_SOCK"] ?? "";
 const env = {
 	...composeEnvironment,
 	DEMO_ONCE: "",
-	PATH: [join(folder, "bin"), process.env["PATH"]].join(delimiter),
+	PATH: [join(dir, "bin"), process.env["PATH"]].join(delimiter),
 };
 
 const docker = (...words: string[]) => succeed("docker", words);
@@ -37,8 +37,8 @@ function keepRunning(line: string, more: Readonly<Record<string, string>> = {}, 
 /** Waits until exactly these containers answer at a URL. */
 const answeredBy = (url: string, containers: readonly string[], ...options: string[]) =>
 	eventually(`${containers.length} containers answer at ${url}`, async () => {
-		const answers = await curl("-f", ...options, url, url, url, url);
-		const seen = new Set([...answers.matchAll(/"instance":"(\w+)"/g)].map(([, instance]) => instance));
+		const responses = await curl("-f", ...options, url, url, url, url);
+		const seen = new Set([...responses.matchAll(/"instance":"(\w+)"/g)].map(([, instance]) => instance));
 		expect(seen).toEqual(new Set(containers.map((id) => id.slice(0, 12))));
 		return true;
 	});
@@ -55,7 +55,7 @@ beforeAll(async () => {
 afterAll(async () => {
 	for (const image of images) await docker("tag", `kept/${image}`, image);
 	await docker("rmi", ...images.map((image) => `kept/${image}`));
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 });
 
 it("docker compose up demo", async () => {
@@ -86,7 +86,7 @@ describe("one container for everything", () => {
 		await shell(guideLine("docker build -t disco-all ."));
 		await shell(guideLine("docker build -t disco-demo-api"));
 		await run(guideLine("docker run -d --name disco --restart"));
-		await docker("cp", "disco:/opt/disco", join(folder, "dist"));
+		await docker("cp", "disco:/opt/disco", join(dir, "dist"));
 		await shell(
 			'mkdir ../bin && for name in disco disco-template disco-env; do ln -s "../dist/$name.js" "../bin/$name"; done',
 		);
@@ -158,7 +158,7 @@ describe("one container for everything", () => {
 	it("disco-template -template haproxy.ctmpl:haproxy.cfg -exec reload", async () => {
 		const here = join(clone, "examples/haproxy");
 		const bind = `${newHost()}:8080`;
-		symlinkSync(join(here, "reload"), join(folder, "bin/reload"));
+		symlinkSync(join(here, "reload"), join(dir, "bin/reload"));
 		onTestFinished(() => void process.kill(Number(readFileSync(join(here, "haproxy.pid"), "utf8"))));
 		const line = "disco-template -template haproxy.ctmpl:haproxy.cfg -exec reload";
 		expect(readFileSync(join(clone, "README.md"), "utf8")).toContain(line);

@@ -97,7 +97,7 @@ describe("publish:images", () => {
 	it("another engine pulls disco-edge, and serves a site with the README's line", async () => {
 		const engine = await startEngine();
 		onTestFinished(() => engine.stop());
-		const socket = join(engine.folder, "docker.sock");
+		const socket = join(engine.dir, "docker.sock");
 		const other = edgeMachine(engine.inside, socket);
 		await registry.serve(engine.inside);
 		const image = `${owner}/disco-edge`;
@@ -132,15 +132,15 @@ describe("publish:images", () => {
 
 it("the Compose file starts disco-edge, hands over without a failed request, and keeps the volume", async () => {
 	const guide = "docs/start/domains.md";
-	const folder = mkdtempSync(join(tmpdir(), "disco-compose-edge-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-compose-edge-"));
 	onTestFinished(async () => {
 		await machine.remove("echo", "disco-old");
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	});
-	const follow = (script: string) => succeed("sh", ["-ec", script], { cwd: folder, env: composeEnvironment });
+	const follow = (script: string) => succeed("sh", ["-ec", script], { cwd: dir, env: composeEnvironment });
 	const [file = "", newName = ""] = blocksOf(guide, "yml");
 	const write = (text: string) =>
-		writeFileSync(join(folder, "compose.yaml"), local(text, composeEnvironment["DOCKER_SOCK"] ?? ""));
+		writeFileSync(join(dir, "compose.yaml"), local(text, composeEnvironment["DOCKER_SOCK"] ?? ""));
 
 	write(file);
 	await follow(blocksOf(guide, "bash", "Start disco with Compose").join(""));

@@ -1,6 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { newFolder } from "../routes/support.ts";
+import { newDir } from "../routes/support.ts";
 import { startKnot } from "../support/name-servers.ts";
 import { startPebble } from "../support/pebble.ts";
 import { succeed } from "../support/programs.ts";
@@ -18,7 +18,7 @@ export type RecipeMachine = Awaited<ReturnType<typeof startRecipeMachine>>;
 
 /** Starts what the recipes expect around Docker: Knot with the zone example.com, and Pebble. `atEnd` must run its functions in reverse order. */
 export async function startRecipeMachine(atEnd: (stop: () => unknown) => void) {
-	const { path: folder, remove } = newFolder();
+	const { path: dir, remove } = newDir();
 	atEnd(remove);
 	for (const address of Object.values(addresses)) {
 		await succeed("ip", ["address", "replace", `${address}/32`, "dev", "lo"]);
@@ -26,28 +26,28 @@ export async function startRecipeMachine(atEnd: (stop: () => unknown) => void) {
 	}
 	const host = addresses.machine;
 	const zones = { "example.com": [`ns A ${host}`, `* A ${host}`, `*.home A ${host}`] };
-	const knot = await startKnot({ host, port: 53, folder, zones });
+	const knot = await startKnot({ host, port: 53, dir, zones });
 	atEnd(() => knot.stop());
 
 	/** This file has the certificates that signed the HTTPS addresses of all authorities. */
-	const listeners = join(folder, "listeners.pem");
-	async function startAuthority(at: string) {
-		mkdirSync(join(folder, at));
-		const started = await startPebble({ host: at, folder: join(folder, at), httpPort: 80, nameServer: `${host}:53` });
+	const listeners = join(dir, "listeners.pem");
+	async function startCa(at: string) {
+		mkdirSync(join(dir, at));
+		const started = await startPebble({ host: at, dir: join(dir, at), httpPort: 80, nameServer: `${host}:53` });
 		atEnd(() => started.stop());
 		writeFileSync(listeners, readFileSync(started.caFile), { flag: "a" });
 		return started;
 	}
-	const pebble = await startAuthority(host);
-	writeFileSync(join(folder, "root.pem"), pebble.root);
-	const curlSettings = [`cacert ${folder}/root.pem`, `resolve *:80:${host}`, `resolve *:443:${host}`, "max-time 20"];
-	writeFileSync(join(folder, ".curlrc"), `${curlSettings.join("\n")}\n`);
+	const pebble = await startCa(host);
+	writeFileSync(join(dir, "root.pem"), pebble.root);
+	const curlSettings = [`cacert ${dir}/root.pem`, `resolve *:80:${host}`, `resolve *:443:${host}`, "max-time 20"];
+	writeFileSync(join(dir, ".curlrc"), `${curlSettings.join("\n")}\n`);
 	return {
 		/** Containers may mount it. As CURL_HOME, it sends all requests of curl to this machine, and makes curl trust Pebble. */
-		folder,
+		dir,
 		listeners,
 		pebble,
-		startAuthority,
+		startAuthority: startCa,
 		/** With these variables, disco-edge asks only this Pebble and this Knot. */
 		variables: { ...pebble.env, DISCO_ACME_DIRECTORY: pebble.directory, DISCO_ACME_CA_FILE: listeners },
 		zoneVariables: knot.env,

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { onTestFinished } from "vitest";
 import { blocksOf } from "../documents/pages.ts";
-import { newFolder } from "../routes/support.ts";
+import { newDir } from "../routes/support.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { composeEnvironment } from "./compose-project.ts";
 import { applications, type StandIn } from "./recipe-images.ts";
@@ -17,19 +17,19 @@ interface Echo {
 
 /** A reader's folder for one page of docs/recipes/. Its Compose project is removed at the end of the test. */
 export class Recipe {
-	readonly folder: string;
+	readonly dir: string;
 	readonly #page: string;
 	readonly #options: { readonly cwd: string; readonly env: Readonly<Record<string, string>> };
 
 	/** `images` replace the images with these names. */
 	constructor(page: string, machine: RecipeMachine, images: Readonly<Record<string, StandIn>> = {}) {
-		const { path, remove } = newFolder();
-		this.folder = path;
+		const { path, remove } = newDir();
+		this.dir = path;
 		this.#page = `docs/recipes/${page}`;
-		this.#options = { cwd: path, env: { ...composeEnvironment, CURL_HOME: machine.folder } };
+		this.#options = { cwd: path, env: { ...composeEnvironment, CURL_HOME: machine.dir } };
 		const edge = {
 			image: "disco-edge",
-			volumes: [`${machine.folder}:${machine.folder}:ro`],
+			volumes: [`${machine.dir}:${machine.dir}:ro`],
 			environment: machine.variables,
 		};
 		const all = Object.entries({ ...applications, "disco-edge": edge, ...images });
@@ -51,8 +51,8 @@ export class Recipe {
 	}
 
 	write(file: string, text: string): void {
-		mkdirSync(dirname(join(this.folder, file)), { recursive: true });
-		writeFileSync(join(this.folder, file), text);
+		mkdirSync(dirname(join(this.dir, file)), { recursive: true });
+		writeFileSync(join(this.dir, file), text);
 	}
 
 	/** Saves a Compose file with the test's images and Docker socket. */
@@ -64,7 +64,7 @@ export class Recipe {
 
 	/** Adds the lines of a section to the environment of a service in compose.yaml. */
 	addVariables(service: string, heading: string): void {
-		const text = readFileSync(join(this.folder, "compose.yaml"), "utf8");
+		const text = readFileSync(join(this.dir, "compose.yaml"), "utf8");
 		const start = new RegExp(`^  ${service}:\\n[^]*?environment:\\n`, "m");
 		this.write("compose.yaml", text.replace(start, `$&${this.block("yaml", heading)}`));
 	}

@@ -37,16 +37,16 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 		image: "traefik:v3",
 		environment: { LEGO_CA_CERTIFICATES: machine.listeners },
 	};
-	const former = new Recipe("from-traefik.md", machine, { "traefik:v3": traefik });
-	former.write(".env", `STAFF_USERS='${user}'\n`);
-	former.save(former.block("yaml", "Before the move"));
-	await former.run("docker compose up -d");
-	await expectSites(former);
-	await former.shows("docker exec proxy grep -c '\"main\"' /letsencrypt/acme.json", "2");
+	const previous = new Recipe("from-traefik.md", machine, { "traefik:v3": traefik });
+	previous.write(".env", `STAFF_USERS='${user}'\n`);
+	previous.save(previous.block("yaml", "Before the move"));
+	await previous.run("docker compose up -d");
+	await expectSites(previous);
+	await previous.shows("docker exec proxy grep -c '\"main\"' /letsencrypt/acme.json", "2");
 	const ordered = machine.pebble.counts();
 
 	// The balancer refuses an authority without an address for ACME, so it gets Pebble together with the imported variables.
-	const edge = { image: "disco-edge", volumes: [`${machine.folder}:${machine.folder}:ro`] };
+	const edge = { image: "disco-edge", volumes: [`${machine.dir}:${machine.dir}:ro`] };
 	const recipe = new Recipe("from-traefik.md", machine, { "disco-edge": edge });
 	recipe.save(recipe.block("yaml", "Start disco next to Traefik"));
 	await recipe.follow("Start disco next to Traefik");
@@ -62,12 +62,12 @@ it("disco takes over from Traefik with its passwords and certificates, and Traef
 	expect(machine.pebble.counts()).toEqual(ordered);
 
 	await recipe.follow("Go back");
-	await expectSites(former);
+	await expectSites(previous);
 });
 
 it("disco takes over from nginx-proxy, and never serves a site without its password", async () => {
 	const proxy = application("http", "80", "nginx-proxy");
-	const former = new Recipe("from-nginx-proxy.md", machine, { "nginx-proxy": proxy, "acme-companion": idle });
+	const previous = new Recipe("from-nginx-proxy.md", machine, { "nginx-proxy": proxy, "acme-companion": idle });
 	const proxies = `services:
   proxy:
     image: nginx-proxy
@@ -77,11 +77,11 @@ it("disco takes over from nginx-proxy, and never serves a site without its passw
   acme:
     image: acme-companion
     container_name: proxy-acme`;
-	former.write("htpasswd/wiki.example.com", `${user}\n`);
-	former.write("vhost.d/shop.example.com", "client_max_body_size 100m;\n");
-	former.save(former.block("yaml", "Before the move"));
-	former.save(proxies, "compose.override.yaml");
-	await former.run("docker compose up -d");
+	previous.write("htpasswd/wiki.example.com", `${user}\n`);
+	previous.write("vhost.d/shop.example.com", "client_max_body_size 100m;\n");
+	previous.save(previous.block("yaml", "Before the move"));
+	previous.save(proxies, "compose.override.yaml");
+	await previous.run("docker compose up -d");
 
 	const recipe = new Recipe("from-nginx-proxy.md", machine);
 	recipe.save(recipe.block("yaml", "Start disco next to nginx-proxy"));
@@ -93,12 +93,12 @@ it("disco takes over from nginx-proxy, and never serves a site without its passw
 	await recipe.answers("https://wiki.example.com", 503);
 	await recipe.answers("https://shop.example.com", 503);
 
-	former.addVariables("wiki", "Move the passwords");
-	await former.run("docker compose up -d wiki");
+	previous.addVariables("wiki", "Move the passwords");
+	await previous.run("docker compose up -d wiki");
 	await recipe.run("rm nginx/vhost.d/shop.example.com");
 	expect(await recipe.shows(recipe.block("bash", "Check it"), "wiki.example.com")).not.toContain("Warning");
 	await expectSites(recipe);
 
 	await recipe.follow("Go back");
-	expect((await former.echo("http://shop.example.com")).name).toBe("nginx-proxy");
+	expect((await previous.echo("http://shop.example.com")).name).toBe("nginx-proxy");
 });

@@ -29,7 +29,7 @@ beforeAll(async () => {
 		DISCO_DNS_PROVIDER: "rfc2136",
 	}).map(([name, value]) => `--env=${name}=${value}`);
 	stops.unshift(() => edge.remove());
-	await edge.start([], [...edge.socketOptions, `--volume=${machine.folder}:${machine.folder}:ro`, ...variables]);
+	await edge.start([], [...edge.socketOptions, `--volume=${machine.dir}:${machine.dir}:ro`, ...variables]);
 	await eventually("disco-edge", () => edge.disco("routes"), 90_000);
 });
 afterAll(async () => {
@@ -65,9 +65,9 @@ function echoOverWebSocket(page: Page, message: string): Promise<string> {
 
 it("hosts outside Docker get a domain, for the LAN only", async () => {
 	const recipe = new Recipe("host-outside-docker.md", machine);
-	const answer: RequestListener = ({ headers }, response) => void response.end(`asked for ${headers.host}`);
-	const nas = createHttpsServer(writeCertificate(recipe.folder, ["nas.lan"]), answer).listen(5001, addresses.nas);
-	const local = createServer(answer).listen(3000, "127.0.0.1");
+	const response: RequestListener = ({ headers }, response) => void response.end(`asked for ${headers.host}`);
+	const nas = createHttpsServer(writeCertificate(recipe.dir, ["nas.lan"]), response).listen(5001, addresses.nas);
+	const local = createServer(response).listen(3000, "127.0.0.1");
 	onTestFinished(() => {
 		for (const server of [nas, local]) server.close().closeAllConnections();
 	});
@@ -131,8 +131,8 @@ it("visitors move from blue to green and back without a failed request", async (
 	} finally {
 		recipe.write("done", "");
 	}
-	const answers = (await visitor).trim().split("\n");
-	const versions = answers.map((line) => /^{"name":"(.*?)"/.exec(line)?.[1] ?? line);
+	const responses = (await visitor).trim().split("\n");
+	const versions = responses.map((line) => /^{"name":"(.*?)"/.exec(line)?.[1] ?? line);
 	expect(new Set(versions)).toEqual(new Set(["shop:1", "shop:2"]));
 	expect(versions.at(-1)).toBe("shop:2");
 });
@@ -167,7 +167,7 @@ it("WebSockets and gRPC streams carry messages in both directions", async () => 
 
 it("a user logs in with oauth2-proxy, and only the open path needs no login", async () => {
 	const recipe = new Recipe("login.md", machine, { "quay.io/oauth2-proxy/oauth2-proxy": program("oauth2-proxy") });
-	const gitea = await startGitea(addresses.machine, join(recipe.folder, "gitea"));
+	const gitea = await startGitea(addresses.machine, join(recipe.dir, "gitea"));
 	onTestFinished(() => gitea.stop());
 	const { client_id: id = "", client_secret: secret = "" } = await gitea.create("user/applications/oauth2", {
 		name: "wiki",

@@ -142,8 +142,8 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 
 it("a restarted agent uses a container only after the registrator has confirmed it", async ({ onTestFinished }) => {
 	const address = newHost();
-	const folder = mkdtempSync(join(tmpdir(), "disco-restart-"));
-	const options = ["-server", "-bootstrap", `-data-dir=${folder}`, `-bind=${address}`, `-client=${address}`];
+	const dir = mkdtempSync(join(tmpdir(), "disco-restart-"));
+	const options = ["-server", "-bootstrap", `-data-dir=${dir}`, `-bind=${address}`, `-client=${address}`];
 	const startAgent = () =>
 		start({ name: "disco", address, command: [process.execPath, "dist/disco.js", "agent", ...options] });
 	const startRegistrator = () =>
@@ -157,7 +157,7 @@ it("a restarted agent uses a container only after the registrator has confirmed 
 	onTestFinished(async () => {
 		client.close();
 		await Promise.all([agent.stop("SIGKILL"), registrator.stop("SIGKILL"), removeContainers()]);
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	});
 	await client.agent.registerService({ ID: "vm", Name: "rt-api" });
 	await Promise.all([run("rt-one", "--expose", "80"), run("rt-two", "--expose", "80", "-e", "SERVICE_ID=two")]);

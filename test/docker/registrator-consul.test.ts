@@ -16,7 +16,7 @@ const token = "11111111-2222-3333-4444-555555555555";
 const service = { ...plainService, tags: ["b", "a"], meta: { region: "eu" }, check: { TTL: "30s" } };
 
 describe("Consul with ACLs and TLS", () => {
-	let folder: string;
+	let dir: string;
 	let consul: Background;
 	const opened: Backend[] = [];
 	const open = (uri: string, environment: Readonly<Record<string, string>> = {}) => {
@@ -25,40 +25,40 @@ describe("Consul with ACLs and TLS", () => {
 		return backend;
 	};
 	const certificates = () => ({
-		CONSUL_CACERT: join(folder, "ca.pem"),
-		CONSUL_CLIENT_CERT: join(folder, "cert.pem"),
-		CONSUL_CLIENT_KEY: join(folder, "key.pem"),
+		CONSUL_CACERT: join(dir, "ca.pem"),
+		CONSUL_CLIENT_CERT: join(dir, "cert.pem"),
+		CONSUL_CLIENT_KEY: join(dir, "key.pem"),
 	});
 	const ways: Readonly<Record<string, () => Backend>> = {
 		"consul://": () => open(`consul://${address}:8500`),
 		"consul:// by CONSUL_HTTP_ADDR": () => open("consul://", { CONSUL_HTTP_ADDR: `${address}:8500` }),
-		"consul-unix://": () => open(`consul-unix://${folder}/http.sock`),
+		"consul-unix://": () => open(`consul-unix://${dir}/http.sock`),
 		"consul-tls://": () => open(`consul-tls://${address}:8501`, certificates()),
 		"consul:// over TLS by CONSUL_HTTP_SSL": () =>
 			open("consul://", { ...certificates(), CONSUL_HTTP_ADDR: `${address}:8501`, CONSUL_HTTP_SSL: "true" }),
 		"consulkv://": () => open(`consulkv://${address}:8500/a/b`),
-		"consulkv-unix://": () => open(`consulkv-unix://${folder}/http.sock:/a/b`),
+		"consulkv-unix://": () => open(`consulkv-unix://${dir}/http.sock:/a/b`),
 	};
 
 	beforeAll(async () => {
-		folder = await mkdtemp(join(tmpdir(), "disco-consul-"));
-		await makeTlsFiles(folder, address);
+		dir = await mkdtemp(join(tmpdir(), "disco-consul-"));
+		await makeTlsFiles(dir, address);
 		const configuration = {
 			acl: { enabled: true, default_policy: "deny", tokens: { initial_management: token } },
-			addresses: { http: `${address} unix://${folder}/http.sock`, https: address },
+			addresses: { http: `${address} unix://${dir}/http.sock`, https: address },
 			ports: { https: 8501 },
 			tls: {
 				https: {
 					verify_incoming: true,
-					ca_file: join(folder, "ca.pem"),
-					cert_file: join(folder, "server.pem"),
-					key_file: join(folder, "server-key.pem"),
+					ca_file: join(dir, "ca.pem"),
+					cert_file: join(dir, "server.pem"),
+					key_file: join(dir, "server-key.pem"),
 				},
 			},
 		};
-		await writeFile(join(folder, "consul.json"), JSON.stringify(configuration));
+		await writeFile(join(dir, "consul.json"), JSON.stringify(configuration));
 		const options = ["-dev", "-bind", address, "-client", address, "-log-level=error"];
-		consul = background("consul", ["agent", ...options, "-config-file", join(folder, "consul.json")]);
+		consul = background("consul", ["agent", ...options, "-config-file", join(dir, "consul.json")]);
 		const asked = ["-sSf", "-H", `X-Consul-Token: ${token}`, `http://${address}:8500/v1/agent/self`];
 		await eventually("Consul lets the token in", async () => {
 			await succeed("curl", asked);
@@ -69,7 +69,7 @@ describe("Consul with ACLs and TLS", () => {
 	afterAll(async () => {
 		for (const backend of opened) backend.close();
 		await consul?.stop("SIGKILL");
-		await rm(folder, { recursive: true });
+		await rm(dir, { recursive: true });
 	});
 
 	it.each(Object.entries(ways))("%s writes, lists and removes", async (_, way) => {

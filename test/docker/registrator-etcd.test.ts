@@ -14,7 +14,7 @@ describe.each([
 	{ api: "v3 alone", host: newHost(), enableV2: false, schemes: ["etcd", "etcd3"] },
 	{ api: "v2 and v3", host: newHost(), enableV2: true, schemes: ["etcd", "etcd2", "etcd3"] },
 ])("etcd with $api", ({ host, enableV2, schemes }) => {
-	let folder: string;
+	let dir: string;
 	let server: Background;
 	const opened: Backend[] = [];
 	const open = async (scheme: string, ttlSeconds = 0) => {
@@ -25,11 +25,11 @@ describe.each([
 	};
 
 	beforeAll(async () => {
-		folder = await mkdtemp(join(tmpdir(), "disco-etcd-"));
+		dir = await mkdtemp(join(tmpdir(), "disco-etcd-"));
 		const [client, peer] = [`http://${host}:2379`, `http://${host}:2380`];
 		server = background("etcd", [
 			...(enableV2 ? ["--enable-v2"] : []),
-			...["--data-dir", folder, "--log-level", "error", "--initial-cluster", `default=${peer}`],
+			...["--data-dir", dir, "--log-level", "error", "--initial-cluster", `default=${peer}`],
 			...["--listen-client-urls", client, "--advertise-client-urls", client],
 			...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
 		]);
@@ -38,7 +38,7 @@ describe.each([
 	afterAll(async () => {
 		for (const backend of opened) backend.close();
 		await server?.stop();
-		if (folder !== undefined) await rm(folder, { recursive: true });
+		if (dir !== undefined) await rm(dir, { recursive: true });
 	});
 
 	it.each(schemes)("%s:// writes, lists and removes", async (scheme) => {
@@ -108,17 +108,14 @@ describe.each([
 });
 
 it("etcd with a configuration file: the message names the option that enables its v3 API", async () => {
-	const folder = await mkdtemp(join(tmpdir(), "disco-etcd-"));
+	const dir = await mkdtemp(join(tmpdir(), "disco-etcd-"));
 	const host = newHost();
 	const [client, peer] = [`http://${host}:2379`, `http://${host}:2380`];
 	const start = async (name: string, more: object) => {
 		const urls = { "listen-client-urls": client, "advertise-client-urls": client, "listen-peer-urls": peer };
 		const initial = { "initial-advertise-peer-urls": peer, "initial-cluster": `default=${peer}` };
-		const file = join(folder, `${name}.yaml`);
-		await writeFile(
-			file,
-			JSON.stringify({ "data-dir": join(folder, name), logger: "zap", ...urls, ...initial, ...more }),
-		);
+		const file = join(dir, `${name}.yaml`);
+		await writeFile(file, JSON.stringify({ "data-dir": join(dir, name), logger: "zap", ...urls, ...initial, ...more }));
 		const server = background("etcd", ["--config-file", file]);
 		await eventually("etcd answers", async () => (await fetch(`${client}/version`)).ok);
 		return server;
@@ -137,5 +134,5 @@ it("etcd with a configuration file: the message names the option that enables it
 	const enabled = await start("enabled", { "enable-grpc-gateway": true });
 	await open();
 	await enabled.stop();
-	await rm(folder, { recursive: true });
+	await rm(dir, { recursive: true });
 });

@@ -17,11 +17,11 @@ const bridge = "rt-bridge";
 const url = `tcp://${address}:2376`;
 
 describe("disco-registrator with two Docker hosts", () => {
-	let folder: string;
+	let dir: string;
 	let registry: Background;
 	let second: Background;
 	let registrator: Background;
-	const env = () => ({ DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: folder });
+	const env = () => ({ DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: dir });
 	/** Runs a command at the second engine, whose containers use the host's network. */
 	const there = (...args: string[]) => succeed("docker", ["-H", url, ...args], { env: env() });
 	const runThere = (name: string, port: number, ...options: string[]) =>
@@ -34,7 +34,7 @@ describe("disco-registrator with two Docker hosts", () => {
 	const startSecond = async () => {
 		const tls = ["--tlscacert", "ca.pem", "--tlscert", "server.pem", "--tlskey", "server-key.pem"];
 		second = background("dockerd", [
-			...["--data-root", join(folder, "data"), "--exec-root", join(folder, "exec"), "--pidfile", join(folder, "pid")],
+			...["--data-root", join(dir, "data"), "--exec-root", join(dir, "exec"), "--pidfile", join(dir, "pid")],
 			...[
 				"--bridge",
 				bridge,
@@ -47,7 +47,7 @@ describe("disco-registrator with two Docker hosts", () => {
 				"-H",
 				url,
 			],
-			...["--tlsverify", ...tls.map((word) => (word.startsWith("--") ? word : join(folder, word)))],
+			...["--tlsverify", ...tls.map((word) => (word.startsWith("--") ? word : join(dir, word)))],
 		]);
 		await eventually("the second Docker answers", async () => {
 			expect(second.child.exitCode, second.output()).toBeNull();
@@ -57,9 +57,9 @@ describe("disco-registrator with two Docker hosts", () => {
 
 	beforeAll(async () => {
 		await removeContainers();
-		folder = await mkdtemp(join(tmpdir(), "disco-second-"));
-		await mkdir(join(folder, "exec"));
-		await makeTlsFiles(folder, address);
+		dir = await mkdtemp(join(tmpdir(), "disco-second-"));
+		await mkdir(join(dir, "exec"));
+		await makeTlsFiles(dir, address);
 		await succeed("ip", ["link", "add", bridge, "type", "bridge"]);
 		await succeed("ip", ["addr", "add", "172.31.44.1/24", "dev", bridge]);
 		await succeed("ip", ["link", "set", bridge, "up"]);
@@ -93,12 +93,12 @@ describe("disco-registrator with two Docker hosts", () => {
 			await second.stop();
 			await succeed("ip", ["link", "delete", bridge]);
 		}
-		if (folder === undefined) return;
+		if (dir === undefined) return;
 		// Unmount what a killed engine has left behind; otherwise the folder cannot be removed.
 		const mounts = (await readFile("/proc/mounts", "utf8")).split("\n").map((line) => line.split(" ")[1] ?? "");
-		for (const mount of mounts.filter((path) => path.startsWith(`${folder}/`)).reverse())
+		for (const mount of mounts.filter((path) => path.startsWith(`${dir}/`)).reverse())
 			await outcome("umount", ["-l", mount]);
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	});
 
 	it("registers the containers of both, also if they have the same names", async () => {
@@ -129,7 +129,7 @@ describe("disco-registrator with two Docker hosts", () => {
 
 	it("does not connect without a certificate to a Docker that requires one", async () => {
 		const uri = `consul://${agent.address}:8500`;
-		const certificates = { DOCKER_HOST: url, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: join(folder, "exec") };
+		const certificates = { DOCKER_HOST: url, DOCKER_TLS_VERIFY: "1", DOCKER_CERT_PATH: join(dir, "exec") };
 		const program = [process.execPath, ["dist/disco-registrator.js", "-once", uri]] as const;
 		const missing = await outcome(...program, { env: certificates });
 		expect(missing).toMatchObject({

@@ -70,8 +70,8 @@ describe.each(testedAgents)("disco-registrator with $name", (agent) => {
 			expect(await curl(`http://${pages}/metrics`)).toContain("\ndisco_registrator_services_pending 0\n");
 			await registry.stop("SIGKILL");
 			await eventually("not ready", async () => {
-				const answer = await outcome("curl", ["-s", "-w", "%{http_code}", `http://${pages}/ready`]);
-				return answer.stdout === "the registry cannot be reached\n503";
+				const response = await outcome("curl", ["-s", "-w", "%{http_code}", `http://${pages}/ready`]);
+				return response.stdout === "the registry cannot be reached\n503";
 			});
 			expect(await curl(`http://${pages}/health`)).toBe("ok\n");
 		} finally {

@@ -21,7 +21,7 @@ function allowedCalls(documentation: string): RegExp[] {
 }
 
 describe("disco-registrator behind a filtering proxy", () => {
-	let folder: string;
+	let dir: string;
 	let proxy: http.Server;
 	let registry: Background;
 	let registrator: Background;
@@ -42,19 +42,19 @@ describe("disco-registrator behind a filtering proxy", () => {
 			}
 			asked.add(rule.source);
 			const { method, url: path, headers } = request;
-			const forwarded = http.request({ socketPath: engine, method, path, headers }, (answer) => {
-				response.writeHead(answer.statusCode ?? 500, answer.headers);
+			const forwarded = http.request({ socketPath: engine, method, path, headers }, (reply) => {
+				response.writeHead(reply.statusCode ?? 500, reply.headers);
 				response.flushHeaders();
-				answer.pipe(response);
+				reply.pipe(response);
 			});
 			forwarded.on("error", () => response.destroy());
 			response.on("close", () => forwarded.destroy());
 			request.pipe(forwarded);
 		});
-		folder = await mkdtemp(join(tmpdir(), "disco-proxy-"));
-		const socket = join(folder, "docker.sock");
+		dir = await mkdtemp(join(tmpdir(), "disco-proxy-"));
+		const socket = join(dir, "docker.sock");
 		await new Promise<void>((resolve) => proxy.listen(socket, resolve));
-		await chmod(folder, 0o755);
+		await chmod(dir, 0o755);
 		await chown(socket, 0, group);
 		await chmod(socket, 0o660);
 		registry = await start(agent);
@@ -70,7 +70,7 @@ describe("disco-registrator behind a filtering proxy", () => {
 		await registry?.stop("SIGKILL");
 		proxy?.closeAllConnections();
 		proxy?.close();
-		if (folder !== undefined) await rm(folder, { recursive: true });
+		if (dir !== undefined) await rm(dir, { recursive: true });
 	});
 
 	it("registers, drains and removes services with the documented calls, without root", async () => {

@@ -13,13 +13,13 @@ const count = isLong ? 500 : 150;
 const memoryMbMax = 80;
 
 describe.each(testedAgents)("disco-registrator with $name and a simulated Docker", (agent) => {
-	let folder: string;
+	let dir: string;
 	let docker: DockerApi;
 	let registry: Background;
 	let registrator: Background;
 	const ports = async () => {
-		const answer = await fetch(`http://${agent.address}:8500/v1/agent/services`);
-		const services = (await answer.json()) as Record<string, { readonly Port: number }>;
+		const response = await fetch(`http://${agent.address}:8500/v1/agent/services`);
+		const services = (await response.json()) as Record<string, { readonly Port: number }>;
 		return Object.values(services)
 			.map(({ Port }) => Port)
 			.sort((a, b) => a - b);
@@ -36,8 +36,8 @@ describe.each(testedAgents)("disco-registrator with $name and a simulated Docker
 	const portsFrom = (first: number) => Array.from({ length: count }, (_, index) => first + index);
 
 	beforeAll(async () => {
-		folder = await mkdtemp(join(tmpdir(), "disco-simulated-"));
-		docker = await startDockerApi(join(folder, "docker.sock"));
+		dir = await mkdtemp(join(tmpdir(), "disco-simulated-"));
+		docker = await startDockerApi(join(dir, "docker.sock"));
 		registry = await start(agent);
 		registrator = background(
 			process.execPath,
@@ -49,7 +49,7 @@ describe.each(testedAgents)("disco-registrator with $name and a simulated Docker
 		await registrator?.stop();
 		await registry?.stop("SIGKILL");
 		await docker?.close();
-		if (folder !== undefined) await rm(folder, { recursive: true });
+		if (dir !== undefined) await rm(dir, { recursive: true });
 	});
 
 	it(`${count} start, end and start elsewhere while the connection breaks, and end`, async () => {

@@ -58,8 +58,8 @@ export const curl = (...args: string[]) => succeed("curl", ["-sSf", "--max-time"
 
 /** Returns the services of these tests, whichever program has registered them. */
 async function services(address: string): Promise<Service[]> {
-	const answer = JSON.parse(await curl(`http://${address}:8500/v1/agent/services`)) as Record<string, Service>;
-	return Object.values(answer).filter((service) => service.Service.startsWith("rt-"));
+	const response = JSON.parse(await curl(`http://${address}:8500/v1/agent/services`)) as Record<string, Service>;
+	return Object.values(response).filter((service) => service.Service.startsWith("rt-"));
 }
 
 /** Waits until the agent has `count` of our services. */

@@ -15,7 +15,7 @@ import { plainService } from "./registrator-world.ts";
 const host = newHost();
 
 describe("zookeeper://", () => {
-	let folder: string;
+	let dir: string;
 	let server: Background;
 	const opened: Backend[] = [];
 	const open = async (path: string, compat = false) => {
@@ -30,7 +30,7 @@ describe("zookeeper://", () => {
 	};
 	const serve = async (sessionMsMax = 4_000) => {
 		const env = { SESSION_MS_MAX: String(sessionMsMax) };
-		server = background("bash", ["scripts/zookeeper.sh", folder, host], { env });
+		server = background("bash", ["scripts/zookeeper.sh", dir, host], { env });
 		await eventually("ZooKeeper serves", async () => {
 			await succeed("bash", ["scripts/zookeeper.sh", "ask", host]);
 			return true;
@@ -38,13 +38,13 @@ describe("zookeeper://", () => {
 	};
 
 	beforeAll(async () => {
-		folder = await mkdtemp(join(tmpdir(), "disco-zookeeper-"));
+		dir = await mkdtemp(join(tmpdir(), "disco-zookeeper-"));
 		await serve();
 	});
 	afterAll(async () => {
 		for (const backend of opened) backend.close();
 		await server?.stop();
-		if (folder !== undefined) await rm(folder, { recursive: true });
+		if (dir !== undefined) await rm(dir, { recursive: true });
 	});
 
 	it("writes, lists, changes and removes entries; the node of a name is removed with its last service", async () => {

@@ -11,13 +11,13 @@ const password = "secret";
 
 /** Prepares Debian's docker-registry with a password. All engines reach the same images at the same address. */
 export function createRegistry() {
-	const folder = mkdtempSync(join(tmpdir(), "disco-registry-"));
-	const path = (name: string) => join(folder, name);
+	const dir = mkdtempSync(join(tmpdir(), "disco-registry-"));
+	const path = (name: string) => join(dir, name);
 	writeFileSync(path("users"), `${user}:${hashSync(password, 4)}\n`);
 	const configuration = {
 		version: "0.1",
 		log: { level: "error", accesslog: { disabled: true } },
-		storage: { filesystem: { rootdirectory: folder } },
+		storage: { filesystem: { rootdirectory: dir } },
 		auth: { htpasswd: { realm: "test", path: path("users") } },
 		http: { addr: address },
 	};
@@ -31,8 +31,8 @@ export function createRegistry() {
 		folderOf: (repository: string, tag: string) =>
 			path(`docker/registry/v2/repositories/${repository}/_manifests/tags/${tag}`),
 		async tagsOf(repository: string): Promise<string[]> {
-			const answer = await succeed("curl", [...request, `http://${address}/v2/${repository}/tags/list`]);
-			return ((JSON.parse(answer) as { tags?: string[] }).tags ?? []).sort();
+			const response = await succeed("curl", [...request, `http://${address}/v2/${repository}/tags/list`]);
+			return ((JSON.parse(response) as { tags?: string[] }).tags ?? []).sort();
 		},
 		/** Starts a server in the network of an engine. `inside` begins its commands, and is empty for the test's own engine. */
 		async serve(inside: readonly string[] = []): Promise<void> {
@@ -44,7 +44,7 @@ export function createRegistry() {
 		},
 		async remove(): Promise<void> {
 			await Promise.all(servers.map((server) => server.stop()));
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		},
 	};
 }

@@ -22,9 +22,9 @@ export async function startSocketProxy(): Promise<SocketProxy> {
 			return;
 		}
 		const socketPath = process.env["DOCKER_HOST"]?.replace("unix://", "");
-		const forwarded = request({ socketPath, path: url }, (answer) => {
-			response.writeHead(answer.statusCode ?? 502, answer.headers).flushHeaders();
-			answer.pipe(response);
+		const forwarded = request({ socketPath, path: url }, (reply) => {
+			response.writeHead(reply.statusCode ?? 502, reply.headers).flushHeaders();
+			reply.pipe(response);
 		});
 		forwarded.on("error", () => response.destroy()).end();
 		response.on("close", () => forwarded.destroy());

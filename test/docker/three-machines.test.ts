@@ -2,43 +2,43 @@ import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, it } from "vitest";
 import { blocksOf } from "../documents/pages.ts";
-import { newFolder } from "../routes/support.ts";
+import { newDir } from "../routes/support.ts";
 import { eventually, outcome, succeed } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
 import { ThreeMachines } from "./edge-cluster.ts";
 
 /** The guide's images are replaced by this machine's PostgreSQL and psql. */
-function overrides(folder: string) {
+function overrides(dir: string) {
 	const bin = `/usr/lib/postgresql/${readdirSync("/usr/lib/postgresql").sort().at(-1)}/bin`;
-	const volumes = ["/usr", "/lib", "/lib64", folder].map((path) => `${path}:${path}:ro`);
+	const volumes = ["/usr", "/lib", "/lib64", dir].map((path) => `${path}:${path}:ro`);
 	const common = { image: "busybox:static", volumes, stop_signal: "SIGKILL" };
 	const visit =
 		"create table if not exists visits (); insert into visits default values; select 'visit ' || count(*) from visits";
-	mkdirSync(join(folder, "cgi-bin"));
+	mkdirSync(join(dir, "cgi-bin"));
 	const page = `#!/bin/sh\necho Content-Type: text/plain; echo; hostname; ${bin}/psql -Atqc "${visit}" "$DATABASE_URL" 2>&1\n`;
-	writeFileSync(join(folder, "cgi-bin/index.cgi"), page, { mode: 0o755 });
+	writeFileSync(join(dir, "cgi-bin/index.cgi"), page, { mode: 0o755 });
 	const database = `echo $$POSTGRES_PASSWORD >/tmp/password; ${bin}/initdb -N -U postgres --pwfile /tmp/password /tmp/data
 		echo host all all all scram-sha-256 >/tmp/data/pg_hba.conf; exec ${bin}/postgres -F -D /tmp/data -h 0.0.0.0 -k /tmp`;
-	const web = { ...common, command: ["/bin/httpd", "-f", "-p", "5000", "-h", folder] };
+	const web = { ...common, command: ["/bin/httpd", "-f", "-p", "5000", "-h", dir] };
 	return { bin, volumes, services: { web, db: { ...common, user: "node", command: ["/bin/sh", "-ec", database] } } };
 }
 
 it("three rented machines run the guide's Compose file, whose database only its own project reaches", async (test) => {
-	const [cluster, folder] = [new ThreeMachines("203.0.113"), newFolder()];
+	const [cluster, dir] = [new ThreeMachines("203.0.113"), newDir()];
 	test.onTestFinished(async ({ task }) => {
 		if (task.result?.state === "fail") console.error(await cluster.describe());
-		await cluster.stop().finally(folder.remove);
+		await cluster.stop().finally(dir.remove);
 	}, 180_000);
-	const { bin, volumes, services } = overrides(folder.path);
+	const { bin, volumes, services } = overrides(dir.path);
 	const [file = ""] = blocksOf("docs/start/three-machines.md", "yaml");
 	expect(file).not.toMatch(/ports:|\d+\.\d+\.\d+\.\d+/);
-	writeFileSync(join(folder.path, "compose.yaml"), file.replace("shop.example.com", "shop.test"));
-	writeFileSync(join(folder.path, "compose.override.yaml"), JSON.stringify({ services }));
-	writeFileSync(join(folder.path, ".env"), "DB_PASSWORD=secret\n");
+	writeFileSync(join(dir.path, "compose.yaml"), file.replace("shop.example.com", "shop.test"));
+	writeFileSync(join(dir.path, "compose.override.yaml"), JSON.stringify({ services }));
+	writeFileSync(join(dir.path, ".env"), "DB_PASSWORD=secret\n");
 	await cluster.start("busybox:static");
 	await cluster.formCluster();
 	const compose = (at: number, ...words: readonly string[]) =>
-		succeed(...cluster.at(at).command(programPath("docker-compose"), "--project-directory", folder.path, ...words));
+		succeed(...cluster.at(at).command(programPath("docker-compose"), "--project-directory", dir.path, ...words));
 	await Promise.all([compose(0, "up", "-d", "db"), compose(1, "up", "-d", "web")]);
 	for (const machine of cluster.all) await machine.answers("shop.test", "visit ");
 	const visit = async (at: number) => Number(/visit (\d+)/.exec(await cluster.at(at).get("shop.test"))?.[1]);

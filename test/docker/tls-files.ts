@@ -3,12 +3,12 @@ import { join } from "node:path";
 import { succeed } from "../support/programs.ts";
 
 /**
- * Creates an authority with a certificate for a server at `address` and one for a client, with openssl in `folder`: `ca.pem`,
+ * Creates an authority with a certificate for a server at `address` and one for a client, with openssl in `dir`: `ca.pem`,
  * `server.pem`, `server-key.pem`, and `cert.pem` with `key.pem`, as the docker client expects them.
  */
-export async function makeTlsFiles(folder: string, address: string): Promise<void> {
+export async function makeTlsFiles(dir: string, address: string): Promise<void> {
 	const openssl = (...args: string[]) => succeed("openssl", args);
-	const path = (name: string) => join(folder, name);
+	const path = (name: string) => join(dir, name);
 	const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
 	await openssl(
 		"req",
@@ -33,8 +33,8 @@ export async function makeTlsFiles(folder: string, address: string): Promise<voi
 	] as const) {
 		const request = path("request.pem");
 		await openssl("req", "-new", ...key, "-subj", "/CN=test", "-keyout", path(certificateKey), "-out", request);
-		const authority = ["-CA", path("ca.pem"), "-CAkey", path("ca-key.pem"), "-CAcreateserial"];
+		const ca = ["-CA", path("ca.pem"), "-CAkey", path("ca-key.pem"), "-CAcreateserial"];
 		const signed = ["-in", request, "-days", "2", "-extfile", path("extensions"), "-out", path(certificate)];
-		await openssl("x509", "-req", ...authority, ...signed);
+		await openssl("x509", "-req", ...ca, ...signed);
 	}
 }

@@ -28,14 +28,14 @@ it("settings and secrets for a program", options, () => {
 		soon disco services register -name cache -address 10.0.0.9 -port 6379
 		soon vault kv put secret/ready is=yes
 	`;
-	const answers = (text: string) => `shows '${text}' curl -s http://127.0.0.1:5000/`;
+	const responses = (text: string) => `shows '${text}' curl -s http://127.0.0.1:5000/`;
 	const script = withChecks(blocksOf("docs/start/settings.md", "sh|bash"), {
-		"disco-env -prefix service/api/prod flask": answers("Hello None"),
-		"disco kv put service/api/prod/GREETING Welcome": answers("Welcome None"),
-		"disco kv rollback": answers("Hello None"),
+		"disco-env -prefix service/api/prod flask": responses("Hello None"),
+		"disco kv put service/api/prod/GREETING Welcome": responses("Welcome None"),
+		"disco kv rollback": responses("Hello None"),
 		"cat api.ini": "grep 'cache = 10.0.0.9:6379' api.ini; set +e",
 		"kill %1": "set -e",
-		"disco-env -prefix service/api/prod -secret": answers("Hello correct-horse"),
+		"disco-env -prefix service/api/prod -secret": responses("Hello correct-horse"),
 		"disco-env -consul-token-file": "prints denied disco kv put -token-file api.token service/api/prod/GREETING no",
 	});
 	const application = `import os, flask

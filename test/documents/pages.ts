@@ -59,10 +59,10 @@ export interface ScriptOptions {
 /** Runs a script in an empty folder with the built programs on the PATH, and expects that every command succeeds. Its processes end with it. Needs root. */
 export async function expectScript(script: string, options: ScriptOptions = {}): Promise<void> {
 	const { files = {}, sharesNetwork = false, timeoutMs = 100_000 } = options;
-	const folder = mkdtempSync(join(tmpdir(), "disco-documents-"));
-	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-	mkdirSync(join(folder, "bin"));
-	const put = (path: string, text: string) => writeFileSync(join(folder, path), text, { mode: 0o755 });
+	const dir = mkdtempSync(join(tmpdir(), "disco-documents-"));
+	onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+	mkdirSync(join(dir, "bin"));
+	const put = (path: string, text: string) => writeFileSync(join(dir, path), text, { mode: 0o755 });
 	for (const program of ["disco", "disco-template", "disco-env", "disco-registrator"])
 		put(`bin/${program}`, `#!/bin/sh\nexec "${process.execPath}" "${resolve(`dist/${program}.js`)}" "$@"\n`);
 	for (const [path, text] of Object.entries(files)) put(path, text);
@@ -70,10 +70,10 @@ export async function expectScript(script: string, options: ScriptOptions = {}):
 
 	const namespaces = [...(sharesNetwork ? [] : ["--net"]), "--pid", "--fork", "--kill-child", "--mount-proc"];
 	const { exitCode, stdout, stderr } = await outcome("unshare", [...namespaces, "bash", "script"], {
-		cwd: folder,
+		cwd: dir,
 		env: {
-			PATH: `${folder}/bin:${process.env["PATH"]}`,
-			HOME: folder,
+			PATH: `${dir}/bin:${process.env["PATH"]}`,
+			HOME: dir,
 			XDG_CONFIG_HOME: undefined,
 			CONSUL_HTTP_ADDR: undefined,
 		},

@@ -14,8 +14,8 @@ const network = newNetwork();
 
 /** Tests the functions that disco-env has and envconsul does not, with the real Consul. */
 
-const folder = mkdtempSync(join(tmpdir(), "disco-env-beyond-"));
-const discoEnv = join(folder, "disco-env.mjs");
+const dir = mkdtempSync(join(tmpdir(), "disco-env-beyond-"));
+const discoEnv = join(dir, "disco-env.mjs");
 const host = `${network}.2`;
 let agent: DevAgent;
 const running: Background[] = [];
@@ -24,8 +24,8 @@ const running: Background[] = [];
  * A child that appends a line to `report` when it starts and after each signal, with the current content of `file`. If PORT is
  * set, it answers there with the status in HEALTH.
  */
-const child = join(folder, "child.mjs");
-const report = join(folder, "report");
+const child = join(dir, "child.mjs");
+const report = join(dir, "report");
 writeFileSync(
 	child,
 	`import { appendFileSync, existsSync, readFileSync } from "node:fs";
@@ -80,7 +80,7 @@ describe("functions that only disco-env has", () => {
 	});
 	afterAll(async () => {
 		await agent?.stop();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 	afterEach(async () => {
 		for (const one of running.splice(0)) await one.stop("SIGINT");
@@ -89,7 +89,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("a signal instead of a restart: the file already has the new values", async () => {
-		const file = join(folder, "app.env");
+		const file = join(dir, "app.env");
 		await agent.client.kv.put("app/A", "it's\n1");
 		start(["-prefix", "app", "-file", file, "-format", "shell", "-on-change", "signal=HUP", ...childWords(file)]);
 		const { pid } = await seen("start", 1);
@@ -100,8 +100,8 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("a command instead of a restart; if it fails, nothing changes", async () => {
-		const out = join(folder, "out");
-		const script = join(folder, "changed.sh");
+		const out = join(dir, "out");
+		const script = join(dir, "changed.sh");
 		writeFileSync(script, `#!/bin/sh\nprintf '%s,' "$A" >> ${out}\n[ "$A" != bad ]\n`);
 		chmodSync(script, 0o755);
 		await agent.client.kv.put("app/A", "1");
@@ -119,7 +119,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("without a command the file is updated; it stays unchanged if the format cannot represent a value", async () => {
-		const file = join(folder, "kept.env");
+		const file = join(dir, "kept.env");
 		await agent.client.kv.put("app/A", "1");
 		const program = start(["-prefix", "app", "-file", file, "-format", "docker", "-on-change", "none"]);
 		const content = (text: string) => eventually(text, () => existsSync(file) && readFileSync(file, "utf8") === text);
@@ -134,7 +134,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("the command runs at the start if the file changes, and again after a failure", async () => {
-		const file = join(folder, "once.env");
+		const file = join(dir, "once.env");
 		const apply = (command: string) =>
 			once(["-once", "-prefix", "app", "-file", file, "-on-change", `exec=${command}`]);
 		writeFileSync(file, "A=good\n");
@@ -149,7 +149,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("rolling: a value with which the command fails is tried on only one machine", async () => {
-		const files = ["1.env", "2.env"].map((name) => join(folder, name));
+		const files = ["1.env", "2.env"].map((name) => join(dir, name));
 		await agent.client.kv.put("app/A", "bad");
 		const fleet = files.map((file) => {
 			writeFileSync(file, "A=good\n");
@@ -166,7 +166,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("a stop lets the command undo its work, and the next start runs it only once more", async () => {
-		const file = join(folder, "stopped.env");
+		const file = join(dir, "stopped.env");
 		writeFileSync(file, "A=old\n");
 		await agent.client.kv.put("app/A", "new");
 
@@ -208,7 +208,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test.each(["", " argument"])("a restart waits for a program that is missing%s", async (rest) => {
-		const script = join(folder, "deleted.sh");
+		const script = join(dir, "deleted.sh");
 		writeFileSync(script, "#!/bin/sh\necho running\nexec sleep 1000\n", { mode: 0o755 });
 		await agent.client.kv.put("app/A", "1");
 		const status = `127.0.0.1:${await freePort("127.0.0.1")}`;
@@ -227,7 +227,7 @@ describe("functions that only disco-env has", () => {
 	});
 
 	test("names settings that have no effect", async () => {
-		const config = join(folder, "unused.hcl");
+		const config = join(dir, "unused.hcl");
 		writeFileSync(config, 'exec { reload_signal = "SIGHUP" }\nprefix { format = "x" }');
 
 		const { stderr } = await once(["-once", "-config", config, "-prefix", "app", "-exec", "true", "lost"]);
@@ -274,7 +274,7 @@ describe("functions that only disco-env has", () => {
 
 	test("without the agent: uses defaults or the last values, and the current ones when it returns", async () => {
 		const gate = createGate(agent.address);
-		const cache = join(folder, "cache");
+		const cache = join(dir, "cache");
 		const args = ["-prefix", "app", "-cache", cache, "-default", "A=default", "-consul-retry-max-backoff", "200ms"];
 		const words = ["/bin/sh", "-c", 'echo "$A"'];
 		expect((await once(["-once", ...args, ...words], gate.address)).stdout).toBe("default\n");

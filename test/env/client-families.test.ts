@@ -12,19 +12,19 @@ const network = newNetwork();
 
 const consul = consulProgram();
 
-const folder = mkdtempSync(join(tmpdir(), "disco-client-families-"));
+const dir = mkdtempSync(join(tmpdir(), "disco-client-families-"));
 const management = "11111111-2222-3333-4444-555555555555";
 const gossipKey = Buffer.alloc(32, 1).toString("base64");
 const nextKey = Buffer.alloc(32, 2).toString("base64");
-const permissions = join(folder, "acl.hcl");
+const permissions = join(dir, "acl.hcl");
 writeFileSync(
 	permissions,
 	`acl { enabled = true default_policy = "deny" tokens { initial_management = "${management}" agent = "${management}" } }
 	encrypt = "${gossipKey}"`,
 );
-const encryption = join(folder, "encrypt.hcl");
+const encryption = join(dir, "encrypt.hcl");
 writeFileSync(encryption, `encrypt = "${gossipKey}"`);
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(dir, { recursive: true }));
 
 interface Subject {
 	readonly client: Client;

@@ -131,9 +131,9 @@ describe("client", () => {
 });
 
 describe("client over TLS", () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-client-tls-"));
-	const key = join(folder, "key.pem");
-	const cert = join(folder, "cert.pem");
+	const dir = mkdtempSync(join(tmpdir(), "disco-client-tls-"));
+	const key = join(dir, "key.pem");
+	const cert = join(dir, "cert.pem");
 	let address = "";
 	let server: ReturnType<typeof createServer>;
 	beforeAll(async () => {
@@ -148,12 +148,12 @@ describe("client over TLS", () => {
 	});
 	afterAll(() => {
 		server?.close();
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	});
 
 	test.each<[string, object, object | string]>([
 		["its CA and name", { caFile: cert, serverName: "agent.test" }, "leader"],
-		["a folder of CAs", { caFolder: folder, serverName: "agent.test" }, "leader"],
+		["a folder of CAs", { caFolder: dir, serverName: "agent.test" }, "leader"],
 		["no verification", { verify: false }, "leader"],
 		["an unknown CA", { serverName: "agent.test" }, { code: "TLS_FAILED", retryable: false }],
 		["another name", { caFile: cert, serverName: "other.test" }, { code: "TLS_FAILED" }],

@@ -13,14 +13,14 @@ const network = newNetwork();
 /** Tests the better defaults of disco-env, with the real Consul. */
 const program = consulProgram();
 
-const folder = mkdtempSync(join(tmpdir(), "disco-env-e2e-"));
-const discoEnv = join(folder, "disco-env.mjs");
-const report = join(folder, "report");
+const dir = mkdtempSync(join(tmpdir(), "disco-env-e2e-"));
+const discoEnv = join(dir, "disco-env.mjs");
+const report = join(dir, "report");
 let consul: DevAgent;
 const running: Background[] = [];
 
 /** A child that writes into `report` how it was started, and then waits for a signal. */
-const child = join(folder, "child.mjs");
+const child = join(dir, "child.mjs");
 writeFileSync(
 	child,
 	`import { appendFileSync } from "node:fs";
@@ -84,7 +84,7 @@ describe("disco-env", () => {
 	});
 	afterAll(async () => {
 		await consul?.stop();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 	afterEach(async () => {
 		// Kill the children first, because they keep the programs' pipes open.
@@ -218,7 +218,7 @@ describe("disco-env", () => {
 
 	test("SIGHUP has no effect with an invalid file, and restarts the child with a valid one", async () => {
 		await consul.client.kv.put("app/a", "1");
-		const file = join(folder, "config.hcl");
+		const file = join(dir, "config.hcl");
 		writeFileSync(file, "upcase = false");
 		const running = start(["-config", file, "-prefix", "app", ...childWords()]);
 		const { pid } = await started(1);

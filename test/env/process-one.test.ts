@@ -8,8 +8,8 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { background, eventually, outcome } from "../support/programs.ts";
 import { bundleDiscoEnv } from "./program.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "disco-env-one-"));
-const discoEnv = join(folder, "disco-env.mjs");
+const dir = mkdtempSync(join(tmpdir(), "disco-env-one-"));
+const discoEnv = join(dir, "disco-env.mjs");
 /** Runs disco-env as process 1 of a new PID namespace, like in a container. Node 22.15 and later replaces itself with the shell. */
 const { execve } = process as { readonly execve?: unknown };
 const reaper = execve === undefined ? ["env", `${reaperMark}=1`, "sh", "-c", reaperScript(false), "disco-env"] : [];
@@ -24,17 +24,17 @@ describe("disco-env as process 1", () => {
 	});
 	afterAll(async () => {
 		await agent?.stop();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	test("collects orphans that have ended, and passes on the child's arguments, variables and exit code", async () => {
-		const script = join(folder, "orphans.sh");
+		const script = join(dir, "orphans.sh");
 		// Process 1 adopts both processes, because the shells that started them have ended. Each reports just before it ends.
 		writeFileSync(
 			script,
-			`sh -c '(echo 1 >> ${folder}/ending) & exit 0'
-			sh -c '(echo 2 >> ${folder}/ending) & exit 0'
-			until [ "$(wc -l < ${folder}/ending 2>/dev/null)" = 2 ]; do sleep 0.05; done
+			`sh -c '(echo 1 >> ${dir}/ending) & exit 0'
+			sh -c '(echo 2 >> ${dir}/ending) & exit 0'
+			until [ "$(wc -l < ${dir}/ending 2>/dev/null)" = 2 ]; do sleep 0.05; done
 			tries=0
 			while zombies=$(grep -l '^State:.Z' /proc/[0-9]*/status 2>/dev/null | wc -l); [ "$zombies" != 0 ] && [ $tries -lt 100 ]; do
 				tries=$((tries + 1)); sleep 0.05

@@ -5,7 +5,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { openEtcdClient } from "../../agent/etcd/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock } from "../../lib/node/index.ts";
-import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type EtcdCluster, type EtcdOptions, startEtcd } from "../support/etcd.ts";
 import { eventually } from "../support/programs.ts";
@@ -131,10 +131,10 @@ describe("a log in etcd", () => {
 	});
 
 	test("uses TLS with a client certificate", async () => {
-		const folder = mkdtempSync(join(tmpdir(), "disco-etcd-tls-"));
-		ends.push(async () => rmSync(folder, { recursive: true }));
+		const dir = mkdtempSync(join(tmpdir(), "disco-etcd-tls-"));
+		ends.push(async () => rmSync(dir, { recursive: true }));
 		const nowMs = Date.now();
-		const authority = createAuthority({ commonName: "etcd CA" }, { days: 2, nowMs });
+		const authority = createCa({ commonName: "etcd CA" }, { days: 2, nowMs });
 		const issue = (commonName: string) => {
 			const { publicKey, privateKey } = createKeyPair();
 			const subject = { commonName, ipAddresses: [`${network}.4`] };
@@ -142,18 +142,18 @@ describe("a log in etcd", () => {
 		};
 		const own = issue("etcd");
 		const files = { "ca.pem": authority.certificate, "cert.pem": own.cert, "key.pem": own.key };
-		for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+		for (const [name, content] of Object.entries(files)) writeFileSync(join(dir, name), content);
 		const etcd = await etcdWith({
 			flags: [
-				...[`--cert-file=${folder}/cert.pem`, `--key-file=${folder}/key.pem`],
-				...[`--trusted-ca-file=${folder}/ca.pem`, "--client-cert-auth"],
+				...[`--cert-file=${dir}/cert.pem`, `--key-file=${dir}/key.pem`],
+				...[`--trusted-ca-file=${dir}/ca.pem`, "--client-cert-auth"],
 			],
 		});
 		const ca = authority.certificate;
 		const first = await server(etcd, { leaseMs: 60_000, tls: () => ({ ca, ...issue("disco") }) });
 		await leads(first);
 		expect(await first.write("a")).toBe(2);
-		const stranger = createAuthority({ commonName: "stranger" }, { days: 2, nowMs }).certificate;
+		const stranger = createCa({ commonName: "stranger" }, { days: 2, nowMs }).certificate;
 		const refused = [{ ca: stranger, ...issue("disco") }, { ca, serverName: "other", ...issue("disco") }, { ca }];
 		for (const tls of refused.map((files) => () => files))
 			await expect(server(etcd, { tls })).rejects.toMatchObject({ code: "ENGINE_REFUSED" });
@@ -167,13 +167,13 @@ describe("a log in etcd", () => {
 		const leader = () => eventually("a leader", () => [first, second].find(({ log }) => log.state().role === "leader"));
 		await (await leader()).write("a");
 		await member.kill();
-		cpSync(member.folder, `${member.folder}.backup`, { recursive: true });
+		cpSync(member.dir, `${member.dir}.backup`, { recursive: true });
 		await member.start();
 		await eventually("a later write", async () => (await leader()).write("later"));
 		await eventually("both have it", () => [first, second].every(({ machine }) => machine.items.includes("later")));
 		await member.kill();
-		rmSync(member.folder, { recursive: true });
-		cpSync(`${member.folder}.backup`, member.folder, { recursive: true });
+		rmSync(member.dir, { recursive: true });
+		cpSync(`${member.dir}.backup`, member.dir, { recursive: true });
 		await member.start();
 		await eventually("the older state", () => [first, second].every(({ machine }) => machine.items.join() === "a"));
 		await eventually("a new write", async () => (await leader()).write("b"));

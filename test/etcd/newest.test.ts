@@ -20,7 +20,7 @@ test("the newest etcd stores the log, also if the list of its members begins wit
 	};
 	const peers = members.map(({ name = "learner", peerURLs }) => `${name}=${peerURLs[0]}`);
 	const learner = background(program, [
-		...["--name", "learner", "--data-dir", join(voter.folder, "../learner")],
+		...["--name", "learner", "--data-dir", join(voter.dir, "../learner")],
 		...["--initial-cluster", peers.join(), "--initial-cluster-state", "existing"],
 		...["--listen-client-urls", `http://${host}:${port}`, "--advertise-client-urls", `http://${host}:${port}`],
 		...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],

@@ -33,8 +33,8 @@ const toolsFail = [
 const oneServerFails = ["DiscoAgentFailed", "DiscoNoReserve", "DiscoServerUnhealthy", "DiscoTargetDown"];
 const twoServersFail = ["DiscoCommandDown", "DiscoNoLeader"];
 
-let folder = "";
-const path = (name: string) => join(folder, name);
+let dir = "";
+const path = (name: string) => join(dir, name);
 const running: Background[] = [];
 let cluster: TestCluster;
 let balancer: Balancer;
@@ -53,8 +53,8 @@ async function certify(days: number): Promise<void> {
 	const create = [resolve("dist/disco.js"), "tls", "cert", "create", "-server", `-days=${days}`];
 	const work = path(`valid-${days}`);
 	mkdirSync(work);
-	const authority = [`-ca=${path("consul-agent-ca.pem")}`, `-key=${path("consul-agent-ca-key.pem")}`];
-	await succeed(process.execPath, [...create, ...authority], { cwd: work });
+	const ca = [`-ca=${path("consul-agent-ca.pem")}`, `-key=${path("consul-agent-ca-key.pem")}`];
+	await succeed(process.execPath, [...create, ...ca], { cwd: work });
 	renameSync(join(work, "dc1-server-consul-0-key.pem"), path("key.pem"));
 	renameSync(join(work, "dc1-server-consul-0.pem"), path("cert.pem"));
 }
@@ -113,9 +113,9 @@ type Sample = { readonly metric: Readonly<Record<string, string>>; readonly valu
 
 async function query(text: string): Promise<readonly Sample[]> {
 	const response = await fetch(`http://${host}:9090/api/v1/query?query=${encodeURIComponent(text)}`);
-	const answer = (await response.json()) as { readonly error?: string; readonly data: { readonly result: Sample[] } };
-	if (!response.ok) throw new Error(`${text}: ${answer.error}`);
-	return answer.data.result;
+	const reply = (await response.json()) as { readonly error?: string; readonly data: { readonly result: Sample[] } };
+	if (!response.ok) throw new Error(`${text}: ${reply.error}`);
+	return reply.data.result;
 }
 
 /** Returns the names of all alerts that have fired until now. */
@@ -136,8 +136,8 @@ async function silent(): Promise<readonly string[]> {
 		return panels.flatMap(({ targets }) => targets.map(({ expr }) => expr.replaceAll("$__rate_interval", "1m")));
 	});
 	expect(queries.length).toBeGreaterThan(0);
-	const answers = await Promise.all(queries.map(query));
-	return queries.filter((_, at) => answers[at]?.length === 0);
+	const responses = await Promise.all(queries.map(query));
+	return queries.filter((_, at) => responses[at]?.length === 0);
 }
 
 async function setPay(client: ClusterAgent["client"], Status: "passing" | "critical"): Promise<void> {
@@ -152,9 +152,9 @@ async function setPay(client: ClusterAgent["client"], Status: "passing" | "criti
 }
 
 beforeEach(async () => {
-	folder = mkdtempSync(join(tmpdir(), "disco-alerts-"));
-	balancer = createBalancer(folder, `${host}:8080`);
-	await succeed(process.execPath, [resolve("dist/disco.js"), "tls", "ca", "create"], { cwd: folder });
+	dir = mkdtempSync(join(tmpdir(), "disco-alerts-"));
+	balancer = createBalancer(dir, `${host}:8080`);
+	await succeed(process.execPath, [resolve("dist/disco.js"), "tls", "ca", "create"], { cwd: dir });
 	await certify(365);
 	const settings = [
 		'telemetry { prometheus_retention_time = "60s" }',
@@ -171,7 +171,7 @@ afterEach(async ({ task }) => {
 	await Promise.all(running.splice(0).map((each) => each.stop()));
 	await cluster.close();
 	await balancer.kill();
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });
 
 test("real faults raise the alerts, and a healthy cluster none", { timeout: 240_000 }, async () => {
@@ -185,8 +185,8 @@ test("real faults raise the alerts, and a healthy cluster none", { timeout: 240_
 	// The dashboards show how long this change takes.
 	declare("api-2", 9002);
 	await eventually("ten answers of each program", async () => {
-		const answers = await query("sum_over_time(up[5m])");
-		return answers.length === 7 && answers.every(({ value }) => Number(value[1]) >= 10);
+		const responses = await query("sum_over_time(up[5m])");
+		return responses.length === 7 && responses.every(({ value }) => Number(value[1]) >= 10);
 	});
 	expect(await fired()).toEqual([]);
 

@@ -7,14 +7,14 @@ import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { succeed } from "../support/programs.ts";
-import { useFolder } from "../template/folder.ts";
+import { useDir } from "../template/folder.ts";
 import { registerAwkward, texts } from "./awkward-data.ts";
 
 /**
  * Renders every template in examples/ from a catalog full of unusual registrations. The target program must accept the file, and
  * it must contain the service `good`.
  */
-const { path, content, run } = useFolder();
+const { path, content, run } = useDir();
 
 interface Check {
 	/** Text that the file must contain. */

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
-import { useFolder } from "../template/folder.ts";
+import { useDir } from "../template/folder.ts";
 
 const network = newNetwork();
 
@@ -12,7 +12,7 @@ const network = newNetwork();
  * Tests that nginx sees more than the three instances in an answer over UDP: it repeats the question over TCP if the answer says
  * that it was truncated.
  */
-const { path, file } = useFolder();
+const { path, file } = useDir();
 const instances = [`${network}.11`, `${network}.12`, `${network}.13`, `${network}.14`, `${network}.15`];
 const site = `${network}.2`;
 const page = readFileSync("examples/nginx-zone/README.md", "utf8");
@@ -56,13 +56,11 @@ test("nginx sees all of five instances with the option of examples/nginx-zone", 
 		.replace("127.0.0.1:8080", `${site}:8080`)
 		// The first answer must be sufficient.
 		.replace("valid=1s", "valid=1h");
-	const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
-		(name) => `${name}_temp_path ${path(name)};`,
-	);
+	const dirs = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${path(name)};`);
 	file(
 		"nginx.conf",
 		`daemon off; pid ${path("pid")}; error_log stderr warn; worker_processes 1; events { }
-		http { access_log off; ${folders.join(" ")} ${recipe} }`,
+		http { access_log off; ${dirs.join(" ")} ${recipe} }`,
 	);
 	const nginx = background("nginx", ["-c", path("nginx.conf")]);
 	try {

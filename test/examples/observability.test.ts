@@ -12,8 +12,8 @@ import { templateMetrics } from "../../template/report/metrics.ts";
 import { outcome } from "../support/programs.ts";
 import { testExamples } from "./run-example.ts";
 
-const folder = "examples/observability";
-const rules = readFileSync(join(folder, "alerts.yaml"), "utf8");
+const dir = "examples/observability";
+const rules = readFileSync(join(dir, "alerts.yaml"), "utf8");
 const alerts = [...rules.matchAll(/- alert: (\w+)/g)].map(([, name = ""]) => name);
 
 testExamples([
@@ -34,7 +34,7 @@ it("uses only metrics that exist, and every alert has its section in docs/operat
 		...[edgeMetrics, envMetrics, registratorMetrics, templateMetrics].flatMap((table) => Object.keys(table)),
 	]);
 	const dashboards = ["servers", "changes", "routes"].map((name) =>
-		readFileSync(join(folder, `dashboards/${name}.json`), "utf8"),
+		readFileSync(join(dir, `dashboards/${name}.json`), "utf8"),
 	);
 	const used = [rules, ...dashboards].flatMap((text) =>
 		[...text.matchAll(/\b(?:consul|disco)_\w+/g)].map(([name]) => name.replace(/_(?:bucket|count|sum)$/, "")),
@@ -133,7 +133,7 @@ test("each fault raises its alert, and only that one", async () => {
 		// JSON is YAML, too.
 		writeFileSync(
 			file,
-			JSON.stringify({ rule_files: [resolve(folder, "alerts.yaml")], evaluation_interval: "5m", tests }),
+			JSON.stringify({ rule_files: [resolve(dir, "alerts.yaml")], evaluation_interval: "5m", tests }),
 		);
 		const { exitCode, stdout, stderr } = await outcome("promtool", ["test", "rules", file]);
 		expect(exitCode, `${stdout}\n${stderr}`).toBe(0);

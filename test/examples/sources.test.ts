@@ -9,7 +9,7 @@ import { type Background, background, eventually, outcome, succeed } from "../su
 const network = newNetwork();
 const host = `${network}.1`;
 const api = `http://${host}:8500/v1`;
-const folder = mkdtempSync(join(tmpdir(), "disco-sources-"));
+const dir = mkdtempSync(join(tmpdir(), "disco-sources-"));
 
 const curl = (...args: readonly string[]) => succeed("curl", ["-sS", "-w", "\n%{http_code}", ...args]);
 const json = async (path: string) => JSON.parse(await succeed("curl", ["-sSf", `${api}${path}`])) as unknown;
@@ -17,7 +17,7 @@ const json = async (path: string) => JSON.parse(await succeed("curl", ["-sSf", `
 describe("lines of the talks", () => {
 	let agent: Background;
 	beforeAll(async () => {
-		const files = ["mem-util", "api-check"].map((name) => join(folder, `${name}.json`));
+		const files = ["mem-util", "api-check"].map((name) => join(dir, `${name}.json`));
 		const [memory = "", checked = ""] = files;
 		writeFileSync(
 			memory,
@@ -35,7 +35,7 @@ describe("lines of the talks", () => {
 	});
 	afterAll(async () => {
 		await agent.stop("SIGKILL");
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	it("checks from files: `script` is taken, with a line that says what to write", async () => {
@@ -55,14 +55,14 @@ describe("lines of the talks", () => {
 
 	it("two instances of http and one of consul, in the catalog; a status page", async () => {
 		for (const number of [1, 2]) {
-			const file = join(folder, `http${number}_checkhttp.json`);
+			const file = join(dir, `http${number}_checkhttp.json`);
 			const text = readFileSync("examples/registration/http1_checkhttp.json", "utf8");
 			writeFileSync(
 				file,
 				text.replaceAll("http1", `http${number}`).replaceAll("172.17.0.3", `${network}.${number + 2}`),
 			);
-			const answer = await curl("-X", "PUT", "--data-binary", `@${file}`, `${api}/agent/service/register`);
-			expect(answer).toBe("\n200");
+			const response = await curl("-X", "PUT", "--data-binary", `@${file}`, `${api}/agent/service/register`);
+			expect(response).toBe("\n200");
 		}
 		expect(await json("/agent/services")).toMatchObject({
 			http1: { Address: `${network}.3` },
@@ -82,8 +82,8 @@ describe("lines of the talks", () => {
 		const published =
 			"{{ range services }}\nbackend {{ .Name }}_backend\n{{ range service .Name }}  server {{ .Node }}-{{ .Port }} {{ .Address }}:{{ .Port }}\n{{ end }}{{ end }}\n" +
 			'frontend http\n  bind 127.0.0.1:1\n{{ range services }}  acl host_{{ .Name }} hdr_beg(host) -i {{ .Name }}."haproxy.service.consul"\n  use_backend {{ .Name }}_backend if host_{{ .Name }}\n{{ end }}';
-		const template = join(folder, "haproxy.ctmpl");
-		const configuration = join(folder, "haproxy.cfg");
+		const template = join(dir, "haproxy.ctmpl");
+		const configuration = join(dir, "haproxy.cfg");
 		writeFileSync(
 			template,
 			`defaults\n  mode http\n  timeout connect 1s\n  timeout client 1s\n  timeout server 1s\n${published}`,

@@ -4,11 +4,11 @@ import { readdirSync, readFileSync } from "node:fs";
 const sampleBytesMax = 16 * 1024;
 
 /** Returns the contents of the files in a folder of the repository, and below it, whose paths match. */
-export function filesIn(folder: string, pattern: RegExp, bytesMax = sampleBytesMax): Buffer[] {
-	return readdirSync(folder, { recursive: true, encoding: "utf8" })
+export function filesIn(dir: string, pattern: RegExp, bytesMax = sampleBytesMax): Buffer[] {
+	return readdirSync(dir, { recursive: true, encoding: "utf8" })
 		.filter((path) => pattern.test(path) && !path.includes("node_modules"))
 		.toSorted()
-		.map((path) => readFileSync(`${folder}/${path}`))
+		.map((path) => readFileSync(`${dir}/${path}`))
 		.filter(({ length }) => length <= bytesMax);
 }
 
@@ -27,8 +27,8 @@ function valuesOf(value: unknown, name: string): string[] {
 }
 
 /** Returns all strings with this name in the recorded cases of `test/conformance`. */
-export function recorded(folder: string, name: string): string[] {
-	const texts = filesIn(`test/conformance/${folder}`, /\.json$/, Number.POSITIVE_INFINITY).map((file) =>
+export function recorded(dir: string, name: string): string[] {
+	const texts = filesIn(`test/conformance/${dir}`, /\.json$/, Number.POSITIVE_INFINITY).map((file) =>
 		valuesOf(JSON.parse(file.toString()), name),
 	);
 	return [...new Set(texts.flat())];

@@ -3,7 +3,7 @@ import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, it } from "vitest";
 import { createClient } from "../../client/index.ts";
-import { start, startAgent, temporaryFolder } from "../agent/support.ts";
+import { start, startAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
 import { startSerf } from "./pool.ts";
@@ -14,13 +14,13 @@ const key = () => randomBytes(32).toString("base64");
 const status = { alive: 1, left: 3, failed: 4 } as const;
 
 /** Starts a client agent. It has no server to ask, but it is a member of the pool. */
-function startClient(host: string, folder: string, args: readonly string[]) {
+function startClient(host: string, dir: string, args: readonly string[]) {
 	const program = start([
 		"agent",
 		`-bind=${host}`,
 		`-client=${host}`,
 		"-dns-port=-1",
-		`-data-dir=${folder}`,
+		`-data-dir=${dir}`,
 		"-retry-interval=1s",
 		"-log-level=debug",
 		...args,
@@ -33,12 +33,12 @@ describe("a pool of disco agents", () => {
 		const [first, second] = [key(), key()];
 		const host = `${network}.1`;
 		const server = await startAgent(host, {
-			folder: temporaryFolder(),
+			dir: temporaryDir(),
 			args: [`-encrypt=${first}`, "-log-level=debug"],
 		});
-		const folder = temporaryFolder();
+		const dir = temporaryDir();
 		const args = ["-node=n2", `-retry-join=${host}`, `-encrypt=${first}`];
-		let other = startClient(`${network}.2`, folder, args);
+		let other = startClient(`${network}.2`, dir, args);
 		try {
 			const membersAt = async (client: typeof other.client) =>
 				Object.fromEntries((await client.agent.members()).map(({ Name, Status }) => [Name, Status]));
@@ -64,13 +64,13 @@ describe("a pool of disco agents", () => {
 				{ WAN: true, Datacenter: "dc1", Keys: { [second]: 1 }, PrimaryKeys: { [second]: 1 }, NumNodes: 1 },
 				{ WAN: false, Datacenter: "dc1", Keys: { [second]: 2 }, PrimaryKeys: { [second]: 2 }, NumNodes: 2 },
 			]);
-			const file = join(folder, "serf", "local.keyring");
+			const file = join(dir, "serf", "local.keyring");
 			expect(JSON.parse(readFileSync(file, "utf8"))).toEqual([second]);
 			expect(statSync(file).mode & 0o777).toBe(0o600);
 
 			// The snapshot is written twice a second.
 			await eventually("its snapshot has the server", () =>
-				readFileSync(join(folder, "serf", "local.snapshot"), "utf8").includes("alive: n1 "),
+				readFileSync(join(dir, "serf", "local.snapshot"), "utf8").includes("alive: n1 "),
 			);
 			other.client.close();
 			other.child.kill("SIGKILL");
@@ -81,7 +81,7 @@ describe("a pool of disco agents", () => {
 				60_000,
 			);
 			// It uses the members in its snapshot and the stored key, because the command line contains neither.
-			other = startClient(`${network}.2`, folder, ["-node=n2"]);
+			other = startClient(`${network}.2`, dir, ["-node=n2"]);
 			await eventually(
 				"it comes back by itself",
 				async () => (await membersAt(server.client))["n2"] === status.alive,
@@ -103,13 +103,13 @@ describe("a pool of disco agents", () => {
 
 	it("refuses agents of another datacenter; with -compat, a failed -join ends the agent", async () => {
 		const server = await startAgent(`${network}.11`);
-		const foreign = startClient(`${network}.12`, temporaryFolder(), [
+		const foreign = startClient(`${network}.12`, temporaryDir(), [
 			"-datacenter=dc2",
 			"-node=far",
 			`-retry-join=${network}.11`,
 			"-retry-max=1",
 		]);
-		const alone = startClient(`${network}.13`, temporaryFolder(), ["-compat", "-node=alone", `-join=${network}.99`]);
+		const alone = startClient(`${network}.13`, temporaryDir(), ["-compat", "-node=alone", `-join=${network}.99`]);
 		try {
 			expect(await foreign.ended).toBe(1);
 			expect(foreign.output()).toContain("part of wrong datacenter 'dc1'");
@@ -125,7 +125,7 @@ describe("a pool of disco agents", () => {
 describe("a disco agent in a real serf pool", () => {
 	it("joins it, and exchanges events with its members", async () => {
 		const serf = await startSerf("s1", `${network}.21`);
-		const agent = await startAgent(`${network}.29`, { folder: temporaryFolder() });
+		const agent = await startAgent(`${network}.29`, { dir: temporaryDir() });
 		try {
 			await agent.client.agent.join(`${network}.21:7946`);
 			await eventually("serf sees it", async () => (await serf.statusOf("n1")) === "alive");

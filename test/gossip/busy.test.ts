@@ -1,22 +1,22 @@
 import { describe, expect, it } from "vitest";
-import { startAgent, temporaryFolder } from "../agent/support.ts";
+import { startAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, eventually } from "../support/programs.ts";
-import { askForEver, changeForEver, fillWithLargeAnswers } from "./busy.ts";
+import { askForEver, changeForEver, fillWithLargeResponses } from "./busy.ts";
 import { startSerf } from "./pool.ts";
 
 const network = newNetwork();
 
 /** Number of probes during the observation. The agent needs a processor of its own for it (test/suites.json). */
 const probeCount = process.env["DISCO_LONG"] === undefined ? 6 : 12;
-const answerBytesMin = 25_000_000;
-const answersMsMax = 90_000;
+const responseBytesMin = 25_000_000;
+const responsesMsMax = 90_000;
 
 describe("an agent whose HTTP server encodes answers of 31 MB all the time", () => {
 	it("keeps gossip's schedule, so that its probes succeed and no member suspects it", async () => {
 		const serf = await startSerf("s1", `${network}.1`);
 		const other = await startSerf("s2", `${network}.2`, { join: serf.host });
-		const agent = await startAgent(`${network}.9`, { folder: temporaryFolder(), args: ["-log-level=info"] });
+		const agent = await startAgent(`${network}.9`, { dir: temporaryDir(), args: ["-log-level=info"] });
 		let clients: readonly Background[] = [];
 		/** Returns the number of failures so far, as the agent and the other members report them. */
 		const state = async () => {
@@ -38,7 +38,7 @@ describe("an agent whose HTTP server encodes answers of 31 MB all the time", () 
 			};
 		};
 		try {
-			const questions = await fillWithLargeAnswers(agent);
+			const questions = await fillWithLargeResponses(agent);
 			await agent.client.agent.join(`${serf.host}:7946`);
 			for (const one of [serf, other])
 				await eventually(`${one.name} sees it`, async () => (await one.statusOf("n1")) === "alive");
@@ -46,7 +46,7 @@ describe("an agent whose HTTP server encodes answers of 31 MB all the time", () 
 			await eventually(
 				"an answer to each client",
 				async () => (await state()).answers.slice(0, 4).every((count) => count > 0),
-				answersMsMax,
+				responsesMsMax,
 			);
 			const before = await state();
 			const after = await eventually(
@@ -56,10 +56,10 @@ describe("an agent whose HTTP server encodes answers of 31 MB all the time", () 
 					const isAnswered = now.answers.slice(0, 4).every((count, at) => count > (before.answers[at] ?? 0));
 					return isAnswered && now.probes >= before.probes + probeCount ? now : undefined;
 				},
-				answersMsMax,
+				responsesMsMax,
 			);
 			expect(after.missed).toBe(before.missed);
-			expect(Math.max(...(clients[0]?.output() ?? "").split("\n").map(Number))).toBeGreaterThan(answerBytesMin);
+			expect(Math.max(...(clients[0]?.output() ?? "").split("\n").map(Number))).toBeGreaterThan(responseBytesMin);
 			for (const one of [serf, other]) expect(one.monitor()).not.toContain("EventMemberFailed");
 		} finally {
 			for (const client of clients) await client.stop("SIGKILL");

@@ -2,7 +2,7 @@ import type { TestAgent } from "../agent/support.ts";
 import { type Background, background } from "../support/programs.ts";
 
 /** Stores data in the agent so that a list of keys and the list of nodes have about 31 MB each. Returns the requests for them. */
-export async function fillWithLargeAnswers({ client, httpAddress }: TestAgent): Promise<readonly string[]> {
+export async function fillWithLargeResponses({ client, httpAddress }: TestAgent): Promise<readonly string[]> {
 	const value = new Uint8Array(384 * 1024).fill(120);
 	for (let at = 0; at < 60; at++) await client.kv.put(`large/${at}`, value);
 	const NodeMeta = Object.fromEntries(Array.from({ length: 60 }, (_, at) => [`key-${at}`, "m".repeat(500)]));

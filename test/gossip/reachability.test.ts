@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import type { AgentReachability } from "../../client/index.ts";
-import { program, startAgent, temporaryFolder } from "../agent/support.ts";
+import { program, startAgent, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually, outcome } from "../support/programs.ts";
 import { startOwn, startSerf } from "./pool.ts";
@@ -10,7 +10,7 @@ const network = newNetwork();
 describe("disco reachability", () => {
 	it("real serf members acknowledge; a member that does not receive datagrams is named with an explanation", async () => {
 		// Do not use -dev, because its probes end before a stream can answer.
-		const agent = await startAgent(`${network}.9`, { folder: temporaryFolder() });
+		const agent = await startAgent(`${network}.9`, { dir: temporaryDir() });
 		const serf = await startSerf("s1", `${network}.1`);
 		let isDeaf = false;
 		const deaf = await startOwn("deaf", `${network}.2`, { join: serf.host, drops: () => isDeaf });

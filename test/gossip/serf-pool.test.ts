@@ -73,8 +73,8 @@ describe("a pool of real serf agents", () => {
 		const [first] = serfs as [SerfAgent];
 		const all = await own.serf.query("uptime", bytes(""), { ack: true, relayFactor: 2 });
 		expect([...all.acks].sort()).toEqual(["disco", "s1", "s2", "s3"]);
-		const answers = new Map(all.responses.map(({ from, payload }) => [from, text(payload).trim()]));
-		expect(answers).toEqual(
+		const responses = new Map(all.responses.map(({ from, payload }) => [from, text(payload).trim()]));
+		expect(responses).toEqual(
 			new Map([
 				["disco", "up here"],
 				["s1", "up"],

@@ -19,7 +19,7 @@ const row = (
 });
 
 export const consulCommandRows: readonly Row[] = [
-	row("kv put, get, export, import, delete", async (consul, { folder }) => {
+	row("kv put, get, export, import, delete", async (consul, { dir }) => {
 		await consul("kv", "put", "m/a", "1");
 		await consul("kv", "put", "-flags=7", "-cas", "-modify-index=0", "m/b", "two words");
 		await expect(consul("kv", "put", "-cas", "-modify-index=1", "m/b", "x")).rejects.toThrow(/CAS failed/);
@@ -28,7 +28,7 @@ export const consulCommandRows: readonly Row[] = [
 		expect(await consul("kv", "get", "-keys", "-separator=/", "")).toContain("m/\n");
 		const exported = await consul("kv", "export", "m/");
 		await consul("kv", "delete", "-recurse", "m/");
-		const file = join(folder(), "kv.json");
+		const file = join(dir(), "kv.json");
 		writeFileSync(file, exported);
 		await consul("kv", "import", `@${file}`);
 		expect(await consul("kv", "get", "m/b")).toBe("two words\n");
@@ -46,8 +46,8 @@ export const consulCommandRows: readonly Row[] = [
 		await eventually("a place", async () => (await disco.client.coordinate.node(NodeName)).value.length > 0);
 		expect(await consul("rtt", NodeName)).toMatch(/rtt: \d/);
 	}),
-	row("services register (file and options), deregister; maint", async (consul, { disco, folder }) => {
-		const file = join(folder(), "web.hcl");
+	row("services register (file and options), deregister; maint", async (consul, { disco, dir }) => {
+		const file = join(dir(), "web.hcl");
 		writeFileSync(
 			file,
 			'service { name = "web" id = "web-1" port = 80 tags = ["a"] check { ttl = "1h" status = "passing" } }',
@@ -64,7 +64,7 @@ export const consulCommandRows: readonly Row[] = [
 		await consul("services", "deregister", "-id=db");
 		expect(await disco.client.agent.services()).toEqual({});
 	}),
-	row("watch with a handler: key, keyprefix, service, checks, nodes, event", async (consul, { disco, folder }) => {
+	row("watch with a handler: key, keyprefix, service, checks, nodes, event", async (consul, { disco, dir }) => {
 		await disco.client.kv.put("w/key", "1");
 		for (const [type, ...options] of [
 			["keyprefix", "-prefix=w/"],
@@ -75,7 +75,7 @@ export const consulCommandRows: readonly Row[] = [
 		]) {
 			expect(JSON.parse(await consul("watch", `-type=${type}`, ...options)), type).toBeTruthy();
 		}
-		const report = join(folder(), "seen");
+		const report = join(dir(), "seen");
 		const handler = `cat >> ${report}; echo >> ${report}`;
 		const seen = (text: string) => () => {
 			try {
@@ -106,8 +106,8 @@ export const consulCommandRows: readonly Row[] = [
 		expect(await consul("lock", "-n=2", "locks/b", "echo", "held")).toBe("held\n");
 		await exclude(world, "disco");
 	}),
-	row("snapshot save, restore", async (consul, { disco, folder }) => {
-		const file = join(folder(), "state.snap");
+	row("snapshot save, restore", async (consul, { disco, dir }) => {
+		const file = join(dir(), "state.snap");
 		await disco.client.kv.put("snap", "1");
 		expect(await consul("snapshot", "save", file)).toMatch(/Saved and verified snapshot/);
 		await disco.client.kv.put("snap", "2");
@@ -142,16 +142,16 @@ export const consulCommandRows: readonly Row[] = [
 	}),
 	row(
 		"snapshot inspect of disco's snapshot",
-		async (consul, { folder }) => {
-			const file = join(folder(), "state.snap");
+		async (consul, { dir }) => {
+			const file = join(dir(), "state.snap");
 			await consul("snapshot", "save", file);
 			expect(await consul("snapshot", "inspect", file)).toMatch(/KVS/);
 		},
 		"the archive has Consul's format and disco's own content; use `disco snapshot inspect`",
 	),
 	{
-		...row("debug, without the profiles of a Go program", async (consul, { folder }) => {
-			const output = await consul("debug", "-duration=10s", "-interval=5s", `-output=${join(folder(), "debug")}`);
+		...row("debug, without the profiles of a Go program", async (consul, { dir }) => {
+			const output = await consul("debug", "-duration=10s", "-interval=5s", `-output=${join(dir(), "debug")}`);
 			expect(output).toMatch(/Saved debug archive/);
 		}),
 		waits: true,
@@ -168,8 +168,8 @@ export const consulCommandRows: readonly Row[] = [
 /** Checks that `disco lock` waits while `consul lock` has the lock at `server`, and the other way round. */
 export async function exclude(world: World, server: "disco" | "consul"): Promise<void> {
 	const agent = world[server];
-	const folder = world.folder();
-	const report = join(folder, "report");
+	const dir = world.dir();
+	const report = join(dir, "report");
 	const hold = (who: string) => [
 		"lock",
 		"locks/both",

@@ -30,8 +30,8 @@ export const consulTemplateRows: readonly Row[] = [
 			const Check = { TTL: "1h", Status: "passing" as const };
 			await agent.registerService({ ID: `api-${number}`, Name: "api", Address: `10.0.0.${number}`, Port: 5000, Check });
 		}
-		const folder = world.folder();
-		const template = join(folder, "in.ctmpl");
+		const dir = world.dir();
+		const template = join(dir, "in.ctmpl");
 		writeFileSync(
 			template,
 			`{{ range services }}backend {{ .Name }}_backend{{ range service .Name }}
@@ -40,7 +40,7 @@ export const consulTemplateRows: readonly Row[] = [
 use_backend {{ .Name }}_backend if host_{{ .Name }}
 {{ end }}`,
 		);
-		const [theirs, ours] = [join(folder, "theirs"), join(folder, "ours")];
+		const [theirs, ours] = [join(dir, "theirs"), join(dir, "ours")];
 		const address = ["-consul-addr", world.disco.address, "-once"];
 		await succeed("consul-template", [...address, "-template", `${template}:${theirs}`]);
 		await succeed(process.execPath, ["dist/disco-template.js", ...address, "-template", `${template}:${ours}`]);
@@ -50,9 +50,9 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 	}),
 	row("follows keys, services, nodes and datacenters, and runs a command at each change", async (world) => {
 		const { kv, agent } = world.disco.client;
-		const folder = world.folder();
-		const template = join(folder, "in.ctmpl");
-		const output = join(folder, "out");
+		const dir = world.dir();
+		const template = join(dir, "in.ctmpl");
+		const output = join(dir, "out");
 		writeFileSync(
 			template,
 			'{{ keyOrDefault "t/a" "none" }} {{ range ls "t/" }}{{ .Key }},{{ end }} {{ range service "t" }}{{ .Port }}{{ end }} {{ len nodes }} {{ datacenters }}',
@@ -74,11 +74,11 @@ use_backend {{ .Name }}_backend if host_{{ .Name }}
 		"-exec restarts the child when a key changes; -dedup lets one of two instances render for both",
 		async (world) => {
 			const { kv } = world.disco.client;
-			const folder = world.folder();
-			const template = join(folder, "in.ctmpl");
+			const dir = world.dir();
+			const template = join(dir, "in.ctmpl");
 			writeFileSync(template, '{{ key "e/a" }}');
 			await kv.put("e/a", "1");
-			const output = (name: string) => join(folder, name);
+			const output = (name: string) => join(dir, name);
 			const log = output("log");
 			const exec = `sh -c 'cat ${output("x")} >> ${log}; echo >> ${log}; exec sleep 60 >/dev/null 2>&1'`;
 			const dedup = (name: string) => ["-dedup", "-template", `${template}:${output(name)}`];

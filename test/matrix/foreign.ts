@@ -15,12 +15,12 @@ const row = (what: string, run: (curl: (line: string) => Promise<string>, world:
 		run((line) => {
 			const own = line.replaceAll(/(?:localhost|127\.0\.0\.1|consul):8500|\bADDRESS\b/g, world.disco.address);
 			// Use a shell, because the lines were written for one.
-			return succeed("sh", ["-c", `curl -sS ${own}`], { cwd: world.folder() });
+			return succeed("sh", ["-c", `curl -sS ${own}`], { cwd: world.dir() });
 		}, world),
 });
 
 const file = (world: World, name: string, content: Json) => {
-	const path = join(world.folder(), name);
+	const path = join(world.dir(), name);
 	writeFileSync(path, JSON.stringify(content));
 	return path;
 };

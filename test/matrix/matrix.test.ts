@@ -47,7 +47,7 @@ describe("drop-in matrix", () => {
 			consul,
 			consulCommand: (agent, ...args) => command(agent, consulProgram(), args),
 			discoCommand: (agent, ...args) => command(agent, process.execPath, ["dist/disco.js", ...args]),
-			folder: () => mkdtempSync(join(root, "row-")),
+			dir: () => mkdtempSync(join(root, "row-")),
 		};
 		for (const row of rows) if (row.waits === true) begun.set(row, run(row));
 	});

@@ -16,11 +16,11 @@ const contents = (file: string) => (existsSync(file) ? readFileSync(file, "utf8"
 
 export const onConsulRows: readonly Row[] = [
 	row("`disco` command", "kv, catalog, members, services, maint, event, snapshot, operator", async (world) => {
-		const { consul, folder } = world;
+		const { consul, dir } = world;
 		const disco = (...args: readonly string[]) => world.discoCommand(consul, ...args);
 		await disco("kv", "put", "-flags=7", "m/a", "1");
 		expect(await disco("kv", "get", "-recurse", "m/")).toBe("m/a:1\n");
-		const file = join(folder(), "kv.json");
+		const file = join(dir(), "kv.json");
 		writeFileSync(file, await disco("kv", "export", "m/"));
 		await disco("kv", "delete", "-recurse", "m/");
 		await disco("kv", "import", `@${file}`);
@@ -32,7 +32,7 @@ export const onConsulRows: readonly Row[] = [
 		expect(await disco("maint")).toMatch(/Reason: r/);
 		await disco("services", "deregister", "-id=web");
 		expect(await disco("event", "-name=deploy", "x")).toMatch(/^Event ID: /);
-		const snapshot = join(folder(), "state.snap");
+		const snapshot = join(dir(), "state.snap");
 		await disco("snapshot", "save", snapshot);
 		await disco("kv", "delete", "m/a");
 		await disco("snapshot", "restore", snapshot);
@@ -49,8 +49,8 @@ export const onConsulRows: readonly Row[] = [
 	row(
 		"disco-template",
 		"writes keys and services into a file, and runs a command at each change",
-		async ({ consul, folder }) => {
-			const template = join(folder(), "in.ctmpl");
+		async ({ consul, dir }) => {
+			const template = join(dir(), "in.ctmpl");
 			const output = `${template}.out`;
 			writeFileSync(template, '{{ keyOrDefault "t/a" "none" }} {{ range service "t" }}{{ .Port }}{{ end }}');
 			const args = [
@@ -76,8 +76,8 @@ export const onConsulRows: readonly Row[] = [
 	row(
 		"disco-env",
 		"passes keys and services as variables, and restarts the program at each change",
-		async ({ consul, folder }) => {
-			const report = join(folder(), "report");
+		async ({ consul, dir }) => {
+			const report = join(dir(), "report");
 			await consul.client.kv.put("app/A", "1");
 			const line = `echo "$A" >> ${report}; exec sleep 1000`;
 			const program = background(process.execPath, ["dist/disco-env.js", "-prefix", "app", "sh", "-c", line], {
@@ -96,8 +96,8 @@ export const onConsulRows: readonly Row[] = [
 	row(
 		"disco-registrator",
 		"registers and deregisters services (declared in files, without Docker)",
-		async ({ consul, folder }) => {
-			const path = folder();
+		async ({ consul, dir }) => {
+			const path = dir();
 			writeFileSync(
 				join(path, "web.json"),
 				JSON.stringify({

@@ -11,7 +11,7 @@ export interface World {
 	/** Like `consulCommand`, with `disco`. */
 	discoCommand(agent: DevAgent, ...args: readonly string[]): Promise<string>;
 	/** Returns an empty folder for each row. */
-	folder(): string;
+	dir(): string;
 }
 
 /** One of our programs together with another program. */

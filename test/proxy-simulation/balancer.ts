@@ -1,7 +1,7 @@
 import type { ContainerService } from "../../lib/catalog/container-instances.ts";
 import { Activity, type Clock, pause } from "../../lib/env/index.ts";
 import { type Logger, silentLogger } from "../../lib/log/index.ts";
-import { edgeBalancerFolder } from "../../lib/routes/local-routes.ts";
+import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
 import type { HostCertificate } from "../../template/balancer/certificates/index.ts";
 import { type Compiled, compile } from "../../template/balancer/compile.ts";
 import { type DesiredState, ManagedProxy, type ProxyProcess } from "../../template/balancer/proxy/managed-proxy.ts";
@@ -18,8 +18,8 @@ import { faultyClient } from "./faulty-client.ts";
 import { render, simulatedFiles } from "./files.ts";
 import type { World } from "./world.ts";
 
-const config = routesConfig({ config: "/haproxy.cfg", "data-dir": edgeBalancerFolder });
-const nginxProxyFiles = { paths: {}, hasFolders: false, problem: undefined };
+const config = routesConfig({ config: "/haproxy.cfg", "data-dir": edgeBalancerDir });
+const nginxProxyFiles = { paths: {}, hasDirs: false, problem: undefined };
 const machine = { partials: { files: [], checksum: "" }, privateNetworks: [], outputIsSocket: false, nginxProxyFiles };
 const fixedInput = {
 	settings: { kind: "haproxy", tcpPorts: [], partials: new Set<string>() },

@@ -1,11 +1,11 @@
 import type { Random } from "../../lib/env/index.ts";
 import { between, FakeClock, fakeRandom } from "../../lib/env/testing/index.ts";
-import { edgeBalancerFolder } from "../../lib/routes/local-routes.ts";
+import { edgeBalancerDir } from "../../lib/routes/local-routes.ts";
 import { routePaths } from "../../template/balancer/proxy/files.ts";
 import type { Disk } from "./model/disk.ts";
 import { Host } from "./model/host.ts";
 
-export const paths = routePaths(edgeBalancerFolder);
+export const paths = routePaths(edgeBalancerDir);
 
 /** The time, the chance and the machine of one run. */
 export class World {

@@ -3,7 +3,7 @@ import { startAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { checksTimeoutMs, expectChecks } from "../support/checks.ts";
 import { eventually } from "../support/programs.ts";
-import { divided, freshAgent, recordings, replayer, testFolder } from "./support.ts";
+import { divided, freshAgent, recordings, replayer, testDir } from "./support.ts";
 
 const scenarios = recordings("http/scenarios");
 const token = "2b778dd9-f5f1-6f29-b4b4-9a5fa948757a";
@@ -17,7 +17,7 @@ const replay = (address: string, ...args: readonly string[]) => ({
 /** Starts a server with a data folder and access control that denies by default. */
 async function startGuarded(tokens: string) {
 	const agent = await startAgent(newHost(), {
-		folder: testFolder(),
+		dir: testDir(),
 		httpPort: 8500,
 		args: [
 			...[...asRecorded, "-datacenter=dc1", "-encrypt=pUqJrVyVRj5jsiYEkM/tFQYfWyJIv4s3XkvDwy7Cu5s="],

@@ -19,10 +19,10 @@ export const replayer = (path: string, ...args: readonly string[]) => [
 ];
 
 /** Returns the paths of the recordings in a folder. */
-export const recordings = (folder: string) =>
-	readdirSync(`${recorded}/${folder}`)
+export const recordings = (dir: string) =>
+	readdirSync(`${recorded}/${dir}`)
 		.sort()
-		.map((name) => `${recorded}/${folder}/${name}`);
+		.map((name) => `${recorded}/${dir}/${name}`);
 
 /** Deals items out like cards. Replays mostly wait, so their parts run at the same time, each with its own agent. */
 export function divided<Item>(items: readonly Item[], count: number): readonly (readonly Item[])[] {
@@ -30,10 +30,10 @@ export function divided<Item>(items: readonly Item[], count: number): readonly (
 }
 
 /** Returns a folder that is removed after the test. */
-export function testFolder(): string {
-	const folder = mkdtempSync(join(tmpdir(), "disco-replay-"));
-	onTestFinished(() => rmSync(folder, { recursive: true, force: true }));
-	return folder;
+export function testDir(): string {
+	const dir = mkdtempSync(join(tmpdir(), "disco-replay-"));
+	onTestFinished(() => rmSync(dir, { recursive: true, force: true }));
+	return dir;
 }
 
 /** Divides the `cases` of a recording between files, and returns their paths. */
@@ -42,9 +42,9 @@ export function dividedCases<Case>(
 	divide: (cases: readonly Case[]) => readonly (readonly Case[])[],
 ): readonly string[] {
 	const recording = JSON.parse(readFileSync(`${recorded}/${path}`, "utf8")) as { readonly cases: readonly Case[] };
-	const folder = testFolder();
+	const dir = testDir();
 	return divide(recording.cases).map((cases, part) => {
-		const file = join(folder, `${part}.json`);
+		const file = join(dir, `${part}.json`);
 		writeFileSync(file, JSON.stringify({ ...recording, cases }));
 		return file;
 	});

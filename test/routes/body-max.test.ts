@@ -5,14 +5,14 @@ import { expect, onTestFinished, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { discoWords, startDevAgent } from "../support/dev-agents.ts";
-import { newFolder, register, startApplication, startBalancer, writeCertificate } from "./support.ts";
+import { newDir, register, startApplication, startBalancer, writeCertificate } from "./support.ts";
 
 test.each([...routeHaproxies().map((program) => `-program=${program}`), "-kind=nginx"])(
 	"no body above ROUTE_BODY_MAX arrives, %#",
 	async (flag) => {
-		const [host, folder, isNginx] = [newHost(), newFolder(), flag === "-kind=nginx"];
-		onTestFinished(folder.remove);
-		const { ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com"]);
+		const [host, dir, isNginx] = [newHost(), newDir(), flag === "-kind=nginx"];
+		onTestFinished(dir.remove);
+		const { ca } = writeCertificate(join(dir.path, "certificates"), ["*.example.com"]);
 		const agent = await startDevAgent(discoWords, host);
 		onTestFinished(() => agent.stop());
 		const shop = await startApplication(host, "shop");
@@ -23,11 +23,11 @@ test.each([...routeHaproxies().map((program) => `-program=${program}`), "-kind=n
 			route_2: "shop.example.com",
 			route_2_body_max: "100KB",
 		});
-		const args = [flag, `-certificates=${folder.path}/certificates`];
+		const args = [flag, `-certificates=${dir.path}/certificates`];
 		const balancer = await startBalancer({
 			host,
 			agent: agent.address,
-			dataFolder: join(folder.path, "data"),
+			dataDir: join(dir.path, "data"),
 			args,
 			ca,
 		});
@@ -38,9 +38,9 @@ test.each([...routeHaproxies().map((program) => `-program=${program}`), "-kind=n
 		const overHttp2 = async (headers: OutgoingHttpHeaders, body?: string) => {
 			const stream = session.request({ ":authority": "shop.example.com", ...headers });
 			if (body !== undefined) stream.end(body);
-			const [answer] = await once(stream, "response");
+			const [response] = await once(stream, "response");
 			stream.destroy();
-			return answer[":status"];
+			return response[":status"];
 		};
 
 		const cases = [

@@ -4,11 +4,11 @@ import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { newFolder, register, startApplication, startBalancer } from "./support.ts";
+import { newDir, register, startApplication, startBalancer } from "./support.ts";
 
 async function start(...args: string[]) {
-	const [host, folder] = [newHost(), newFolder()];
-	onTestFinished(folder.remove);
+	const [host, dir] = [newHost(), newDir()];
+	onTestFinished(dir.remove);
 	const agent = await startDevAgent(discoWords, host);
 	onTestFinished(() => agent.stop());
 	const [one, two] = [await startApplication("127.0.0.1", "one"), await startApplication(host, "two")];
@@ -17,7 +17,7 @@ async function start(...args: string[]) {
 	const balancer = await startBalancer({
 		host,
 		agent: agent.address,
-		dataFolder: join(folder.path, "data"),
+		dataDir: join(dir.path, "data"),
 		args,
 		env,
 	});

@@ -30,7 +30,7 @@ test("1,000 hosts need one order, one file and one entry in HAProxy", async () =
 	}
 	process.stdout.write(`from the registration of a further host to its first answer: ${delaysMs.join(", ")} ms\n`);
 	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
-	const run = join(site.dataFolder, "run");
+	const run = join(site.dataDir, "run");
 	await expect.poll(() => readdirSync(join(run, "certificates"))).toEqual(["+.example.org.pem"]);
 	const list = await nodeHaproxyClient.ask(
 		{ path: join(run, "haproxy.sock") },
@@ -98,7 +98,7 @@ test("nginx serves hosts with the wildcard", async () => {
 
 test("the provider command serves exact hosts, and gets its own secrets but not the account's", async () => {
 	const site = await startDnsSite(onTestFinished);
-	const command = join(site.folder, "command");
+	const command = join(site.dir, "command");
 	const lines = [
 		'#!/bin/sh\n[ -z "$DISCO_ACME_EAB_HMAC" ] || exit 1',
 		'if [ "$1" = present ]; then verb=add; else verb=delete; fi',

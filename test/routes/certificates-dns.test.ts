@@ -9,7 +9,7 @@ import { binding, problemOf, startDnsSite } from "./dns-site.ts";
 
 test("a wrong secret costs no order, the right one brings certificates by DNS, and no secret leaks", async () => {
 	const site = await startDnsSite(onTestFinished);
-	const file = join(site.folder, "secret");
+	const file = join(site.dir, "secret");
 	writeFileSync(file, btoa("wrong"));
 	const balancer = await site.balancer({
 		RFC2136_TSIG_SECRET: "",
@@ -41,8 +41,8 @@ test("a wrong secret costs no order, the right one brings certificates by DNS, a
 		childrenOf(balancer.child.pid).flatMap((pid) => [`/proc/${pid}/environ`, `/proc/${pid}/cmdline`].map(read)),
 	);
 	await balancer.stop();
-	const files = readdirSync(site.dataFolder, { recursive: true, encoding: "utf8" }).map((each) =>
-		join(site.dataFolder, each),
+	const files = readdirSync(site.dataDir, { recursive: true, encoding: "utf8" }).map((each) =>
+		join(site.dataDir, each),
 	);
 	const shown = [
 		balancer.output(),
@@ -69,7 +69,7 @@ test("one order serves a domain and its hosts, and keeps the other values of the
 	expect((await balancer.ask("https://other.example.org/")).status).toBe(404);
 	expect(await site.texts("_acme-challenge.example.org")).toEqual(["foreign"]);
 	await expect
-		.poll(() => readdirSync(join(site.dataFolder, "run/certificates")))
+		.poll(() => readdirSync(join(site.dataDir, "run/certificates")))
 		.toEqual(["+.example.org.pem", "example.org.pem"]);
 	await site.route("*.example.org");
 	await balancer.until("https://other.example.org/", "app");

@@ -38,7 +38,7 @@ const agents = [
 
 describe.each(agents)("certificates that are shared through $name", ({ words }) => {
 	const host = newHost();
-	const folder = mkdtempSync(join(tmpdir(), "disco-certificates-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-certificates-"));
 	const dnsServers = dns.getServers();
 	const running: Certificates[] = [];
 	let agent: DevAgent;
@@ -50,7 +50,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		nowMs: () => Date.now() + aheadMs,
 		after: (delayMs, callback) => nodeClock.after(delayMs === 2_000 ? 200 : delayMs, callback),
 	};
-	const keyFile = (name: string) => join(folder, "data", name, "routes.key");
+	const keyFile = (name: string) => join(dir, "data", name, "routes.key");
 	const acme = (more = {}) => ({ ...pebble, email: "test@example.com", httpPort: 5002, ...more });
 	const start = async (
 		name: string,
@@ -58,9 +58,9 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		more: Partial<CertificateSettings> = {},
 		client = agent.client,
 	) => {
-		const dataFolder = join(folder, "data", name);
-		mkdirSync(dataFolder, { recursive: true });
-		const settings = { dataFolder, keyFile: keyFile(name), folder: undefined, acme: undefined, ...more };
+		const dataDir = join(dir, "data", name);
+		mkdirSync(dataDir, { recursive: true });
+		const settings = { dataDir, keyFile: keyFile(name), dir: undefined, acme: undefined, ...more };
 		const certificates = createCertificates(settings, {
 			client,
 			clock,
@@ -86,27 +86,27 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		(await agent.client.kv.list(routeKeys.state)).value.filter(({ Key }) => !Key.includes("/lock"));
 	const localRoot = async () => String((await agent.client.kv.raw(routeKeys.localAuthority)).value);
 	const verify = (root: string, pem: string) => {
-		writeFileSync(join(folder, "root.pem"), root);
-		writeFileSync(join(folder, "leaf.pem"), pem);
+		writeFileSync(join(dir, "root.pem"), root);
+		writeFileSync(join(dir, "leaf.pem"), pem);
 		return outcome("openssl", ["verify", "-x509_strict", "-purpose", "sslserver", "-CAfile", "root.pem", "leaf.pem"], {
-			cwd: folder,
+			cwd: dir,
 		});
 	};
 
 	beforeAll(async () => {
-		[agent, pebble] = await Promise.all([startDevAgent(words, host), startPebble({ host, folder, httpPort: 5002 })]);
+		[agent, pebble] = await Promise.all([startDevAgent(words, host), startPebble({ host, dir, httpPort: 5002 })]);
 		dns.setServers([pebble.dnsServer]);
 	});
 	afterEach(async () => {
 		await Promise.all(running.splice(0).map((each) => each.close()));
 		await agent.client.kv.delete(routeKeys.state, { recurse: true });
-		rmSync(join(folder, "data"), { recursive: true });
+		rmSync(join(dir, "data"), { recursive: true });
 		aheadMs = 0;
 	});
 	afterAll(async () => {
 		dns.setServers(dnsServers);
 		await Promise.all([agent?.stop(), pebble?.stop()]);
-		rmSync(folder, { recursive: true });
+		rmSync(dir, { recursive: true });
 	});
 
 	test("balancers that start together share one local authority, which can sign only for local names", async () => {
@@ -121,10 +121,8 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 			}
 		}
 		expect(statSync(keyFile("a")).mode & 0o777).toBe(0o600);
-		const { privateKey } = JSON.parse(
-			readFileSync(join(folder, "data/a/shared-keys/local-authority.json"), "utf8"),
-		).value;
-		const authority = { certificate: await localRoot(), privateKey };
+		const { privateKey } = JSON.parse(readFileSync(join(dir, "data/a/shared-keys/local-authority.json"), "utf8")).value;
+		const ca = { certificate: await localRoot(), privateKey };
 		for (const names of [{ dnsNames: ["bank.example.com"] }, { ipAddresses: ["192.0.2.1"] }]) {
 			const request = {
 				publicKey: createKeyPair().publicKey,
@@ -132,9 +130,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 				days: 1,
 				nowMs: Date.now(),
 			};
-			expect((await verify(authority.certificate, signCertificate(authority, request))).stderr).toContain(
-				"subtree violation",
-			);
+			expect((await verify(ca.certificate, signCertificate(ca, request))).stderr).toContain("subtree violation");
 		}
 	});
 
@@ -197,7 +193,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		await agent.client.kv.delete(routeKeys.state, { recurse: true });
 		await start("a", hosts, { acme: acme() });
 		await eventually("the certificate", async () => (await stored()).some(({ Key }) => Key.includes("/certificates/")));
-		mkdirSync(join(folder, "data/b"));
+		mkdirSync(join(dir, "data/b"));
 		copyFileSync(keyFile("a"), keyFile("b"));
 		expect((await certificateOf(await start("b", hosts, { acme: acme() }), "*.copy.example.com")).pem).toBe(pem);
 		expect([await localRoot(), pebble.counts()]).toEqual([root, counts]);
@@ -218,7 +214,7 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 			aheadMs += 86_400_000;
 			return (
 				!(await stored()).some(({ Key }) => Key.includes(name)) &&
-				!existsSync(join(folder, "data/a/ordered/+.old.example.com.json"))
+				!existsSync(join(dir, "data/a/ordered/+.old.example.com.json"))
 			);
 		});
 	});

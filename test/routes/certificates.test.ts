@@ -22,7 +22,7 @@ import { programPath } from "../support/tools.ts";
 import {
 	type Application,
 	type BalancerOptions,
-	newFolder,
+	newDir,
 	register,
 	repeat,
 	startApplication,
@@ -36,7 +36,7 @@ const isLong = process.env["DISCO_LONG"] !== undefined;
 class Site {
 	readonly network = newNetwork();
 	readonly host = `${this.network}.1`;
-	readonly folder = newFolder();
+	readonly dir = newDir();
 	readonly balancers: TestBalancer[] = [];
 	agent!: DevAgent;
 	pebble!: Pebble;
@@ -47,25 +47,25 @@ class Site {
 		const { host } = this;
 		this.#httpPort = await freePort(host);
 		this.application = await startApplication(host, "app");
-		this.pebble = await startPebble({ host, folder: this.folder.path, httpPort: this.#httpPort, lifetimeSeconds });
+		this.pebble = await startPebble({ host, dir: this.dir.path, httpPort: this.#httpPort, lifetimeSeconds });
 		this.agent = await startDevAgent(discoWords, host);
 	}
 
 	/** Starts a balancer. All but the first get a copy of its key file. */
 	async balancer(index: number, more: Pick<BalancerOptions, "args" | "env"> = {}): Promise<TestBalancer> {
 		const { args, env, dnsCommand, root: ca } = this.pebble;
-		const dataFolder = join(this.folder.path, `data${index}`);
+		const dataDir = join(this.dir.path, `data${index}`);
 		if (index > 0) {
-			const keyFile = join(this.folder.path, "data0/routes.key");
+			const keyFile = join(this.dir.path, "data0/routes.key");
 			await eventually("the key file", () => existsSync(keyFile));
-			mkdirSync(dataFolder, { recursive: true, mode: 0o700 });
-			copyFileSync(keyFile, join(dataFolder, "routes.key"));
+			mkdirSync(dataDir, { recursive: true, mode: 0o700 });
+			copyFileSync(keyFile, join(dataDir, "routes.key"));
 		}
 		const place = {
 			host: `${this.network}.${10 + index}`,
 			httpPort: this.#httpPort,
 			agent: this.agent.address,
-			dataFolder,
+			dataDir,
 		};
 		const balancer = await startBalancer({
 			...place,
@@ -90,7 +90,7 @@ class Site {
 	async stop(): Promise<void> {
 		await Promise.all(this.balancers.map((each) => each.stop()));
 		await Promise.all([this.agent?.stop(), this.pebble?.stop(), this.application?.close()]);
-		this.folder.remove();
+		this.dir.remove();
 	}
 
 	async serial({ host, httpsPort: port }: TestBalancer, servername: string): Promise<string> {
@@ -139,7 +139,7 @@ describe("several balancers with an ACME authority", () => {
 		await site.route("shop.example.com");
 		const { host, httpsPort } = first();
 		await first().until("https://shop.example.com/", "app");
-		const root = join(site.folder.path, "root.pem");
+		const root = join(site.dir.path, "root.pem");
 		writeFileSync(root, site.pebble.root);
 		const origin = `shop.example.com:${httpsPort}`;
 		const curl = ["-sS", "--noproxy", "*", "--cacert", root, "--resolve", `${origin}:${host}`, "-o", "/dev/null"];
@@ -164,7 +164,7 @@ describe("several balancers with an ACME authority", () => {
 		);
 		for (const balancer of balancers) await balancer.until("https://local.test/", "app", { ca });
 
-		const snapshot = join(site.folder.path, "snapshot");
+		const snapshot = join(site.dir.path, "snapshot");
 		await succeed(process.execPath, [
 			"dist/disco.js",
 			"snapshot",
@@ -222,7 +222,7 @@ describe("several balancers with an ACME authority", () => {
 
 	test("a rotation, also after an interrupted one, replaces every key under load", async () => {
 		const { client } = site.agent;
-		const keyFile = (index: number) => join(site.folder.path, `data${index}/routes.key`);
+		const keyFile = (index: number) => join(site.dir.path, `data${index}/routes.key`);
 		const previous = new Secret(Buffer.from(readFileSync(keyFile(0), "utf8"), "base64"), nodeRandom);
 		const localCa = await site.disco("routes", "ca");
 
@@ -294,7 +294,7 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 	onTestFinished,
 }) => {
 	const site = new Site();
-	const [program, hold, holding] = ["haproxy", "hold", "holding"].map((name) => join(site.folder.path, name)) as [
+	const [program, hold, holding] = ["haproxy", "hold", "holding"].map((name) => join(site.dir.path, name)) as [
 		string,
 		string,
 		string,
@@ -339,7 +339,7 @@ if (isLong) {
 		const site = new Site();
 		onTestFinished(() => site.stop());
 		await site.start();
-		const [command, holderFile] = [join(site.folder.path, "stalling"), join(site.folder.path, "holder")];
+		const [command, holderFile] = [join(site.dir.path, "stalling"), join(site.dir.path, "holder")];
 		const stall = `[ -e ${holderFile} ] || { echo $PPID > ${holderFile}; exec sleep 120; }`;
 		writeFileSync(command, `#!/bin/sh\n${stall}\nexec ${site.pebble.dnsCommand} "$@"\n`, { mode: 0o755 });
 		for (const index of [0, 1, 2]) await site.balancer(index, { args: [`-acme-dns-command=${command}`] });

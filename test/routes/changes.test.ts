@@ -15,7 +15,7 @@ import { background, eventually, succeed, whileRunning } from "../support/progra
 import {
 	type Application,
 	type BalancerOptions,
-	newFolder,
+	newDir,
 	register,
 	repeat,
 	send,
@@ -36,9 +36,9 @@ const variants = [
 
 describe.each(variants)("routes that change, %#", ({ program, words }) => {
 	const host = newHost();
-	const folder = newFolder();
-	const dataFolder = join(folder.path, "data");
-	const { ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com"]);
+	const dir = newDir();
+	const dataDir = join(dir.path, "data");
+	const { ca } = writeCertificate(join(dir.path, "certificates"), ["*.example.com"]);
 	const applications: Application[] = [];
 	let agent: DevAgent;
 	let client: Client;
@@ -57,9 +57,9 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		options = {
 			host,
 			agent: agent.address,
-			dataFolder,
+			dataDir,
 			ca,
-			args: [`-program=${program}`, `-certificates=${folder.path}/certificates`],
+			args: [`-program=${program}`, `-certificates=${dir.path}/certificates`],
 		};
 		balancer = await startBalancer(options);
 	});
@@ -67,7 +67,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		client?.close();
 		await balancer?.stop();
 		await Promise.all([agent?.stop(), ...applications.map((one) => one.close())]);
-		folder.remove();
+		dir.remove();
 	});
 
 	test("twenty routes come and go under load without a reload or a failure, and a WebSocket stays open", async () => {
@@ -85,7 +85,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			if (number > 1) await client.agent.deregisterService(`site${number - 1}`);
 		}
 		await eventually("the file has the last route", () =>
-			readFileSync(join(dataFolder, "run/routes.map"), "utf8").includes("site20"),
+			readFileSync(join(dataDir, "run/routes.map"), "utf8").includes("site20"),
 		);
 		expect(await load.stop()).toMatchObject({ failed: 0, instances: 1 });
 		expect(await balancer.reloads()).toBe(0);
@@ -121,7 +121,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 		// This needs a reload, which must not leave the requests with a process that gets no new servers.
 		await register(client, "packed", old, { route: "http://packed.example.com", route_compress: "true" });
 		await eventually("the new file", () =>
-			readFileSync(join(dataFolder, "run/haproxy.cfg"), "utf8").includes("compression algo"),
+			readFileSync(join(dataDir, "run/haproxy.cfg"), "utf8").includes("compression algo"),
 		);
 		// A container is registered before its program listens.
 		next.server.close();
@@ -147,12 +147,12 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 			held.push(socket);
 			socket.write("GET / HTTP/1.1\r\nHost: drained.example.com\r\n\r\n");
 			const counters = parseCounters(
-				await nodeHaproxyClient.ask({ path: join(dataFolder, "run/haproxy.sock") }, countersCommand, 10_000),
+				await nodeHaproxyClient.ask({ path: join(dataDir, "run/haproxy.sock") }, countersCommand, 10_000),
 			);
 			return counters.some(({ backend, open }) => backend.startsWith("route_") && open > 0);
 		});
 		await register(client, "late", site, { route: "http://late.example.com", route_header_x_late: "yes" });
-		await eventually("the new file", () => /x-late/i.test(readFileSync(join(dataFolder, "run/haproxy.cfg"), "utf8")));
+		await eventually("the new file", () => /x-late/i.test(readFileSync(join(dataDir, "run/haproxy.cfg"), "utf8")));
 		await eventually(
 			"the owner",
 			async () => (await client.kv.get("disco/routes/state/owners/late.example.com")).value,
@@ -206,13 +206,13 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 	});
 
 	test("an ejected template renders the same file, which only its owner can read", async () => {
-		const file = join(dataFolder, "run/haproxy.cfg");
-		const ejected = join(folder.path, "ejected");
+		const file = join(dataDir, "run/haproxy.cfg");
+		const ejected = join(dir.path, "ejected");
 		const ports = [`-bind=${host}`, `-http-port=${balancer.httpPort}`, `-https-port=${balancer.httpsPort}`];
 		await succeed(process.execPath, [
 			templateProgram,
 			"balancer",
-			`-data-dir=${dataFolder}`,
+			`-data-dir=${dataDir}`,
 			...ports,
 			`-eject=${ejected}`,
 		]);
@@ -224,7 +224,7 @@ describe.each(variants)("routes that change, %#", ({ program, words }) => {
 	});
 
 	test("a template that was ejected from 0.3.0 serves no route without its protection", async () => {
-		const [ejected, httpPort, httpsPort] = [join(folder.path, "former"), await freePort(host), await freePort(host)];
+		const [ejected, httpPort, httpsPort] = [join(dir.path, "former"), await freePort(host), await freePort(host)];
 		const ports = [`-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`, `-trusted-proxies=${host}`];
 		const words = [`-data-dir=${ejected}/data`, `-program=${program}`, ...ports, `-eject=${ejected}`];
 		await succeed(process.execPath, [templateProgram, "balancer", ...words]);

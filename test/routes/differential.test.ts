@@ -16,13 +16,13 @@ import { type Difference, documented } from "./differential/differences.ts";
 import { type Exchange, exchanges } from "./differential/exchanges.ts";
 import { createRecorders, type Facts, Recording } from "./differential/recorder.ts";
 import { useMachines } from "./machines.ts";
-import { newFolder, send, writeCertificate } from "./support.ts";
+import { newDir, send, writeCertificate } from "./support.ts";
 
 const { m1, m2, network } = useMachines();
 const [host, visitor, proxy] = [`${network}.2`, `${network}.3`, `${network}.4`];
-const folder = newFolder();
-const { ca, ...pair } = writeCertificate(join(folder.path, "certificates"), ["*.example.com"]);
-m1.flags = [`-certificates=${folder.path}/certificates`];
+const dir = newDir();
+const { ca, ...pair } = writeCertificate(join(dir.path, "certificates"), ["*.example.com"]);
+m1.flags = [`-certificates=${dir.path}/certificates`];
 m2.flags = [...m1.flags, `-trusted-proxies=${proxy}`];
 
 const ways = [
@@ -86,7 +86,7 @@ beforeAll(async () => {
 afterAll(async () => {
 	await traefik?.stop("SIGKILL");
 	for (const server of Object.values(recorders)) server.close();
-	folder.remove();
+	dir.remove();
 });
 
 const cases = sites.flatMap((site) => (["HTTP/1.1", "HTTP/2"] as const).map((client) => ({ ...site, client })));
@@ -159,7 +159,7 @@ async function startTraefik() {
 	const middlewares = { compress: { compress: {} }, strip: { stripPrefix: { prefixes: ["/MyApp"] } } };
 	const http = { routers: Object.fromEntries(routers), services: Object.fromEntries(services), middlewares };
 
-	const [file, pem] = [join(folder.path, "dynamic.yaml"), join(folder.path, "certificates", "site.pem")];
+	const [file, pem] = [join(dir.path, "dynamic.yaml"), join(dir.path, "certificates", "site.pem")];
 	writeFileSync(file, JSON.stringify({ http, tls: { certificates: [{ certFile: pem, keyFile: pem }] } }));
 
 	const ports = { web: await freePort(host), websecure: await freePort(host) };
@@ -175,7 +175,7 @@ async function startTraefik() {
 		`--providers.file.filename=${file}`,
 	];
 	return {
-		...background(programPath("traefik"), args, { cwd: folder.path }),
+		...background(programPath("traefik"), args, { cwd: dir.path }),
 		host,
 		httpPort: ports.web,
 		httpsPort: ports.websecure,

@@ -7,7 +7,7 @@ import { freePort } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { startKnot, zoneSecret } from "../support/name-servers.ts";
-import { newFolder, startBalancer } from "./support.ts";
+import { newDir, startBalancer } from "./support.ts";
 
 const until = <Value>(read: () => Promise<Value>) => expect.poll(read, { timeout: 90_000, interval: 250 });
 
@@ -20,12 +20,12 @@ test("records follow routes and balancers, and foreign ones stay until they are 
 	timeout: 240_000,
 }, async () => {
 	const host = `${newNetwork()}.1`;
-	const { path: folder, remove } = newFolder();
+	const { path: dir, remove } = newDir();
 	onTestFinished(remove);
 	const zones = {
 		"example.org": [`ns A ${host}`, "old 3600 A 192.0.2.1", "old 3600 A 192.0.2.99", "mail.apps MX 1 ns"],
 	};
-	const knot = kept(await startKnot({ host, port: await freePort(host), folder, zones }));
+	const knot = kept(await startKnot({ host, port: await freePort(host), dir, zones }));
 	const agent = kept(await startDevAgent(discoWords, host));
 	const [program = "", ...words] = discoWords;
 	const routes = async (...args: string[]) =>
@@ -41,7 +41,7 @@ test("records follow routes and balancers, and foreign ones stay until they are 
 			await startBalancer({
 				host,
 				agent: agent.address,
-				dataFolder: join(folder, String(number)),
+				dataDir: join(dir, String(number)),
 				args,
 				env: { ...knot.env, ...more },
 			}),

@@ -8,7 +8,7 @@ import { newNetwork } from "../support/addresses.ts";
 import { discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { startKnot } from "../support/name-servers.ts";
 import { startPebble } from "../support/pebble.ts";
-import { newFolder, register, startApplication, startBalancer, type TestBalancer } from "./support.ts";
+import { newDir, register, startApplication, startBalancer, type TestBalancer } from "./support.ts";
 
 export const binding = {
 	DISCO_ACME_EAB_KID: "disco",
@@ -22,7 +22,7 @@ export const binding = {
 export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => void) {
 	const network = newNetwork();
 	const [host, hidden, shown] = [`${network}.1`, `${network}.2`, `${network}.3`];
-	const { path: folder, remove } = newFolder();
+	const { path: dir, remove } = newDir();
 	atEnd(remove);
 	const kept = <Part extends { stop(): Promise<void> }>(part: Part) => {
 		atEnd(() => part.stop());
@@ -31,9 +31,9 @@ export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => 
 	const zones = {
 		"example.org": [`ns A ${shown}`, '_acme-challenge TXT "foreign"', "_acme-challenge.alias CNAME target"],
 	};
-	const primary = kept(await startKnot({ host: hidden, port: 53, folder, zones }, { host: shown, role: "notify" }));
+	const primary = kept(await startKnot({ host: hidden, port: 53, dir, zones }, { host: shown, role: "notify" }));
 	const all = { ...zones, "example.net": [`ns A ${shown}`, `shop A ${host}`] };
-	kept(await startKnot({ host: shown, port: 53, folder, zones: all }, { host: hidden, role: "master" }));
+	kept(await startKnot({ host: shown, port: 53, dir, zones: all }, { host: hidden, role: "master" }));
 	const httpPort = await freePort(host);
 	const newest = {
 		externalAccountBindingRequired: true,
@@ -44,7 +44,7 @@ export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => 
 		kept(
 			await startPebble({
 				host: at,
-				folder: mkdtempSync(join(folder, "acme-")),
+				dir: mkdtempSync(join(dir, "acme-")),
 				httpPort,
 				newest,
 				nameServer: `${shown}:53`,
@@ -54,17 +54,17 @@ export async function startDnsSite(atEnd: (stop: () => Promise<void> | void) => 
 	const agent = kept(await startDevAgent(discoWords, host));
 	const application = await startApplication(host, "app");
 	atEnd(() => application.close());
-	const dataFolder = join(folder, "data");
+	const dataDir = join(dir, "data");
 	return {
-		folder,
-		dataFolder,
+		dir,
+		dataDir,
 		primary,
 		pebble,
 		agent,
 		otherAuthority: () => startAuthority(`${network}.4`),
 		async balancer(variables: Readonly<Record<string, string>> = {}, { args, root: ca } = pebble) {
 			const env = { ...pebble.env, ...primary.env, ...binding, DISCO_DNS_PROVIDER: "rfc2136", ...variables };
-			return kept(await startBalancer({ host, httpPort, agent: agent.address, dataFolder, args, ca, env }));
+			return kept(await startBalancer({ host, httpPort, agent: agent.address, dataDir, args, ca, env }));
 		},
 		/** The service has the name of the host's first label. */
 		route: (name: string) => register(agent.client, /\w+/.exec(name)?.[0] ?? "", application, { route: name }),

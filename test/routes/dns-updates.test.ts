@@ -19,7 +19,7 @@ import {
 	tsigAlgorithms,
 	zoneSecret,
 } from "../support/name-servers.ts";
-import { newFolder } from "./support.ts";
+import { newDir } from "./support.ts";
 
 const host = "127.0.0.1";
 const zones = {
@@ -43,18 +43,18 @@ describe.each([
 	["Knot", startKnot],
 	["BIND", startBind],
 ])("the provider rfc2136 with %s", (_name, start) => {
-	const folder = newFolder();
+	const dir = newDir();
 	let server: TestNameServer;
 	let port: number;
 	const open = (env = {}, clock = nodeClock) =>
 		openProvider("rfc2136", providerWorld({ ...server.env, ...env }, server.resolver, clock));
 	beforeAll(async () => {
 		port = await freePort(host);
-		server = await start({ host, port, folder: folder.path, zones });
+		server = await start({ host, port, dir: dir.path, zones });
 	});
 	afterAll(async () => {
 		await server?.stop();
-		folder.remove();
+		dir.remove();
 	});
 
 	test("finds zones, and lists, adds and removes single values", () => checkProvider(open()));
@@ -69,7 +69,7 @@ describe.each([
 	test("signs with each algorithm, and reads files as people save them", async () => {
 		for (const name of tsigAlgorithms)
 			await open({ RFC2136_TSIG_KEY: `${name.toUpperCase()}.`, RFC2136_TSIG_ALGORITHM: name }).add(zone, record);
-		const path = join(folder.path, "secret");
+		const path = join(dir.path, "secret");
 		for (const encoding of ["utf8", "utf16le"] as const) {
 			writeFileSync(path, `\uFEFF${zoneSecret}\r\n`, encoding);
 			await open({ RFC2136_TSIG_SECRET: "", RFC2136_TSIG_SECRET_FILE: path }).add(zone, record);

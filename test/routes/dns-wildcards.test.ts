@@ -9,9 +9,9 @@ import { openProvider } from "../../template/balancer/dns/providers.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { providerWorld, startKnot, type TestNameServer } from "../support/name-servers.ts";
-import { newFolder } from "./support.ts";
+import { newDir } from "./support.ts";
 
-const [host, folder] = [newHost(), newFolder()];
+const [host, dir] = [newHost(), newDir()];
 const { signal } = new AbortController();
 const values = ["v".repeat(43)];
 const notes = new Map<string, JsonObject>();
@@ -32,11 +32,11 @@ beforeAll(async () => {
 	const zones = {
 		"example.org": [`ns A ${host}`, "* A 192.0.2.1", "* AAAA 2001:db8::1", "own A 192.0.2.2", "*.apps CNAME own"],
 	};
-	knot = await startKnot({ host, port: await freePort(host), folder: folder.path, zones });
+	knot = await startKnot({ host, port: await freePort(host), dir: dir.path, zones });
 });
 afterAll(async () => {
 	await knot?.stop();
-	folder.remove();
+	dir.remove();
 });
 
 const providerWith = (env = {}) => openProvider("rfc2136", providerWorld({ ...knot.env, ...env }, knot.resolver));

@@ -9,7 +9,7 @@ import { routeHaproxies } from "../support/balancer.ts";
 import {
 	type Application,
 	maxHeaderSize,
-	newFolder,
+	newDir,
 	register,
 	startApplication,
 	startBalancer,
@@ -20,13 +20,13 @@ import {
 describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 	const network = newNetwork();
 	const [host, proxy, office] = [`${network}.1`, `${network}.2`, `${network}.3`];
-	const folder = newFolder();
+	const dir = newDir();
 	const site = "http://wiki.example.com";
-	let answer: { status: number; headers?: OutgoingHttpHeaders; body?: string } = { status: 200 };
+	let result: { status: number; headers?: OutgoingHttpHeaders; body?: string } = { status: 200 };
 	let questions: { readonly url: string | undefined; readonly headers: IncomingHttpHeaders }[] = [];
 	const gate = createServer({ maxHeaderSize }, ({ url, headers }, response) => {
 		questions.push({ url, headers });
-		response.writeHead(answer.status, answer.headers).end(answer.body);
+		response.writeHead(result.status, result.headers).end(result.body);
 	});
 	let agent: TestAgent;
 	let balancer: TestBalancer;
@@ -46,7 +46,7 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 		balancer = await startBalancer({
 			host,
 			agent: agent.httpAddress,
-			dataFolder: join(folder.path, "data"),
+			dataDir: join(dir.path, "data"),
 			args: [`-program=${program}`, `-trusted-proxies=${proxy}`],
 		});
 		await balancer.until(site, "wiki");
@@ -55,12 +55,12 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 		await balancer?.stop();
 		await Promise.all([agent?.kill("SIGKILL"), wiki?.close()]);
 		gate.close();
-		folder.remove();
+		dir.remove();
 	});
 
 	test.each([10, 8_496, 300_000])("gives the client a refusal of %d bytes", async (bytes) => {
 		const headers = { location: "/login", "set-cookie": ["a=1", "b=2"] };
-		answer = { status: 302, headers, body: "p".repeat(bytes) };
+		result = { status: 302, headers, body: "p".repeat(bytes) };
 		questions = [];
 		const reply = await balancer.ask(site, { method: "POST", body: "order" });
 		expect([reply.status, reply.text.length]).toEqual([302, bytes]);
@@ -71,7 +71,7 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 	});
 
 	test("lets only the service set the identity and the named headers", async () => {
-		answer = { status: 200, headers: { "remote-user": "ada", authorization: "Bearer service", "x-other": "1" } };
+		result = { status: 200, headers: { "remote-user": "ada", authorization: "Bearer service", "x-other": "1" } };
 		const forged = { "remote-user": "eve", remote_groups: "eve", "x.auth.request.user": "eve", x_tenant: "eve" };
 		const headers = { ...forged, "x-tenant": "eve", authorization: "Bearer eve" };
 		const { echo } = await balancer.ask(site, { headers });
@@ -83,24 +83,24 @@ describe.each(routeHaproxies())("forward authentication with %s", (program) => {
 
 	test("keeps the identity of an upload with large headers, and refuses a request for which it has no room", async () => {
 		const token = "j".repeat(20_000);
-		answer = { status: 200, headers: { "x-authentik-jwt": token, "x-authentik-username": "ada" } };
+		result = { status: 200, headers: { "x-authentik-jwt": token, "x-authentik-username": "ada" } };
 		const upload = { method: "POST", body: "b".repeat(2_000_000), headers: { cookie: "c".repeat(60_000) } };
 		for (let round = 0; round < 5; round++) {
 			const { echo } = await balancer.ask(site, upload);
 			expect(echo?.headers).toMatchObject({ "x-authentik-jwt": token, "x-authentik-username": "ada" });
 		}
-		answer = { status: 200, headers: { "x-authentik-jwt": "j".repeat(60_000) } };
+		result = { status: 200, headers: { "x-authentik-jwt": "j".repeat(60_000) } };
 		expect((await balancer.ask(site, { headers: upload.headers })).status).toBe(503);
 	});
 
 	test("gives the client the cookies of a passing answer", async () => {
 		const cookies = [0, 1, 2].map((at) => `session_${at}=${"s".repeat(4_000)}; Expires=Wed, 01 Jan 2031 00:00:00 GMT`);
-		answer = { status: 202, headers: { "set-cookie": cookies } };
+		result = { status: 202, headers: { "set-cookie": cookies } };
 		expect((await balancer.ask(site)).headers["set-cookie"]).toEqual(cookies);
 	});
 
 	test("tells the service the host that chose the route and one client, whatever a proxy passes on", async () => {
-		answer = { status: 200 };
+		result = { status: 200 };
 		const headers = {
 			host: "WIKI.example.com.:x@public.example.com",
 			"x-forwarded-host": "public.example.com",

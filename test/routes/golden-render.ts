@@ -44,20 +44,20 @@ function instance(Name: string, Meta: Record<string, string> = {}) {
 }
 
 /** Writes the files of a balancer into a folder. Each line is a label of the service `shop`, or a flag of the balancer. */
-export async function renderGolden(lines: readonly string[], kind: "haproxy" | "nginx", folder: string) {
+export async function renderGolden(lines: readonly string[], kind: "haproxy" | "nginx", dir: string) {
 	const { values } = parseFlags(
 		lines.filter((line) => line.startsWith("-")),
 		routeSettings,
 	);
 	const labels = lines.filter((line) => line.startsWith("ROUTE")).map((line) => line.split(/=(.*)/, 2));
-	const config = routesConfig({ ...values, kind, "data-dir": folder, config: join(folder, builtIns[kind].file) });
+	const config = routesConfig({ ...values, kind, "data-dir": dir, config: join(dir, builtIns[kind].file) });
 	const partials = lines.some((line) => line.includes("_USE=")) ? ["cors.tpl"] : [];
 	const users = new Map([["staff", parseUsers(staff)]]);
 	if (lines.includes("ROUTE_AUTH=htpasswd")) users.set("htpasswd", parseUsers(htpasswd));
 	const files = new RouteFiles(config);
 	files.prepare();
 	const shop = instance("shop", { ...Object.fromEntries(labels), disco_project: "shop" });
-	const link = config.linkPort > 0 && kind === "haproxy" ? await linkIn(folder, files.paths.run) : undefined;
+	const link = config.linkPort > 0 && kind === "haproxy" ? await linkIn(dir, files.paths.run) : undefined;
 	const far = { way: "linked", name: "m2.link", address: "203.0.113.12", port: 8303, tls: link?.tls ?? "" } as const;
 	const instances = link
 		? [
@@ -69,12 +69,12 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 		claims: withSchemes(instances.flatMap((each) => claimsOf(each, false)).map(withScope)),
 		records: { users, reserved: new Map(), owners: new Map() },
 		settings: { ...config, partials: new Set(["cors"]) },
-		former: new Map(),
+		previous: new Map(),
 		numbers: new Map(),
 		backendCount: 0,
 		nowMs: 0,
 	});
-	const { cert, key } = writeCertificate(folder, ["shop.example.com"]);
+	const { cert, key } = writeCertificate(dir, ["shop.example.com"]);
 	const certificate = { source: "file", pem: cert + key, notAfterMs: 0 } as const;
 	const certificates = new Map([...hostsOf(table)].map((host) => [host, certificate]));
 	const snapshot = snapshotOf(
@@ -103,14 +103,14 @@ export async function renderGolden(lines: readonly string[], kind: "haproxy" | "
 	const claims = [...table.refused, ...[...table.routes.values()].flatMap((route) => route.claims)];
 	return {
 		file: config.file,
-		text: text.replaceAll(folder, "DATA").replaceAll(/# [0-9a-f]{16}$/gm, "# CHECKSUM"),
+		text: text.replaceAll(dir, "DATA").replaceAll(/# [0-9a-f]{16}$/gm, "# CHECKSUM"),
 		map: readFileSync(files.paths.map, "utf8"),
 		problems: claims.flatMap(({ problem }) => problem ?? []),
 	};
 }
 
-async function linkIn(folder: string, runFolder: string) {
-	const files = new LinkFiles(folder, runFolder);
+async function linkIn(dir: string, runDir: string) {
+	const files = new LinkFiles(dir, runDir);
 	await files.write(await files.read(silentLogger));
 	return { tls: files.tls, bind: "203.0.113.11:8303", known: ["m2.link"], members: ["m2.link"] };
 }

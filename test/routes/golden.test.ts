@@ -8,18 +8,18 @@ import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
 import { outcome } from "../support/programs.ts";
 import { renderGolden } from "./golden-render.ts";
-import { newFolder } from "./support.ts";
+import { newDir } from "./support.ts";
 
 // A file in golden/ begins with labels and flags. `npm run golden` writes the rest: how the balancer's files differ from those in plain.txt.
 
-const folder = join(import.meta.dirname, "golden");
-const inputOf = (name: string) => (readFileSync(join(folder, name), "utf8").split("\n\n")[0] ?? "").trim().split("\n");
+const dir = join(import.meta.dirname, "golden");
+const inputOf = (name: string) => (readFileSync(join(dir, name), "utf8").split("\n\n")[0] ?? "").trim().split("\n");
 const labelled = allOptions.filter(({ label }) => label !== undefined);
 const fileOf = (key: string) => `${key.replaceAll(/[A-Z]/g, "-$&").toLowerCase()}.txt`;
 type Kind = keyof typeof builtIns;
 
 function rendered(lines: readonly string[], kind: Kind) {
-	const { path, remove } = newFolder();
+	const { path, remove } = newDir();
 	onTestFinished(remove);
 	return renderGolden(lines, kind, path);
 }
@@ -48,7 +48,7 @@ function difference(plain: string, text: string): string {
 	);
 }
 
-test.each(readdirSync(folder))("%s", async (name) => {
+test.each(readdirSync(dir))("%s", async (name) => {
 	const lines = inputOf(name);
 	const parts = [`${lines.join("\n")}\n`];
 	for (const kind of ["haproxy", "nginx"] as const) {
@@ -60,7 +60,7 @@ test.each(readdirSync(folder))("%s", async (name) => {
 		if (name === "plain.txt") parts.push(`=== ${builtIns[kind].file}\n${text}`);
 		else parts.push(`=== ${builtIns[kind].file}, compared with plain.txt\n${closed}${difference(plain.text, text)}`);
 	}
-	await expect(parts.join("\n")).toMatchFileSnapshot(join(folder, name));
+	await expect(parts.join("\n")).toMatchFileSnapshot(join(dir, name));
 });
 
 test.each(labelled)("ROUTE_$label has a golden file", ({ key, label = "" }) => {

@@ -21,15 +21,15 @@ describe("HAProxy with QUIC", () => {
 	}
 
 	test("announces HTTP/3, and applies the same routes and protections", async () => {
-		const { agent, balancer, shop, folder } = site;
+		const { agent, balancer, shop, dir } = site;
 		await register(agent.client, "shop", shop, { route: "shop.example.com,localhost" });
 		expect((await balancer.until("https://shop.example.com/", "shop")).headers["alt-svc"]).toContain(
 			`h3=":${balancer.httpsPort}"`,
 		);
-		await expect.poll(() => ask("/echo", `--download=${folder}`)).toBe("200");
-		expect(JSON.parse(readFileSync(join(folder, "echo"), "utf8")).headers["x-forwarded-proto"]).toBe("https");
-		writeFileSync(join(folder, "body"), "x".repeat(500_000));
-		const upload = ["--http-method=POST", `--data=${folder}/body`];
+		await expect.poll(() => ask("/echo", `--download=${dir}`)).toBe("200");
+		expect(JSON.parse(readFileSync(join(dir, "echo"), "utf8")).headers["x-forwarded-proto"]).toBe("https");
+		writeFileSync(join(dir, "body"), "x".repeat(500_000));
+		const upload = ["--http-method=POST", `--data=${dir}/body`];
 		expect(await ask("/", ...upload)).toBe("200");
 		expect(shop.posts[0]).toHaveLength(500_000);
 

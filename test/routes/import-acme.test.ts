@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { importAcme } from "../../cli/commands/routes/import-acme.ts";
 import { type Client, kvText } from "../../client/index.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
-import { type TestPair, testAuthority } from "../../lib/x509/testing/test-authority.ts";
+import { type TestPair, testCa } from "../../lib/x509/testing/test-authority.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { RuntimeCertificates } from "../../template/haproxy/index.ts";
 import { freePort } from "../agent/support.ts";
@@ -13,19 +13,12 @@ import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Pebble, startPebble } from "../support/pebble.ts";
 import { eventually, succeed } from "../support/programs.ts";
-import {
-	type Application,
-	newFolder,
-	register,
-	startApplication,
-	startBalancer,
-	type TestBalancer,
-} from "./support.ts";
+import { type Application, newDir, register, startApplication, startBalancer, type TestBalancer } from "./support.ts";
 
 const host = newHost();
-const folder = newFolder();
-const dataFolder = join(folder.path, "data");
-const former = testAuthority("Former authority");
+const dir = newDir();
+const dataDir = join(dir.path, "data");
+const previous = testCa("Former authority");
 let agent: DevAgent;
 let pebble: Pebble;
 let application: Application;
@@ -50,39 +43,39 @@ function run(document: unknown, more: { dry?: boolean; keyFile?: string; client?
 		stdout() {},
 		stderr() {},
 		stdin: async () => Buffer.alloc(0),
-		env: { DISCO_BALANCER_DATA_DIR: dataFolder },
+		env: { DISCO_BALANCER_DATA_DIR: dataDir },
 	};
 	return importAcme(document, { client: agent.client, io, dry: false, keyFile: undefined, ...more });
 }
 
 async function start(): Promise<void> {
 	const { args, env } = pebble;
-	balancer = await startBalancer({ host, httpPort, agent: agent.address, dataFolder, args, env, ca: former.cert });
+	balancer = await startBalancer({ host, httpPort, agent: agent.address, dataDir, args, env, ca: previous.cert });
 }
 
 beforeAll(async () => {
-	mkdirSync(dataFolder);
+	mkdirSync(dataDir);
 	httpPort = await freePort(host);
 	application = await startApplication(host, "app");
-	pebble = await startPebble({ host, folder: folder.path, httpPort });
+	pebble = await startPebble({ host, dir: dir.path, httpPort });
 	agent = await startDevAgent(discoWords, host);
 });
 afterAll(async () => {
 	await balancer?.stop();
 	await Promise.all([agent?.stop(), pebble?.stop(), application?.close()]);
-	folder.remove();
+	dir.remove();
 });
 
 test("a dry run lists what it would take and leave out, and changes nothing", async () => {
-	const good = former.issue(["good.example.com"]);
+	const good = previous.issue(["good.example.com"]);
 	const file = fileOf(
 		good,
 		good,
-		former.issue(["old.example.com"], { agedDays: 3 }),
-		{ ...former.issue(["mixed.example.com"]), key: good.key },
-		{ ...former.issue(["cut.example.com"]), key: good.key.slice(0, 90) },
-		testAuthority("(STAGING) Authority").issue(["trial.example.com"]),
-		former.issue(["nas.internal"]),
+		previous.issue(["old.example.com"], { agedDays: 3 }),
+		{ ...previous.issue(["mixed.example.com"]), key: good.key },
+		{ ...previous.issue(["cut.example.com"]), key: good.key.slice(0, 90) },
+		testCa("(STAGING) Authority").issue(["trial.example.com"]),
+		previous.issue(["nas.internal"]),
 	);
 	const reasons = [/old.*expired on/, /mixed.*does not match/, /cut.*damaged/, /trial.*staging/, /nas.*local names/];
 	expect(await run(file, { dry: true })).toEqual({
@@ -92,14 +85,16 @@ test("a dry run lists what it would take and leave out, and changes nothing", as
 	const ofVersion1 = { Certificates: [{ Certificate: btoa(good.cert), Key: btoa(good.key) }, null] };
 	expect(await run(ofVersion1, { dry: true })).toMatchObject({ imported: { length: 1 }, leftOut: { length: 1 } });
 	for (const other of [null, [], { http: {} }]) await expect(run(other)).rejects.toThrow("not an acme.json");
-	expect([await stored(), readdirSync(dataFolder)]).toEqual([[], []]);
+	expect([await stored(), readdirSync(dataDir)]).toEqual([[], []]);
 });
 
 test("certificates serve earlier and later routes without an order, and their keys are sealed", async () => {
 	const names = ["shop.example.net", "www.example.net", "example.com", "a.example.com", "b.example.com"];
 	for (const name of names) await pebble.resolve(name, host);
 	await route("shop.example.net");
-	await run(fileOf(former.issue(["example.com", "*.example.com"], { agedDays: 0.1 }), former.issue(names.slice(0, 2))));
+	await run(
+		fileOf(previous.issue(["example.com", "*.example.com"], { agedDays: 0.1 }), previous.issue(names.slice(0, 2))),
+	);
 	await start();
 	for (const name of names) {
 		await route(name);
@@ -107,12 +102,12 @@ test("certificates serve earlier and later routes without an order, and their ke
 	}
 	expect(pebble.counts().orders).toBe(0);
 	expect((await stored()).map(kvText).join()).not.toMatch(/PRIVATE KEY|MIGHAgEAMBMGByqGSM49/);
-	await eventually("the wildcard's file", () => existsSync(join(dataFolder, "run/certificates/+.example.com.pem")));
-	expect(readdirSync(join(dataFolder, "run/certificates"))).not.toContain("a.example.com.pem");
+	await eventually("the wildcard's file", () => existsSync(join(dataDir, "run/certificates/+.example.com.pem")));
+	expect(readdirSync(join(dataDir, "run/certificates"))).not.toContain("a.example.com.pem");
 });
 
 test("a host below a wildcard keeps its own certificate with an RSA key", async () => {
-	const [certFile, keyFile] = [join(folder.path, "rsa.crt"), join(folder.path, "rsa.key")];
+	const [certFile, keyFile] = [join(dir.path, "rsa.crt"), join(dir.path, "rsa.key")];
 	const words = "req -x509 -newkey rsa:2048 -nodes -days 9 -subj /CN=b.example.com".split(" ");
 	await succeed("openssl", [...words, "-out", certFile, "-keyout", keyFile]);
 	const cert = readFileSync(certFile, "utf8");
@@ -123,10 +118,10 @@ test("a host below a wildcard keeps its own certificate with an RSA key", async 
 
 test("an entry that a reload has already loaded is not added again, and a double one can be deleted", async () => {
 	const tell = async (command: string) =>
-		(await nodeHaproxyClient.ask({ path: join(dataFolder, "run/haproxy.sock") }, command, 30_000)).trim();
-	const [path, file] = [join(dataFolder, "run/certificates.txt"), join(dataFolder, "twice.pem")];
+		(await nodeHaproxyClient.ask({ path: join(dataDir, "run/haproxy.sock") }, command, 30_000)).trim();
+	const [path, file] = [join(dataDir, "run/certificates.txt"), join(dataDir, "twice.pem")];
 	const count = async () => (await tell(`show ssl crt-list ${path}`)).split(file).length - 1;
-	const { cert, key } = former.issue(["twice.example.org"]);
+	const { cert, key } = previous.issue(["twice.example.org"]);
 	const [list, outdated] = [new RuntimeCertificates(path, tell), new RuntimeCertificates(path, tell)];
 	for (const each of [list, outdated]) await each.set(file, "twice.example.org", cert + key);
 	expect(await count()).toBe(1);
@@ -139,8 +134,8 @@ test("an entry that a reload has already loaded is not added again, and a double
 test("an import that fails changes nothing", async () => {
 	const keys = async () => (await stored()).filter(({ Key }) => Key.includes("import"));
 	const before = await keys();
-	const file = fileOf(former.issue(["one.example.org"]), former.issue(["two.example.org"]));
-	const keyFile = join(folder.path, "other.key");
+	const file = fileOf(previous.issue(["one.example.org"]), previous.issue(["two.example.org"]));
+	const keyFile = join(dir.path, "other.key");
 	await expect(run(file, { keyFile })).rejects.toThrow("no key file is at");
 	writeFileSync(keyFile, Buffer.alloc(32).toString("base64"));
 	await expect(run(file, { keyFile, dry: true })).rejects.toThrow("has another secret");
@@ -150,7 +145,7 @@ test("an import that fails changes nothing", async () => {
 });
 
 test("a certificate that is due serves until our own order replaces it", async () => {
-	await run(fileOf(former.issue(["due.example.org"], { agedDays: 1.5 })));
+	await run(fileOf(previous.issue(["due.example.org"], { agedDays: 1.5 })));
 	await route("due.example.org");
 	await balancer.until("https://due.example.org/", "app");
 	await pebble.resolve("due.example.org", host);
@@ -171,7 +166,7 @@ test("a host orders its own certificate on request, and after its imported one w
 
 	const { kv } = agent.client;
 	const list = String((await kv.raw(storeKeys.imports)).value);
-	await run(fileOf(former.issue(["gone.example.org"])));
+	await run(fileOf(previous.issue(["gone.example.org"])));
 	await pebble.resolve("gone.example.org", host);
 	await route("gone.example.org");
 	await balancer.until("https://gone.example.org/", "app");

@@ -3,14 +3,14 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseContainer } from "../../registrator/docker/container.ts";
 import { servicesFromContainer } from "../../registrator/mapping/services-from-container.ts";
-import { inspectAnswer } from "../../registrator/testing/containers.ts";
+import { inspectResponse } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
 import { start, startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
 import {
 	type Application,
-	newFolder,
+	newDir,
 	register,
 	startApplication,
 	startBalancer,
@@ -19,9 +19,9 @@ import {
 } from "./support.ts";
 
 const host = newHost();
-const folder = newFolder();
-const files = join(folder.path, "traefik");
-const { ca } = writeCertificate(join(folder.path, "certs"), ["*.example.com"]);
+const dir = newDir();
+const files = join(dir.path, "traefik");
+const { ca } = writeCertificate(join(dir.path, "certs"), ["*.example.com"]);
 let agent: TestAgent;
 let application: Application;
 
@@ -68,8 +68,8 @@ async function run(...args: readonly string[]) {
 }
 
 function write(name: string, text: string): string {
-	writeFileSync(join(folder.path, name), text);
-	return join(folder.path, name);
+	writeFileSync(join(dir.path, name), text);
+	return join(dir.path, name);
 }
 
 const storedSets = async () => (await agent.client.kv.list("disco/routes/options/")).value;
@@ -95,7 +95,12 @@ beforeAll(async () => {
 			[`traefik.http.routers.${name}.middlewares`]: middlewares,
 		};
 		const options = { ...plainMapping, internal: true, dialects: ["traefik"] } as const;
-		const [service] = servicesFromContainer(parseContainer(inspectAnswer({ labels })), undefined, "", options).services;
+		const [service] = servicesFromContainer(
+			parseContainer(inspectResponse({ labels })),
+			undefined,
+			"",
+			options,
+		).services;
 		await register(agent.client, name, application, service?.meta ?? {});
 	}
 	await register(agent.client, "notes", application, {
@@ -106,7 +111,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
 	await Promise.all([agent?.kill("SIGKILL"), application?.close()]);
-	folder.remove();
+	dir.remove();
 });
 
 test("-dry and a wrong file change nothing, and neither does a second import", async () => {
@@ -124,11 +129,11 @@ test("-dry and a wrong file change nothing, and neither does a second import", a
 describe.each(haproxyPrograms())("with %s", (program) => {
 	let balancer: TestBalancer;
 	beforeAll(async () => {
-		const args = [`-program=${program}`, `-certificates=${join(folder.path, "certs")}`];
+		const args = [`-program=${program}`, `-certificates=${join(dir.path, "certs")}`];
 		balancer = await startBalancer({
 			host,
 			agent: agent.httpAddress,
-			dataFolder: join(folder.path, "data"),
+			dataDir: join(dir.path, "data"),
 			ca,
 			args,
 		});

@@ -39,9 +39,9 @@ async function application(name: string) {
 }
 
 /** Returns the number of connections that a machine has failed to deliver. */
-async function undelivered({ folder }: LinkedMachine, backend: string): Promise<number> {
+async function undelivered({ dir }: LinkedMachine, backend: string): Promise<number> {
 	const all = parseCounters(
-		await nodeHaproxyClient.ask({ path: join(folder, "run/haproxy.sock") }, countersCommand, 10_000),
+		await nodeHaproxyClient.ask({ path: join(dir, "run/haproxy.sock") }, countersCommand, 10_000),
 	);
 	return all.find((each) => each.backend === backend && each.server === undefined)?.failedConnections ?? 0;
 }
@@ -54,13 +54,13 @@ function askLink(
 ): Promise<unknown> {
 	const options = { cert: pair.certificate, key: pair.privateKey, servername, rejectUnauthorized: false, agent };
 	return new Promise((resolve) => {
-		get({ host: m2.node.Address, port: 8303, ...options }, (answer) => resolve(answer.resume().statusCode)).on(
+		get({ host: m2.node.Address, port: 8303, ...options }, (response) => resolve(response.resume().statusCode)).on(
 			"error",
 			() => resolve(0),
 		);
 	});
 }
-const identityOf = ({ folder }: LinkedMachine) => JSON.parse(readFileSync(join(folder, "link.json"), "utf8")).identity;
+const identityOf = ({ dir }: LinkedMachine) => JSON.parse(readFileSync(join(dir, "link.json"), "utf8")).identity;
 
 test("an application gets the same request through both machines, also an upgraded one", async () => {
 	await m2.run("shop", await application("shop"), { route: "http://shop.test" });
@@ -89,13 +89,13 @@ test("an application gets the same request through both machines, also an upgrad
 
 test.each([m1, m2])("no request is repeated after it has reached an application on $node.Node", async (machine) => {
 	const seen: unknown[] = [];
-	const answer: RequestListener = ({ url = "", method, socket }, response) => {
+	const response: RequestListener = ({ url = "", method, socket }, response) => {
 		if (method === "POST") seen.push(url);
 		if (url === "/close") socket.destroy();
 		else response.writeHead(Number(url.slice(1)) || 200, { "x-own": "yes" }).end("its own");
 	};
 	const name = `once-${machine.node.Node}`;
-	await machine.run(name, await listening(createServer(answer)), { route: `http://${name}.test` });
+	await machine.run(name, await listening(createServer(response)), { route: `http://${name}.test` });
 	await m1.balancer.until(`http://${name}.test/200`, 200);
 	await m1.balancer.oldWorkersEnded();
 	const post = (path: unknown) => m1.balancer.ask(`http://${name}.test/${path}`, { method: "POST", body: "x" });
@@ -126,7 +126,7 @@ test.each([m1, m2])(
 		};
 		const linkConnections = async () => {
 			const lines = await nodeHaproxyClient.ask(
-				{ path: join(m2.folder, "run/haproxy.sock") },
+				{ path: join(m2.dir, "run/haproxy.sock") },
 				"show stat link 1 -1 typed",
 				10_000,
 			);
@@ -206,7 +206,7 @@ test("an entrance with the former rules does not reach a successor that asks for
 
 test("h2c, HTTPS, TCP and a login service work across the link", async () => {
 	const h2 = createH2Server((question, response) => response.end(question.httpVersion));
-	const tls = createTlsServer(writeCertificate(m2.folder, ["any"]), (_, response) => response.end("tls"));
+	const tls = createTlsServer(writeCertificate(m2.dir, ["any"]), (_, response) => response.end("tls"));
 	const login = createServer(({ headers }, response) => response.writeHead(headers.cookie ? 200 : 401).end());
 	await m2.run("h2", await listening(h2), { route: "http://h2.test", route_protocol: "h2c" });
 	await m2.run("tls", await listening(tls), { route: "http://tls.test", route_protocol: "https" });
@@ -327,7 +327,7 @@ test("a stranger and a removed machine get nothing, and a member gets only the i
 
 	// The secret is rotated, and m1 cannot publish again because it has no agent. It must stay a peer.
 	const key = randomBytes(32);
-	writeFileSync(join(m2.folder, "../key"), key.toString("base64"));
+	writeFileSync(join(m2.dir, "../key"), key.toString("base64"));
 	await announce("m3", 13, stranger);
 	await announce("m4", 14, stranger, new Secret(randomBytes(32), nodeRandom));
 	// This record differs only in its seal. Once it counts, HAProxy would have the earlier ones, too.

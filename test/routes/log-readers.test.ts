@@ -14,13 +14,13 @@ describe("-access-log=haproxy", () => {
 	const site = useSite("-access-log=haproxy");
 
 	test("the manual's filter for fail2ban finds only the client that failed to log in", async () => {
-		const { agent, balancer, shop, folder } = site;
+		const { agent, balancer, shop, dir } = site;
 		const from = newHost();
 		await agent.client.kv.put("disco/routes/users/staff", `ada:$6$salt$${"a".repeat(86)}`);
 		await register(agent.client, "shop", shop, { route: "http://shop.example.com", route_auth: "staff" });
 		await balancer.until("http://shop.example.com/", 401, { from });
 		await eventually("the line", () => balancer.output().includes(" 401 "));
-		const [log, filter] = [join(folder, "access.log"), join(folder, "disco.conf")];
+		const [log, filter] = [join(dir, "access.log"), join(dir, "disco.conf")];
 		writeFileSync(log, balancer.output());
 		writeFileSync(filter, blocksOf("docs/recipes/ban-clients.md", "ini")[0] ?? "");
 		expect((await outcome("fail2ban-regex", ["-o", "ip", log, filter])).stdout).toBe(`${from}\n`);

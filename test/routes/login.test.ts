@@ -10,7 +10,7 @@ import { programPath } from "../support/tools.ts";
 import {
 	type Application,
 	type Echo,
-	newFolder,
+	newDir,
 	register,
 	startApplication,
 	startBalancer,
@@ -21,8 +21,8 @@ import {
 // The recipe of the manual with the real oauth2-proxy, Gitea as its provider, and Chromium.
 
 const host = newHost();
-const folder = newFolder();
-const { ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com"]);
+const dir = newDir();
+const { ca } = writeCertificate(join(dir.path, "certificates"), ["*.example.com"]);
 let agent: TestAgent;
 let wiki: Application;
 let gitea: Gitea;
@@ -32,7 +32,7 @@ let browser: Browser;
 beforeAll(async () => {
 	agent = await startAgent(host);
 	wiki = await startApplication(host, "wiki");
-	gitea = await startGitea(host, join(folder.path, "gitea"));
+	gitea = await startGitea(host, join(dir.path, "gitea"));
 	await register(agent.client, "wiki", wiki, {
 		route: "wiki.example.com",
 		route_forward_auth: "login",
@@ -42,8 +42,8 @@ beforeAll(async () => {
 		host,
 		ca,
 		agent: agent.httpAddress,
-		dataFolder: join(folder.path, "data"),
-		args: [`-program=${haproxyPrograms().at(-1)}`, `-certificates=${folder.path}/certificates`],
+		dataDir: join(dir.path, "data"),
+		args: [`-program=${haproxyPrograms().at(-1)}`, `-certificates=${dir.path}/certificates`],
 	});
 	const names = `MAP *.example.com:443 ${host}:${balancer.httpsPort}, MAP * ~NOTFOUND, EXCLUDE ${host}`;
 	browser = await chromium.launch({
@@ -55,7 +55,7 @@ afterAll(async () => {
 	await browser?.close();
 	await Promise.all([balancer?.stop(), gitea?.stop(), wiki?.close()]);
 	await agent?.kill("SIGKILL");
-	folder.remove();
+	dir.remove();
 });
 
 test.each([
@@ -108,8 +108,8 @@ test.each([
 
 	const send = (bytes: number) =>
 		page.evaluate(async (length) => {
-			const answer = await fetch("/upload", { method: "POST", body: "x".repeat(length), redirect: "error" });
-			return (await answer.json()) as Echo;
+			const response = await fetch("/upload", { method: "POST", body: "x".repeat(length), redirect: "error" });
+			return (await response.json()) as Echo;
 		}, bytes);
 	const identity = { "x-auth-request-email": giteaUser.email, authorization: expect.stringMatching(/^Bearer ey/) };
 	expect((await send(5_000_000)).headers).toMatchObject(identity);
@@ -122,9 +122,9 @@ test.each([
 
 	await page.goto("https://login.example.com/oauth2/sign_out?rd=/ping");
 	expect(await session()).toBeUndefined();
-	const answers: number[] = [];
-	page.on("response", (response) => void answers.push(response.status()));
+	const responses: number[] = [];
+	page.on("response", (response) => void responses.push(response.status()));
 	await page.goto(wanted);
-	expect(answers[0]).toBe(hasButton ? 403 : 302);
+	expect(responses[0]).toBe(hasButton ? 403 : 302);
 	await context.close();
 });

@@ -9,7 +9,7 @@ import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
-import { newFolder, startBalancer, type TestBalancer } from "./support.ts";
+import { newDir, startBalancer, type TestBalancer } from "./support.ts";
 
 interface Endpoint {
 	readonly Address: string;
@@ -26,31 +26,31 @@ export class LinkedMachine {
 	/** The names of all containers, also of stopped ones. */
 	existing: readonly string[] | undefined;
 	readonly node: { readonly Node: string; readonly ID: string; readonly Address: string };
-	readonly folder: string;
+	readonly dir: string;
 	readonly #containers = new ContainerFeed("");
 	readonly #agent: () => DevAgent;
 
-	constructor(Node: string, Address: string, folder: string, agent: () => DevAgent) {
+	constructor(Node: string, Address: string, dir: string, agent: () => DevAgent) {
 		this.node = { Node, Address, ID: randomUUID() };
-		this.folder = join(folder, Node);
+		this.dir = join(dir, Node);
 		this.#agent = agent;
 	}
 
 	async start(agent = this.#agent().address): Promise<void> {
-		mkdirSync(this.folder, { recursive: true });
+		mkdirSync(this.dir, { recursive: true });
 		this.report();
 		await this.#agent().client.catalog.register(this.node);
 		const args = [
 			"-link-port=8303",
 			"-tcp-ports=7000",
-			`-key-file=${this.folder}/../key`,
+			`-key-file=${this.dir}/../key`,
 			`-program=${programPath("haproxy-3.2")}`,
 			...this.flags,
 		];
 		this.balancer = await startBalancer({
 			host: this.node.Address,
 			agent,
-			dataFolder: this.folder,
+			dataDir: this.dir,
 			args,
 			containers: this.#containers,
 		});
@@ -106,13 +106,13 @@ export class LinkedMachine {
 
 /** Runs an agent and two linked balancers for the tests of a file. */
 export function useMachines() {
-	const [network, folder] = [newNetwork(), newFolder()];
+	const [network, dir] = [newNetwork(), newDir()];
 	let agent: DevAgent;
-	const m1 = new LinkedMachine("m1", `${network}.11`, folder.path, () => agent);
-	const m2 = new LinkedMachine("m2", `${network}.12`, folder.path, () => agent);
+	const m1 = new LinkedMachine("m1", `${network}.11`, dir.path, () => agent);
+	const m2 = new LinkedMachine("m2", `${network}.12`, dir.path, () => agent);
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, `${network}.1`);
-		writeFileSync(join(folder.path, "key"), randomBytes(32).toString("base64"));
+		writeFileSync(join(dir.path, "key"), randomBytes(32).toString("base64"));
 		await Promise.all([m1.start(), m2.start()]);
 		for (const { balancer } of [m1, m2]) {
 			await whileRunning([m1.balancer, m2.balancer], "the link", () => /the link to m. works/.test(balancer.output()));
@@ -123,7 +123,7 @@ export function useMachines() {
 	afterAll(async () => {
 		await Promise.all([m1.balancer?.stop(), m2.balancer?.stop()]);
 		await agent?.stop();
-		folder.remove();
+		dir.remove();
 	});
 	/** Returns the causes in the request logs of both balancers. */
 	const causes = async (address: string) =>

@@ -2,11 +2,11 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
-import { formerBuild, releases } from "../cluster/former-build.ts";
+import { previousBuild, releases } from "../cluster/former-build.ts";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
-import { newFolder, register, startApplication, startBalancer, type TestBalancer } from "./support.ts";
+import { newDir, register, startApplication, startBalancer, type TestBalancer } from "./support.ts";
 
 /** More than fit into two reads or two transactions. */
 const names = Array.from({ length: 130 }, (_, number) => `App${number}`);
@@ -19,9 +19,9 @@ async function agentAt(...args: Parameters<typeof startDevAgent>) {
 }
 
 async function balancerAt(agent: string, env = {}) {
-	const folder = newFolder();
-	onTestFinished(folder.remove);
-	const balancer = await startBalancer({ host: newHost(), agent, dataFolder: folder.path, env });
+	const dir = newDir();
+	onTestFinished(dir.remove);
+	const balancer = await startBalancer({ host: newHost(), agent, dataDir: dir.path, env });
 	onTestFinished(async () => void (await balancer.stop()));
 	return balancer;
 }
@@ -37,21 +37,20 @@ const problem = (balancer: TestBalancer, text: RegExp) =>
 
 test.each([
 	{ name: "disco", status: 200, words: async () => discoWords },
-	{ name: "0.3.0", status: 404, words: async () => [process.execPath, await formerBuild(releases["0.3.0"])] as const },
+	{
+		name: "0.3.0",
+		status: 404,
+		words: async () => [process.execPath, await previousBuild(releases["0.3.0"])] as const,
+	},
 	{ name: "Consul", status: 404, words: async () => [consulProgram()] as const },
 ])(
 	"two balancers follow many services through a client agent whose server is $name",
 	{ timeout: 180_000 },
 	async ({ status, words }) => {
-		const [server, host, folder] = [newHost(), newHost(), newFolder()];
-		onTestFinished(folder.remove);
+		const [server, host, dir] = [newHost(), newHost(), newDir()];
+		onTestFinished(dir.remove);
 		const { client } = await agentAt(await words(), server);
-		const flags = [
-			`-bind=${host}`,
-			`-client=${host}`,
-			`-retry-join=${server}`,
-			`-data-dir=${join(folder.path, "agent")}`,
-		];
+		const flags = [`-bind=${host}`, `-client=${host}`, `-retry-join=${server}`, `-data-dir=${join(dir.path, "agent")}`];
 		const agent = background(process.execPath, ["dist/disco.js", "agent", "-node=client", ...flags]);
 		onTestFinished(async () => void (await agent.stop("SIGKILL")));
 		await serve(client, names, "a");

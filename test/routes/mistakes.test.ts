@@ -12,7 +12,7 @@ import { programPath } from "../support/tools.ts";
 import {
 	type Application,
 	type BalancerOptions,
-	newFolder,
+	newDir,
 	register,
 	startApplication,
 	startBalancer,
@@ -39,8 +39,8 @@ const variants = [
 
 describe.each(variants)("a mistake costs only its own routes, with $program", ({ kind, program, ...lines }) => {
 	const host = newHost();
-	const folder = newFolder();
-	const partials = join(folder.path, "partials");
+	const dir = newDir();
+	const partials = join(dir.path, "partials");
 	const write = (name: string, text: string | Uint8Array) => writeFileSync(join(partials, name), text);
 	const url = (name: string) => `http://${name}.test`;
 	let agent: TestAgent;
@@ -70,13 +70,13 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		await add("plain");
 		for (const name of ["good", ...Object.keys(wrongPartials)]) await add(name, { route_use: name });
 		const args = [`-kind=${kind}`, `-program=${program}`, `-partials=${partials}`];
-		options = { host, agent: agent.httpAddress, dataFolder: join(folder.path, "data"), args };
+		options = { host, agent: agent.httpAddress, dataDir: join(dir.path, "data"), args };
 		balancer = await startBalancer(options);
 	});
 	afterAll(async () => {
 		await balancer?.stop();
 		await Promise.all([agent?.kill("SIGKILL"), application?.close()]);
-		folder.remove();
+		dir.remove();
 	});
 
 	test("starts with wrong partials, closes their routes and names the causes", async () => {
@@ -137,13 +137,13 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 
 	test("names a port that another program has, and starts when it is free", async () => {
 		const httpPort = await freePort(host);
-		const former = createServer((socket) => socket.destroy());
-		await once(former.listen(httpPort, host), "listening");
+		const previous = createServer((socket) => socket.destroy());
+		await once(previous.listen(httpPort, host), "listening");
 		await restart({ httpPort, startsWith: null, env: { DISCO_BALANCER_WAIT_FOR_PORTS: "true" } });
 		const report = await balancer.report(url("plain"), "plain");
 		expect(report).toMatchObject({ State: "down", Problems: [expect.stringContaining(`port ${httpPort} is in use`)] });
 		expect(await causes()).toMatchObject([{ Code: "port-in-use" }]);
-		former.close();
+		previous.close();
 		await balancer.until(url("plain"), "a");
 		await expect.poll(causes).toEqual([]);
 	});
@@ -151,7 +151,7 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 
 test("the program ends if one of its loops fails, so that it is started again", async () => {
 	const host = newHost();
-	const folder = newFolder();
+	const dir = newDir();
 	// No agent gives this answer, so the code that reads the keys does not expect it.
 	const agent = createHttpServer(({ url = "" }, response) => {
 		if (url.startsWith("/v1/kv/")) response.setHeader("x-consul-index", "1").end("[{}]");
@@ -159,10 +159,10 @@ test("the program ends if one of its loops fails, so that it is started again", 
 	await once(agent.listen(0, host), "listening");
 	onTestFinished(() => {
 		agent.close().closeAllConnections();
-		folder.remove();
+		dir.remove();
 	});
 	const address = `${host}:${(agent.address() as AddressInfo).port}`;
-	const balancer = await startBalancer({ host, agent: address, dataFolder: folder.path, startsWith: null });
+	const balancer = await startBalancer({ host, agent: address, dataDir: dir.path, startsWith: null });
 	expect((await balancer.exited).code).toBeGreaterThan(0);
 	expect(balancer.output()).toMatch(/ERROR.*balancer has failed/);
 });

@@ -3,14 +3,14 @@ import { expect, onTestFinished, test } from "vitest";
 import { freePort, startAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { startPebble } from "../support/pebble.ts";
-import { newFolder, register, startApplication, startBalancer } from "./support.ts";
+import { newDir, register, startApplication, startBalancer } from "./support.ts";
 
 test("nginx answers the authority's challenge, and serves the certificate", async () => {
 	const host = newHost();
-	const folder = newFolder();
-	onTestFinished(folder.remove);
+	const dir = newDir();
+	onTestFinished(dir.remove);
 	const httpPort = await freePort(host);
-	const pebble = await startPebble({ host, folder: folder.path, httpPort });
+	const pebble = await startPebble({ host, dir: dir.path, httpPort });
 	onTestFinished(pebble.stop);
 	await pebble.resolve("shop.example.com", host);
 	const agent = await startAgent(host);
@@ -21,7 +21,7 @@ test("nginx answers the authority's challenge, and serves the certificate", asyn
 		host,
 		httpPort,
 		agent: agent.httpAddress,
-		dataFolder: join(folder.path, "data"),
+		dataDir: join(dir.path, "data"),
 		ca: pebble.root,
 		args: ["-kind=nginx", ...pebble.args],
 		env: pebble.env,

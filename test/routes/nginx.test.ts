@@ -6,7 +6,7 @@ import { startAgent, type TestAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import {
 	type Application,
-	newFolder,
+	newDir,
 	register,
 	startApplication,
 	startBalancer,
@@ -16,8 +16,8 @@ import {
 
 const network = newNetwork();
 const [host, proxy] = [`${network}.1`, `${network}.2`];
-const folder = newFolder();
-const { ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com", "*.apps.example.com"]);
+const dir = newDir();
+const { ca } = writeCertificate(join(dir.path, "certificates"), ["*.example.com", "*.apps.example.com"]);
 const site = "https://shop.example.com";
 const value = `a "b" 'c' \\ # $HOME \${HOME} %[src] ; }`;
 let agent: TestAgent;
@@ -43,15 +43,15 @@ beforeAll(async () => {
 	await register(client, "broken", b, { route: `${site}/broken`, route_header_x_note: "a;\n}" });
 	await register(client, "sticky", b, { route: `${site}/sticky`, route_sticky: "true" });
 	await register(client, "admin", b, { route: "http://admin.internal" });
-	const args = ["-kind=nginx", `-trusted-proxies=${proxy}`, "-access-log", `-certificates=${folder.path}/certificates`];
-	balancer = await startBalancer({ host, agent: httpAddress, dataFolder: join(folder.path, "data"), ca, args });
+	const args = ["-kind=nginx", `-trusted-proxies=${proxy}`, "-access-log", `-certificates=${dir.path}/certificates`];
+	balancer = await startBalancer({ host, agent: httpAddress, dataDir: join(dir.path, "data"), ca, args });
 	await register(client, "v2", c, { route: `${site}/api/v2,*.apps.example.com` });
 	await balancer.until(`${site}/api/v2`, "c");
 });
 afterAll(async () => {
 	await balancer?.stop();
 	await Promise.all([agent?.kill("SIGKILL"), ...applications.map((one) => one.close())]);
-	folder.remove();
+	dir.remove();
 });
 
 test("serves HTTPS over HTTP/2, and redirects HTTP", async () => {

@@ -16,7 +16,7 @@ import { eventually, outcome } from "../support/programs.ts";
 import {
 	type Application,
 	maxHeaderSize,
-	newFolder,
+	newDir,
 	register,
 	repeat,
 	startApplication,
@@ -32,8 +32,8 @@ const asAda = { headers: { authorization: `Basic ${btoa("ada:secret")}` } };
 describe.each(routeHaproxies())("the rules and options of routes with %s", (program) => {
 	const network = newNetwork();
 	const [host, proxy, office] = [`${network}.1`, `${network}.2`, `${network}.3`];
-	const folder = newFolder();
-	const site = writeCertificate(join(folder.path, "certificates"), ["*.example.com", "*.apps.example.com"]);
+	const dir = newDir();
+	const site = writeCertificate(join(dir.path, "certificates"), ["*.example.com", "*.apps.example.com"]);
 	const servers: Server[] = [];
 	let agent: TestAgent;
 	let balancer: TestBalancer;
@@ -56,7 +56,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 	};
 
 	beforeAll(async () => {
-		const partials = join(folder.path, "partials");
+		const partials = join(dir.path, "partials");
 		mkdirSync(partials);
 		writeFileSync(join(partials, "cors.tpl"), "\thttp-response set-header access-control-allow-origin {{ .Host }}\n");
 		writeFileSync(join(partials, "frontend.tpl"), "\thttp-request set-header x-edge yes\n");
@@ -71,14 +71,9 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		balancer = await startBalancer({
 			host,
 			agent: agent.httpAddress,
-			dataFolder: join(folder.path, "data"),
+			dataDir: join(dir.path, "data"),
 			ca: site.ca,
-			args: [
-				`-program=${program}`,
-				`-certificates=${folder.path}/certificates`,
-				`-partials=${partials}`,
-				"-tags=fabio",
-			],
+			args: [`-program=${program}`, `-certificates=${dir.path}/certificates`, `-partials=${partials}`, "-tags=fabio"],
 			env: { DISCO_TCP_PORTS: String(tcpPort), DISCO_TRUSTED_PROXIES: proxy, DISCO_ACCESS_LOG: "true" },
 		});
 	});
@@ -86,7 +81,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await balancer?.stop();
 		await Promise.all([agent?.kill("SIGKILL"), a?.close(), b?.close(), c?.close()]);
 		for (const server of servers) server.close();
-		folder.remove();
+		dir.remove();
 	});
 
 	test("serves HTTPS over HTTP/2 and redirects HTTP and other hosts, without a reload", async () => {
@@ -344,7 +339,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		// A process hands its counts on only after it has stopped waiting for those of its predecessor, which these two flags show.
 		await eventually("the end of the wait for counts", async () => {
 			const peers = await nodeHaproxyClient.ask(
-				{ path: join(folder.path, "data/run/haproxy.sock") },
+				{ path: join(dir.path, "data/run/haproxy.sock") },
 				"show peers",
 				10_000,
 			);
@@ -409,7 +404,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		const address = await listening(greeter);
 		await add("db", address, { route: `tcp://:${tcpPort}`, route_allow: office });
 		await add("other-db", address, { route: "tcp://:1" });
-		const own = writeCertificate(join(folder.path, "own"), ["vault.example.com"]);
+		const own = writeCertificate(join(dir.path, "own"), ["vault.example.com"]);
 		const vault = createHttpsServer(own, (_request, response) => response.writeHead(202).end());
 		await add("vault", await listening(vault), { route: "tls://vault.example.com" });
 		await balancer.until("https://vault.example.com/", 202, { ca: own.ca });

@@ -21,7 +21,7 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		);
 
 	test("the balancer verifies slow hashes, and is not needed for quick or known ones", async () => {
-		const { agent, balancer, shop, folder } = site;
+		const { agent, balancer, shop, dir } = site;
 		const [wiki, admin] = ["http://wiki.test", "http://admin.test"];
 		await agent.client.kv.put("disco/routes/users/staff", [ada, bob, eve].join("\n"));
 		await agent.client.kv.put("disco/routes/users/admins", ada);
@@ -36,7 +36,7 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		for (const url of [wiki, admin]) await balancer.until(url, 401);
 		await balancer.oldWorkersEnded();
 
-		expect(readFileSync(join(folder, "data/run/haproxy.cfg"), "utf8")).not.toMatch(/user (?:ada|bob) password/);
+		expect(readFileSync(join(dir, "data/run/haproxy.cfg"), "utf8")).not.toMatch(/user (?:ada|bob) password/);
 		expect(await statuses(wiki, "ada:ada1", "bob:bob1")).toEqual([200, 200]);
 		expect(await statuses(wiki, "bob:ada1", "bob:", `bob:${"x".repeat(600)}`)).toEqual([401, 401, 401]);
 		expect(await statuses(admin, "ada:ada1", "bob:bob1", "eve:eve1")).toEqual([200, 401, 401]);

@@ -12,10 +12,10 @@ import { listeningFailure } from "../../template/balancer/sources/listeners.ts";
 import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { useSite } from "./site.ts";
-import { type Echo, newFolder, register, startApplication } from "./support.ts";
+import { type Echo, newDir, register, startApplication } from "./support.ts";
 
 describe.each(routeHaproxies())("HAProxy %#", (program) => {
-	const partials = newFolder();
+	const partials = newDir();
 	afterAll(partials.remove);
 	const site = useSite(`-program=${program}`, `-partials=${partials.path}`);
 	const host = "shop.example.com";
@@ -83,7 +83,7 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 	});
 
 	test("a port that HAProxy has from a newer file than expected is not taken for another program's", async () => {
-		const path = join(site.folder, "data/run/haproxy.sock");
+		const path = join(site.dir, "data/run/haproxy.sock");
 		const proxy = {
 			ask: (command: string) => nodeHaproxyClient.ask({ path }, command, 10_000),
 			knowsBackend: () => undefined,
@@ -102,7 +102,7 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 
 	test("a refused reload is reported and retried without a new change, and the listeners stay open", async () => {
 		const { agent, balancer, shop } = site;
-		const needed = join(site.folder, "data/bans.map");
+		const needed = join(site.dir, "data/bans.map");
 		const codes = async () => (await balancer.status()).Balancer?.Causes?.map(({ Code }) => Code);
 		const listeners = () =>
 			`${execFileSync("ss", ["-Hltne", "src", `${site.host}:${balancer.httpPort}`])}`.match(/ino:\d+/g);

@@ -20,7 +20,7 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 
 	async function readCounters() {
 		return parseCounters(
-			await nodeHaproxyClient.ask({ path: join(site.folder, "data/run/haproxy.sock") }, countersCommand, 10_000),
+			await nodeHaproxyClient.ask({ path: join(site.dir, "data/run/haproxy.sock") }, countersCommand, 10_000),
 		);
 	}
 

@@ -5,7 +5,7 @@ import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.
 import { outcome } from "../support/programs.ts";
 import {
 	type Application,
-	newFolder,
+	newDir,
 	startApplication,
 	startBalancer,
 	type TestBalancer,
@@ -14,14 +14,14 @@ import {
 
 /** Runs an agent, the application `shop` and a balancer for the tests of a file or group. The balancer trusts `host` as a proxy. */
 export function useSite(...flags: readonly string[]) {
-	const [host, folder] = [newHost(), newFolder()];
-	const certificate = writeCertificate(join(folder.path, "certificates"), ["*.example.com"]);
-	const args = [`-certificates=${folder.path}/certificates`, `-trusted-proxies=${host}`, ...flags];
+	const [host, dir] = [newHost(), newDir()];
+	const certificate = writeCertificate(join(dir.path, "certificates"), ["*.example.com"]);
+	const args = [`-certificates=${dir.path}/certificates`, `-trusted-proxies=${host}`, ...flags];
 	const site = {
 		...({} as { agent: DevAgent; shop: Application; balancer: TestBalancer }),
 		host,
 		certificate,
-		folder: folder.path,
+		dir: dir.path,
 		/** Runs `disco routes`. */
 		routes: (...words: readonly string[]) =>
 			outcome(process.execPath, ["dist/disco.js", "routes", ...words], { env: { CONSUL_HTTP_ADDR: address() } }),
@@ -30,7 +30,7 @@ export function useSite(...flags: readonly string[]) {
 			site.balancer = await startBalancer({
 				host,
 				agent: address(),
-				dataFolder: join(folder.path, "data"),
+				dataDir: join(dir.path, "data"),
 				args,
 				ca: certificate.ca,
 			});
@@ -45,7 +45,7 @@ export function useSite(...flags: readonly string[]) {
 	afterAll(async () => {
 		await site.balancer?.stop();
 		await Promise.all([site.agent?.stop(), site.shop?.close()]);
-		folder.remove();
+		dir.remove();
 	});
 	return site;
 }

@@ -10,7 +10,7 @@ import type { Client } from "../../client/index.ts";
 import type { ContainerFeed } from "../../images/container-feed.ts";
 import type { RouteReport } from "../../lib/api/index.ts";
 import { edgeContainersVariable } from "../../lib/process/edge-start.ts";
-import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import type { Status } from "../../template/report/status.ts";
 import { freePort } from "../agent/support.ts";
 import { childrenOf, listeningAmong } from "../support/balancer.ts";
@@ -22,21 +22,21 @@ export const templateProgram = resolve("dist/disco-template.js");
 export const maxHeaderSize = 128 * 1024;
 
 /** Returns a new folder, and a function that removes it. */
-export function newFolder(): { readonly path: string; remove(): void } {
+export function newDir(): { readonly path: string; remove(): void } {
 	const path = mkdtempSync(join(tmpdir(), "disco-routes-"));
 	chmodSync(path, 0o755);
 	return { path, remove: () => rmSync(path, { recursive: true, force: true }) };
 }
 
 /** Writes a certificate for these names into a folder for `-certificates`. Returns the certificate of its authority, and the pair. */
-export function writeCertificate(folder: string, dnsNames: readonly string[]) {
+export function writeCertificate(dir: string, dnsNames: readonly string[]) {
 	const validity = { days: 30, nowMs: Date.now() };
-	const authority = createAuthority({ commonName: "Test authority" }, validity);
+	const ca = createCa({ commonName: "Test authority" }, validity);
 	const { publicKey, privateKey: key } = createKeyPair();
-	const cert = signCertificate(authority, { publicKey, subject: { commonName: "test", dnsNames }, ...validity });
-	mkdirSync(folder, { recursive: true });
-	writeFileSync(join(folder, "site.pem"), `${cert}${key}`);
-	return { ca: authority.certificate, cert, key };
+	const cert = signCertificate(ca, { publicKey, subject: { commonName: "test", dnsNames }, ...validity });
+	mkdirSync(dir, { recursive: true });
+	writeFileSync(join(dir, "site.pem"), `${cert}${key}`);
+	return { ca: ca.certificate, cert, key };
 }
 
 /** What an application has received. */
@@ -139,7 +139,7 @@ export interface BalancerOptions {
 	readonly host: string;
 	/** Address of the agent. */
 	readonly agent: string;
-	readonly dataFolder: string;
+	readonly dataDir: string;
 	readonly args?: readonly string[];
 	readonly env?: Readonly<Record<string, string>>;
 	/** The containers of its machine, as disco-edge would send them. */
@@ -154,11 +154,11 @@ export interface BalancerOptions {
 
 /** Starts `disco-template balancer`, and waits until it answers. */
 export async function startBalancer(options: BalancerOptions): Promise<TestBalancer> {
-	const { host, agent, dataFolder, args = [], env = {}, startsWith = 404, containers } = options;
+	const { host, agent, dataDir, args = [], env = {}, startsWith = 404, containers } = options;
 	const httpPort = options.httpPort ?? (await freePort(host));
 	const httpsPort = options.httpsPort ?? (await freePort(host));
 	const http = `${host}:${await freePort(host)}`;
-	const words = [`-data-dir=${dataFolder}`, `-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`];
+	const words = [`-data-dir=${dataDir}`, `-bind=${host}`, `-http-port=${httpPort}`, `-https-port=${httpsPort}`];
 	const running = background(
 		process.execPath,
 		[templateProgram, "balancer", ...words, `-consul-addr=${agent}`, `-http=${http}`, ...args],

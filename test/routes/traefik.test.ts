@@ -14,14 +14,14 @@ import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { parseContainer } from "../../registrator/docker/container.ts";
 import { type TraefikSettings, traefikSettings } from "../../registrator/mapping/labels/index.ts";
 import { servicesFromContainer } from "../../registrator/mapping/services-from-container.ts";
-import { inspectAnswer } from "../../registrator/testing/containers.ts";
+import { inspectResponse } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
 import { freePort, start, startAgent } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { isExploring } from "../support/long.ts";
 import { background, whileRunning } from "../support/programs.ts";
 import { programPath } from "../support/tools.ts";
-import { type Application, newFolder, register, startApplication, startBalancer, writeCertificate } from "./support.ts";
+import { type Application, newDir, register, startApplication, startBalancer, writeCertificate } from "./support.ts";
 import { movedToFile, type Request, randomRequest, randomSetUp } from "./traefik-set-ups.ts";
 
 /** The password is "secret". */
@@ -37,8 +37,8 @@ const timeout = 300_000;
 test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout }, async ({ seed, source }) => {
 	const network = newNetwork();
 	const [host, office, stranger] = [`${network}.1`, `${network}.2`, `${network}.3`];
-	const folder = newFolder();
-	onTestFinished(folder.remove);
+	const dir = newDir();
+	onTestFinished(dir.remove);
 	const agent = await startAgent(host);
 	onTestFinished(() => agent.kill("SIGKILL"));
 	const applications = await Promise.all(["0", "1", "2"].map((name) => startApplication(host, name)));
@@ -67,10 +67,10 @@ test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout 
 	);
 	let variables = { DISCO_TRAEFIK_RULE_SYNTAX: "v3" };
 	if (imports) {
-		const [file, inspection] = [join(folder.path, "imported.yml"), join(folder.path, "containers.json")];
+		const [file, inspection] = [join(dir.path, "imported.yml"), join(dir.path, "containers.json")];
 		const text = JSON.stringify({ http, entryPoints: { websecure: { http: { tls: {} } } }, providers: { docker: {} } });
 		writeFileSync(file, text.replaceAll("@consulcatalog", "@docker"));
-		writeFileSync(inspection, JSON.stringify([...drafts, { name: "proxy", image: "traefik:v3" }].map(inspectAnswer)));
+		writeFileSync(inspection, JSON.stringify([...drafts, { name: "proxy", image: "traefik:v3" }].map(inspectResponse)));
 		const command = start(["routes", "import", "traefik", `-http-addr=${agent.httpAddress}`, file, inspection]);
 		expect(await command.ended, command.output()).toBe(0);
 		variables = Object.fromEntries(
@@ -79,7 +79,7 @@ test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout 
 		expect(variables).toHaveProperty("DISCO_TRAEFIK_ROUTERS");
 	} else await agent.client.kv.put("disco/routes/users/staff", staff);
 	for (const draft of drafts) await registerContainer(agent.client, draft, traefikSettings(variables));
-	const certificates = join(folder.path, "certificates");
+	const certificates = join(dir.path, "certificates");
 	const { ca } = writeCertificate(
 		certificates,
 		setUps.map(({ domain }) => `*.${domain}`),
@@ -87,11 +87,11 @@ test.each(cases)("disco serves no request that Traefik refuses (%j)", { timeout 
 	const balancer = await startBalancer({
 		host,
 		agent: agent.httpAddress,
-		dataFolder: join(folder.path, "data"),
+		dataDir: join(dir.path, "data"),
 		args: [`-certificates=${certificates}`],
 	});
 	onTestFinished(() => balancer.stop());
-	const traefik = await startTraefik(host, agent.httpAddress, folder.path, http);
+	const traefik = await startTraefik(host, agent.httpAddress, dir.path, http);
 	const ask = asker({ host, ca, office, stranger });
 	const probe = {
 		scheme: "http",
@@ -160,7 +160,7 @@ async function registerContainer(
 ): Promise<void> {
 	const options = { ...plainMapping, internal: true, explicit: true, dialects: ["traefik"], traefik } as const;
 	const [service] = servicesFromContainer(
-		parseContainer(inspectAnswer({ name, labels })),
+		parseContainer(inspectResponse({ name, labels })),
 		undefined,
 		"",
 		options,
@@ -169,12 +169,12 @@ async function registerContainer(
 	await register(client, name, application, service?.meta ?? {}, tags);
 }
 
-async function startTraefik(host: string, agent: string, folder: string, http: object) {
-	const pem = join(folder, "certificates", "site.pem");
-	const dynamic = join(folder, "dynamic.yaml");
+async function startTraefik(host: string, agent: string, dir: string, http: object) {
+	const pem = join(dir, "certificates", "site.pem");
+	const dynamic = join(dir, "dynamic.yaml");
 	writeFileSync(dynamic, JSON.stringify({ tls: { certificates: [{ certFile: pem, keyFile: pem }] }, http }));
 	const ports = { web: await freePort(host), websecure: await freePort(host), https: await freePort(host) };
-	const cwd = join(folder, "traefik");
+	const cwd = join(dir, "traefik");
 	mkdirSync(cwd);
 	const args = [
 		"--global.checkNewVersion=false",

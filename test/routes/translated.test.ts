@@ -5,7 +5,7 @@ import fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { parseContainer } from "../../registrator/docker/container.ts";
 import { servicesFromContainer } from "../../registrator/mapping/services-from-container.ts";
-import { type ContainerDraft, inspectAnswer } from "../../registrator/testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../../registrator/testing/containers.ts";
 import { plainMapping } from "../../registrator/testing/mapping.ts";
 import { startAgent, type TestAgent } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
@@ -13,7 +13,7 @@ import { isLong } from "../support/long.ts";
 import { readingsOf, spelledPath } from "./path-spellings.ts";
 import {
 	type Application,
-	newFolder,
+	newDir,
 	register,
 	startApplication,
 	startBalancer,
@@ -23,15 +23,15 @@ import {
 
 describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 	const host = newHost();
-	const folder = newFolder();
-	const { ca } = writeCertificate(join(folder.path, "certs"), ["*.example.com"]);
+	const dir = newDir();
+	const { ca } = writeCertificate(join(dir.path, "certs"), ["*.example.com"]);
 	let agent: TestAgent;
 	let balancer: TestBalancer;
 	let application: Application;
 
 	const add = (name: string, draft: ContainerDraft) => {
 		const options = { ...plainMapping, internal: true, explicit: true, dialects: ["traefik", "nginx-proxy"] } as const;
-		const [service] = servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", options).services;
+		const [service] = servicesFromContainer(parseContainer(inspectResponse(draft)), undefined, "", options).services;
 		return register(agent.client, name, application, service?.meta ?? {});
 	};
 	const addRouter = (name: string, rule: string, more: Record<string, string> = {}) => {
@@ -42,7 +42,7 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 	const addSite = (name: string, more: Record<string, string> = {}) =>
 		add(name, { environment: { VIRTUAL_HOST: `${name}.example.com`, CERT_NAME: "site", ...more } });
 	const write = (name: string) => {
-		const path = join(folder.path, name);
+		const path = join(dir.path, name);
 		mkdirSync(dirname(path), { recursive: true });
 		writeFileSync(path, "");
 		return path;
@@ -53,13 +53,13 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 	beforeAll(async () => {
 		agent = await startAgent(host);
 		application = await startApplication(host, "app");
-		const args = [`-kind=${kind}`, `-certificates=${join(folder.path, "certs")}`];
-		balancer = await startBalancer({ host, agent: agent.httpAddress, dataFolder: join(folder.path, "data"), ca, args });
+		const args = [`-kind=${kind}`, `-certificates=${join(dir.path, "certs")}`];
+		balancer = await startBalancer({ host, agent: agent.httpAddress, dataDir: join(dir.path, "data"), ca, args });
 	});
 	afterAll(async () => {
 		await Promise.all([balancer?.stop(), application?.close()]);
 		await agent?.kill("SIGKILL");
-		folder.remove();
+		dir.remove();
 	});
 
 	test("a stricter router of another container closes a route for as long as it exists", async () => {
@@ -84,7 +84,8 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 			"/": "app",
 			"/admin/x": 403,
 		};
-		for (const [path, answer] of Object.entries(wanted)) await balancer.until(`http://shop.example.com${path}`, answer);
+		for (const [path, response] of Object.entries(wanted))
+			await balancer.until(`http://shop.example.com${path}`, response);
 		for (const path of [
 			"/admin.php",
 			"/%61dmin.php",

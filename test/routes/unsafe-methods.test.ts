@@ -7,7 +7,7 @@ import { newHost } from "../support/addresses.ts";
 import { routeHaproxies } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { startShop } from "./order-shop.ts";
-import { newFolder, register, startBalancer, type TestBalancer, writeCertificate } from "./support.ts";
+import { newDir, register, startBalancer, type TestBalancer, writeCertificate } from "./support.ts";
 
 /** Sends a request on the client's one connection. Returns the status, or the error after which a browser would retry. */
 type Send = (method: string, path: string, headers?: Record<string, string>) => Promise<unknown>;
@@ -21,7 +21,7 @@ const labels = {
 type Name = keyof typeof labels;
 
 describe.each(routeHaproxies().map((program) => ({ program, title: basename(program) })))("$title", ({ program }) => {
-	const [host, folder] = [newHost(), newFolder()];
+	const [host, dir] = [newHost(), newDir()];
 	const opensNewConnections = program.includes("haproxy-3");
 	const shops = {} as Record<Name, Awaited<ReturnType<typeof startShop>>>;
 	let agent: DevAgent;
@@ -29,7 +29,7 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 	let ca: string;
 
 	beforeAll(async () => {
-		({ ca } = writeCertificate(join(folder.path, "certificates"), ["*.example.com"]));
+		({ ca } = writeCertificate(join(dir.path, "certificates"), ["*.example.com"]));
 		agent = await startDevAgent(discoWords, host);
 		for (const name of Object.keys(labels) as Name[]) {
 			shops[name] = await startShop(host, name === "h2c" ? "h2c" : "http");
@@ -37,8 +37,8 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 			await register(agent.client, name, shops[name], { route, ...labels[name] });
 		}
 
-		const args = [`-program=${program}`, `-certificates=${folder.path}/certificates`];
-		balancer = await startBalancer({ host, agent: agent.address, dataFolder: join(folder.path, "data"), args, ca });
+		const args = [`-program=${program}`, `-certificates=${dir.path}/certificates`];
+		balancer = await startBalancer({ host, agent: agent.address, dataDir: join(dir.path, "data"), args, ca });
 		for (const name of Object.keys(labels)) await balancer.until(`https://${name}.example.com/`, 200);
 		await balancer.oldWorkersEnded();
 	});
@@ -46,7 +46,7 @@ describe.each(routeHaproxies().map((program) => ({ program, title: basename(prog
 		await balancer?.stop();
 		await agent?.stop();
 		for (const shop of Object.values(shops)) shop.close();
-		folder.remove();
+		dir.remove();
 	});
 
 	function http1(name: Name): Send {

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { whileRunning } from "../support/programs.ts";
-import { useFolder } from "../template/folder.ts";
+import { useDir } from "../template/folder.ts";
 import { type PrivateNetwork, privateNetwork, startNomad } from "./servers.ts";
 
-const { path, content, file, shows } = useFolder();
+const { path, content, file, shows } = useDir();
 let network: PrivateNetwork;
 let write: Awaited<ReturnType<typeof startNomad>>;
 

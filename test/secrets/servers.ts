@@ -15,16 +15,16 @@ const quiet = { CHECKPOINT_DISABLE: "1", AWS_EC2_METADATA_DISABLED: "true", DBUS
 
 /** Creates a network namespace with only loopback, so that Vault and Nomad can reach nothing else, and a folder. Needs root. */
 export async function privateNetwork() {
-	const folder = mkdtempSync(join(tmpdir(), "disco-secrets-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-secrets-"));
 	const holder = background("unshare", ["--net", "sleep", "1800"]);
 	const namespace = `/proc/${holder.child.pid}/ns/net`;
 	await eventually("the namespace", () => readlinkSync(namespace) !== readlinkSync("/proc/self/ns/net"));
 	const enter = `--net=${namespace}`;
 	await succeed("nsenter", [enter, "ip", "link", "set", "lo", "up"]);
 	const running: Background[] = [holder];
-	const env = { ...quiet, HOME: folder };
+	const env = { ...quiet, HOME: dir };
 	return {
-		folder,
+		dir,
 		run: (words: readonly string[], more: Record<string, string> = {}) =>
 			outcome("nsenter", [enter, ...words], { env: { ...env, ...more } }),
 		start(words: readonly string[], more: Record<string, string> = {}): Background {
@@ -34,7 +34,7 @@ export async function privateNetwork() {
 		},
 		async close() {
 			await Promise.all(running.map((one) => one.stop("SIGKILL")));
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		},
 	};
 }
@@ -46,8 +46,8 @@ export type PrivateNetwork = Awaited<ReturnType<typeof privateNetwork>>;
  * lists the requests and can refuse some.
  */
 export async function startVault(network: PrivateNetwork, moreConfig = "") {
-	const socketPath = join(network.folder, "vault.sock");
-	const config = join(network.folder, "vault.hcl");
+	const socketPath = join(network.dir, "vault.sock");
+	const config = join(network.dir, "vault.hcl");
 	writeFileSync(config, `listener "unix" { address = "${socketPath}" }\n${moreConfig}`);
 	const args = ["server", "-dev", "-dev-no-store-token", `-dev-root-token-id=${rootToken}`, `-config=${config}`];
 	const server = network.start([programPath("vault"), ...args]);
@@ -60,9 +60,9 @@ export async function startVault(network: PrivateNetwork, moreConfig = "") {
 			headers: { "x-vault-token": rootToken, ...headers },
 		});
 		const [incoming] = await once(outgoing.end(JSON.stringify(body)), "response");
-		const answer = await text(incoming);
-		if (incoming.statusCode >= 300) throw new Error(`${path}: ${incoming.statusCode} ${answer}`);
-		return JSON.parse(answer || "{}");
+		const response = await text(incoming);
+		if (incoming.statusCode >= 300) throw new Error(`${path}: ${incoming.statusCode} ${response}`);
+		return JSON.parse(response || "{}");
 	};
 	await whileRunning([server], "Vault", () => server.output().includes("Root Token") && call("secret/config"), 90_000);
 	const traffic = { requests: [] as string[], refuses: (_path: string): boolean => false };
@@ -71,8 +71,8 @@ export async function startVault(network: PrivateNetwork, moreConfig = "") {
 		traffic.requests.push(path);
 		if (traffic.refuses(path)) response.writeHead(503).end('{"errors":["Vault is sealed"]}');
 		else {
-			const outgoing = request({ socketPath, path, method, headers }, (answer) =>
-				answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers)),
+			const outgoing = request({ socketPath, path, method, headers }, (reply) =>
+				reply.pipe(response.writeHead(reply.statusCode ?? 502, reply.headers)),
 			);
 			incoming.pipe(outgoing.on("error", () => response.destroy()));
 		}
@@ -92,9 +92,9 @@ export type TestVault = Awaited<ReturnType<typeof startVault>>;
 
 /** Starts a Nomad server as `nobody`, without a client, so that it uses no fingerprints and drivers. Returns a function that writes to it. */
 export async function startNomad(network: PrivateNetwork) {
-	const data = join(network.folder, "nomad");
-	const config = join(network.folder, "nomad.hcl");
-	chmodSync(network.folder, 0o755);
+	const data = join(network.dir, "nomad");
+	const config = join(network.dir, "nomad.hcl");
+	chmodSync(network.dir, 0o755);
 	mkdirSync(data);
 	chownSync(data, 65_534, 65_534);
 	writeFileSync(

@@ -4,15 +4,15 @@ import { join } from "node:path";
 import { inflateSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { acquireLock, kvBytes } from "../../client/index.ts";
-import { testAuthority } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-authority.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually, outcome, whileRunning } from "../support/programs.ts";
-import { useFolder } from "../template/folder.ts";
+import { useDir } from "../template/folder.ts";
 import { type PrivateNetwork, privateNetwork, rootToken, startVault, type TestVault } from "./servers.ts";
 
-const { path, content, file, shows, run, daemon } = useFolder();
+const { path, content, file, shows, run, daemon } = useDir();
 const envProgram = "dist/disco-env.js";
 let network: PrivateNetwork;
 let vault: TestVault;
@@ -269,19 +269,19 @@ it("starts from the cache without Vault only if the secrets were to be cached", 
 
 if (process.env["DISCO_LONG"] !== undefined) {
 	describe("auto_auth logs in", () => {
-		const authority = testAuthority("logins");
+		const ca = testCa("logins");
 		const token_policies = ["logins"];
 		let own: PrivateNetwork;
 		let server: TestVault;
 		const saved = (name: string, text: string) => {
-			writeFileSync(join(own.folder, name), text);
-			return join(own.folder, name);
+			writeFileSync(join(own.dir, name), text);
+			return join(own.dir, name);
 		};
 
 		// The method `cert` needs TLS up to Vault itself, so these programs run in the network of a Vault of their own.
 		beforeAll(async () => {
 			own = await privateNetwork();
-			const { cert, key } = authority.issue(["vault"]);
+			const { cert, key } = ca.issue(["vault"]);
 			const files = `tls_cert_file = "${saved("vault.pem", cert)}", tls_key_file = "${saved("vault.key", key)}"`;
 			server = await startVault(own, `listener "tcp" { address = "127.0.0.1:8300", ${files} }`);
 			await server.call("secret/data/login", { data: { v: "read" } });
@@ -291,7 +291,7 @@ if (process.env["DISCO_LONG"] !== undefined) {
 		afterAll(() => own.close());
 
 		async function logIn(method: string, config: Record<string, string>) {
-			const ssl = { ca_cert: saved("ca.pem", authority.cert) };
+			const ssl = { ca_cert: saved("ca.pem", ca.cert) };
 			const settings = {
 				vault: { address: "https://127.0.0.1:8300", ssl, retry: { enabled: false } },
 				auto_auth: { method: [{ type: method, config }] },
@@ -333,12 +333,12 @@ if (process.env["DISCO_LONG"] !== undefined) {
 
 		it("with a client certificate", async () => {
 			await server.call("auth/cert/certs/app", {
-				certificate: authority.cert,
+				certificate: ca.cert,
 				allowed_common_names: ["app"],
 				token_policies,
 			});
 			const withName = (name: string) => {
-				const { cert, key } = authority.issue([name]);
+				const { cert, key } = ca.issue([name]);
 				return logIn("cert", {
 					name: "app",
 					client_cert: saved("client.pem", cert),

@@ -1,24 +1,24 @@
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { startCluster, type TestCluster } from "../cluster/cluster.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { background, eventually, succeed, whileRunning } from "../support/programs.ts";
 
 // The four built programs work together with a cluster of three servers and a client agent.
 
-const folder = temporaryFolder();
+const dir = temporaryDir();
 let cluster: TestCluster;
 beforeAll(async () => {
 	cluster = await startCluster(newNetwork(), { multiplier: 2 });
 });
 afterAll(async () => {
 	await cluster?.close();
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });
 
-const options = () => ({ cwd: folder, env: { CONSUL_HTTP_ADDR: `${cluster.clientAgent.host}:8500` } });
+const options = () => ({ cwd: dir, env: { CONSUL_HTTP_ADDR: `${cluster.clientAgent.host}:8500` } });
 const disco = (...args: readonly string[]) => succeed(process.execPath, [resolve("dist/disco.js"), ...args], options());
 
 function start(name: string, ...args: readonly string[]) {
@@ -29,9 +29,9 @@ function start(name: string, ...args: readonly string[]) {
 
 it("disco-template follows what disco-registrator registers", async () => {
 	const { host } = cluster.clientAgent;
-	const [services, rendered] = [join(folder, "services"), join(folder, "servers.cfg")];
+	const [services, rendered] = [join(dir, "services"), join(dir, "servers.cfg")];
 	mkdirSync(services);
-	writeFileSync(join(folder, "servers.ctmpl"), '{{ range service "api" }}{{ .Address }}:{{ .Port }}{{ end }}');
+	writeFileSync(join(dir, "servers.ctmpl"), '{{ range service "api" }}{{ .Address }}:{{ .Port }}{{ end }}');
 	const tools = [
 		start("disco-registrator", "-ip", host, "-source", `dir=${services}`, `consul://${host}:8500`),
 		start("disco-template", "-template", "servers.ctmpl:servers.cfg"),

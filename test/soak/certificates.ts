@@ -7,28 +7,28 @@ import { join } from "node:path";
  * talk to each other only over TLS.
  */
 export function makeCertificates(
-	folder: string,
+	dir: string,
 	disco: string,
 	datacenters: readonly string[],
 ): (datacenter: string) => string {
-	mkdirSync(folder, { recursive: true });
+	mkdirSync(dir, { recursive: true });
 	const tls = (...args: readonly string[]) =>
-		execFileSync(process.execPath, [disco, "tls", ...args], { cwd: folder, stdio: ["ignore", "ignore", "inherit"] });
+		execFileSync(process.execPath, [disco, "tls", ...args], { cwd: dir, stdio: ["ignore", "ignore", "inherit"] });
 	tls("ca", "create");
 	for (const datacenter of datacenters) {
 		tls("cert", "create", "-server", `-dc=${datacenter}`);
-		writeFileSync(join(folder, `${datacenter}.hcl`), configuration(folder, datacenter));
+		writeFileSync(join(dir, `${datacenter}.hcl`), configuration(dir, datacenter));
 	}
-	return (datacenter) => join(folder, `${datacenter}.hcl`);
+	return (datacenter) => join(dir, `${datacenter}.hcl`);
 }
 
-function configuration(folder: string, datacenter: string): string {
+function configuration(dir: string, datacenter: string): string {
 	return `
 tls {
   internal_rpc {
-    ca_file   = "${folder}/consul-agent-ca.pem"
-    cert_file = "${folder}/${datacenter}-server-consul-0.pem"
-    key_file  = "${folder}/${datacenter}-server-consul-0-key.pem"
+    ca_file   = "${dir}/consul-agent-ca.pem"
+    cert_file = "${dir}/${datacenter}-server-consul-0.pem"
+    key_file  = "${dir}/${datacenter}-server-consul-0-key.pem"
     verify_incoming        = true
     verify_outgoing        = true
     verify_server_hostname = true

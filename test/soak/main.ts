@@ -16,7 +16,7 @@ const { values, positionals } = parseArgs({
 	allowPositionals: true,
 	options: {
 		seed: { type: "string" },
-		folder: { type: "string" },
+		dir: { type: "string" },
 		docker: { type: "boolean", default: false },
 		load: { type: "string", default: "1" },
 	},
@@ -32,8 +32,8 @@ if (!canSeparate) {
 	console.error("the soak needs root, iproute2, nsenter and iptables");
 	process.exit(1);
 }
-const folder = resolve(values.folder ?? mkdtempSync(join(tmpdir(), "disco-soak-")));
-mkdirSync(folder, { recursive: true });
+const dir = resolve(values.dir ?? mkdtempSync(join(tmpdir(), "disco-soak-")));
+mkdirSync(dir, { recursive: true });
 const networks = await SeparateNetworks.create(machineCount);
 let { violations, checkCount, skippedCount }: SoakResult = {
 	violations: ["it did not end"],
@@ -42,7 +42,7 @@ let { violations, checkCount, skippedCount }: SoakResult = {
 };
 try {
 	({ violations, checkCount, skippedCount } = await soak({
-		folder,
+		dir,
 		networks,
 		forMs,
 		seed,
@@ -55,10 +55,10 @@ try {
 }
 for (const violation of violations.slice(0, 20)) console.log(`violated: ${violation.slice(0, 1_000)}`);
 if (violations.length > 0) {
-	writeFileSync(join(folder, "violations.txt"), violations.join("\n"));
-	console.log(`logs and samples are in ${folder}; --seed ${seed} repeats the order of the faults`);
+	writeFileSync(join(dir, "violations.txt"), violations.join("\n"));
+	console.log(`logs and samples are in ${dir}; --seed ${seed} repeats the order of the faults`);
 	process.exitCode = 1;
-} else if (values.folder === undefined) rmSync(folder, { recursive: true, force: true });
+} else if (values.dir === undefined) rmSync(dir, { recursive: true, force: true });
 console.log(
 	`${Math.max(0, checkCount - violations.length)} passed, ${violations.length} failed, ${skippedCount} skipped`,
 );

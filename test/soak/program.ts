@@ -18,7 +18,7 @@ export interface Heap {
 export interface ProgramOptions {
 	readonly name: string;
 	/** Its log and the socket of its probe are in this folder. */
-	readonly folder: string;
+	readonly dir: string;
 	/** The beginning of its command, which runs it on another machine and replaces itself. */
 	readonly inside: readonly string[];
 	/** File and arguments for Node. */
@@ -35,7 +35,7 @@ export class SoakProgram {
 	/** Number of starts. Memory is only compared within one life. */
 	life = 0;
 	/** Processor time of former lives. */
-	formerCpuMs = 0;
+	previousCpuMs = 0;
 	#child: ChildProcess | undefined;
 	#ended: Promise<void> = Promise.resolve();
 	#expected = false;
@@ -45,7 +45,7 @@ export class SoakProgram {
 	constructor(options: ProgramOptions) {
 		this.#options = options;
 		this.name = options.name;
-		this.logFile = join(options.folder, `${options.name}.log`);
+		this.logFile = join(options.dir, `${options.name}.log`);
 	}
 
 	/** The process; undefined while the program does not run. */
@@ -85,7 +85,7 @@ export class SoakProgram {
 
 	async end(signal: NodeJS.Signals): Promise<void> {
 		this.#expected = true;
-		this.formerCpuMs += this.cpuMs();
+		this.previousCpuMs += this.cpuMs();
 		this.#child?.kill(signal);
 		if (this.#isFrozen) this.thaw();
 		await this.#ended;
@@ -129,6 +129,6 @@ export class SoakProgram {
 	}
 
 	get #probeSocket(): string {
-		return join(this.#options.folder, `${this.name}.sock`);
+		return join(this.#options.dir, `${this.name}.sock`);
 	}
 }

@@ -19,7 +19,7 @@ const everyMs = 10_000;
 
 interface Sampled {
 	readonly program: SoakProgram;
-	readonly dataFolder?: string;
+	readonly dataDir?: string;
 }
 
 /** Measures all programs regularly, and writes the values to `samples.jsonl`. */
@@ -30,8 +30,8 @@ export class Samples {
 	#timer: NodeJS.Timeout | undefined;
 	#isOver = false;
 
-	constructor(folder: string, programs: readonly Sampled[]) {
-		this.#file = join(folder, "samples.jsonl");
+	constructor(dir: string, programs: readonly Sampled[]) {
+		this.#file = join(dir, "samples.jsonl");
 		this.#programs = programs;
 		const next = () => {
 			if (!this.#isOver) this.#timer = setTimeout(() => void this.#take().then(next), everyMs);
@@ -76,7 +76,7 @@ export class Samples {
 	}
 
 	async #take(): Promise<void> {
-		for (const { program, dataFolder } of this.#programs) {
+		for (const { program, dataDir } of this.#programs) {
 			const { life, pid } = program;
 			const heap = await program.heap();
 			if (heap === undefined || pid === undefined || program.pid !== pid) continue;
@@ -88,7 +88,7 @@ export class Samples {
 				"heap MB": heap.dataBytes / 1e6,
 				"open resources": Object.values(heap.resources).reduce((sum, count) => sum + count, 0),
 				...ofThisProcess,
-				"disk MB": dataFolder === undefined ? 0 : folderBytes(dataFolder) / 1e6,
+				"disk MB": dataDir === undefined ? 0 : dirBytes(dataDir) / 1e6,
 			};
 			appendFileSync(
 				this.#file,
@@ -98,9 +98,9 @@ export class Samples {
 			this.#series.set(program.name, series);
 			for (const measure of Object.keys(measures) as Measure[]) {
 				const sample = { atMs, life, value: values[measure] };
-				const former = series.get(measure);
-				if (former === undefined) series.set(measure, [sample]);
-				else former.push(sample);
+				const previous = series.get(measure);
+				if (previous === undefined) series.set(measure, [sample]);
+				else previous.push(sample);
 			}
 		}
 	}
@@ -137,9 +137,9 @@ function ofRunning(pid: number): OfProcess {
 	};
 }
 
-function folderBytes(folder: string): number {
+function dirBytes(dir: string): number {
 	let sum = 0;
-	for (const entry of readdirSync(folder, { recursive: true, withFileTypes: true })) {
+	for (const entry of readdirSync(dir, { recursive: true, withFileTypes: true })) {
 		if (!entry.isFile()) continue;
 		// Logs and snapshots are replaced at any time.
 		sum += statSync(join(entry.parentPath, entry.name), { throwIfNoEntry: false })?.size ?? 0;

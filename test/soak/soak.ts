@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { formerBuild } from "../cluster/former-build.ts";
+import { previousBuild } from "../cluster/former-build.ts";
 import type { SeparateNetworks } from "../cluster/separate-networks.ts";
 import { eventually } from "../support/programs.ts";
 import { cause } from "./faults.ts";
@@ -13,7 +13,7 @@ import { Samples } from "./samples.ts";
 import { World } from "./world.ts";
 
 export interface SoakOptions {
-	readonly folder: string;
+	readonly dir: string;
 	readonly networks: SeparateNetworks;
 	/** Time of the faults, after the start and the upgrade, which take longer on a busy machine. */
 	readonly forMs: number;
@@ -41,12 +41,12 @@ export interface SoakResult {
 }
 
 export async function soak(options: SoakOptions): Promise<SoakResult> {
-	const { folder, networks, seed, say } = options;
+	const { dir, networks, seed, say } = options;
 	const beganMs = performance.now();
 	const violations: string[] = [];
 	const note = (text: string) => say(`${((performance.now() - beganMs) / 1000).toFixed(1).padStart(7)} s  ${text}`);
-	const world = new World(folder, networks, (text) => violations.push(text));
-	const engine = await (options.hasDocker ? realEngine : simulatedEngine)(folder);
+	const world = new World(dir, networks, (text) => violations.push(text));
+	const engine = await (options.hasDocker ? realEngine : simulatedEngine)(dir);
 	let loads: Loads = { all: [], programs: [] };
 	let samples: Samples | undefined;
 	let measuredCount = 0;
@@ -55,8 +55,8 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 		loads = startLoads(world, engine, seed, options.load);
 		await upgrade(world, note);
 		loads = { ...loads, all: [...loads.all, ...(await startGuarded(world, seed))] };
-		samples = new Samples(folder, [
-			...world.agents.map(({ name, program }) => ({ program, dataFolder: join(folder, "data", name) })),
+		samples = new Samples(dir, [
+			...world.agents.map(({ name, program }) => ({ program, dataDir: join(dir, "data", name) })),
 			...loads.programs.map((program) => ({ program })),
 		]);
 		await disturb(world, engine, { seed, untilMs: performance.now() + options.forMs, note });
@@ -67,7 +67,7 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 		violations.push(...growth.tooFast);
 		measuredCount = growth.measuredCount;
 		for (const program of [...world.agents.map((agent) => agent.program), ...loads.programs])
-			say(`${program.name}: ${Math.round((program.formerCpuMs + program.cpuMs()) / 1000)} s of processor time`);
+			say(`${program.name}: ${Math.round((program.previousCpuMs + program.cpuMs()) / 1000)} s of processor time`);
 	} catch (error) {
 		violations.push(
 			`${errorMessage(error)}${error instanceof Error && error.cause !== undefined ? `: ${errorMessage(error.cause)}` : ""}`,
@@ -87,9 +87,9 @@ export async function soak(options: SoakOptions): Promise<SoakResult> {
 
 /** Starts all agents, with the released version. */
 async function startAgents(world: World, seed: number, note: (text: string) => void): Promise<void> {
-	const former = await formerBuild();
+	const previous = await previousBuild();
 	for (const agent of world.agents) {
-		agent.build = former;
+		agent.build = previous;
 		agent.program.start();
 	}
 	await world.isWhole();

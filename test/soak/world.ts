@@ -39,23 +39,23 @@ export const machineCount = machines.length;
 /** Three servers and a client agent of dc1, and a server of dc2, which copies the tokens of dc1. */
 export class World {
 	readonly agents: readonly SoakAgent[];
-	readonly folder: string;
+	readonly dir: string;
 	readonly networks: SeparateNetworks;
 	readonly #report: (text: string) => void;
 	readonly #tlsFile: (datacenter: string) => string;
 
-	constructor(folder: string, networks: SeparateNetworks, report: (text: string) => void) {
-		this.folder = folder;
+	constructor(dir: string, networks: SeparateNetworks, report: (text: string) => void) {
+		this.dir = dir;
 		this.networks = networks;
 		this.#report = report;
-		mkdirSync(folder, { recursive: true });
-		writeFileSync(join(folder, "common.hcl"), common);
+		mkdirSync(dir, { recursive: true });
+		writeFileSync(join(dir, "common.hcl"), common);
 		// Programs are started during the whole run, in which the checkout may be built again.
 		if (!existsSync("dist/disco.js")) throw new Error("dist/disco.js is missing; run npm run build first");
-		cpSync("dist", join(folder, "present/dist"), { recursive: true });
-		cpSync("package.json", join(folder, "present/package.json"));
-		symlinkSync(resolve("node_modules"), join(folder, "present/node_modules"));
-		this.#tlsFile = makeCertificates(join(folder, "tls"), this.build("disco.js"), ["dc1", "dc2"]);
+		cpSync("dist", join(dir, "present/dist"), { recursive: true });
+		cpSync("package.json", join(dir, "present/package.json"));
+		symlinkSync(resolve("node_modules"), join(dir, "present/node_modules"));
+		this.#tlsFile = makeCertificates(join(dir, "tls"), this.build("disco.js"), ["dc1", "dc2"]);
 		this.agents = machines.map((machine, at) => this.#agent(machine, at + 1));
 	}
 
@@ -66,7 +66,7 @@ export class World {
 
 	/** Returns a program of this checkout's build. */
 	build(file: string): string {
-		return join(this.folder, "present/dist", file);
+		return join(this.dir, "present/dist", file);
 	}
 
 	agent(name: string): SoakAgent {
@@ -84,7 +84,7 @@ export class World {
 	): SoakProgram {
 		return new SoakProgram({
 			name,
-			folder: this.folder,
+			dir: this.dir,
 			inside: this.networks.inside(number),
 			words: () => [this.build(file), ...args],
 			environment: { CONSUL_HTTP_ADDR: `${host}:8500`, CONSUL_HTTP_TOKEN: managementToken, ...environment },
@@ -142,8 +142,8 @@ export class World {
 			`-bind=${host}`,
 			`-client=${host}`,
 			`-datacenter=${datacenter}`,
-			`-data-dir=${join(this.folder, "data", name)}`,
-			`-config-file=${join(this.folder, "common.hcl")}`,
+			`-data-dir=${join(this.dir, "data", name)}`,
+			`-config-file=${join(this.dir, "common.hcl")}`,
 			`-config-file=${this.#tlsFile(datacenter)}`,
 			...role,
 			...(made.build === this.build("disco.js") ? this.#presentWords(machine) : []),
@@ -152,7 +152,7 @@ export class World {
 		];
 		const program = new SoakProgram({
 			name,
-			folder: this.folder,
+			dir: this.dir,
 			inside: this.networks.inside(number),
 			words,
 			onUnexpectedEnd: this.#report,

@@ -118,11 +118,11 @@ export interface Balancer {
 }
 
 export function createBalancer(
-	folder: string,
+	dir: string,
 	bind: string,
 	{ program = "haproxy", balance = "roundrobin" }: { readonly program?: string; readonly balance?: string } = {},
 ): Balancer {
-	const path = (name: string) => join(folder, name);
+	const path = (name: string) => join(dir, name);
 	const [socket, file, pidFile, count] = [path("haproxy.sock"), path("haproxy.cfg"), path("pid"), path("reloads")];
 	writeFileSync(count, "");
 	// The pid is read before the reload is counted, because tests then start HAProxy, which must not get this signal.
@@ -142,9 +142,9 @@ export function createBalancer(
 			asking.on("error", reject).on("end", () => resolve(text));
 		});
 	const rows = async (backend = "api") => {
-		const answer = await ask(`show servers state ${backend}`);
-		if (answer === "") throw new Error("HAProxy closed the connection without an answer");
-		const [, header = "", ...lines] = answer.split("\n");
+		const response = await ask(`show servers state ${backend}`);
+		if (response === "") throw new Error("HAProxy closed the connection without an answer");
+		const [, header = "", ...lines] = response.split("\n");
 		const columns = header.slice(2).split(" ");
 		return lines
 			.filter((line) => line !== "")

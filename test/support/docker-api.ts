@@ -1,6 +1,6 @@
 import { createHash } from "node:crypto";
 import { createServer, type ServerResponse } from "node:http";
-import { inspectAnswer } from "../../registrator/testing/containers.ts";
+import { inspectResponse } from "../../registrator/testing/containers.ts";
 
 /**
  * A simulated Docker engine with the four calls that the registrator uses, over HTTP on a socket. The containers do not exist,
@@ -90,14 +90,14 @@ function simulated(name: string, hostPort: number): Simulated {
 	const id = createHash("sha256").update(`${name} ${started}`).digest("hex");
 	const address = "172.17.0.2";
 	const draft = { name, published: { "80/tcp": [`0.0.0.0:${hostPort}`] }, environment: { SERVICE_NAME: "api" } };
-	const answer = inspectAnswer(draft) as { readonly HostConfig: object; readonly State: object };
+	const response = inspectResponse(draft) as { readonly HostConfig: object; readonly State: object };
 	return {
 		id,
 		inspect: {
-			...answer,
+			...response,
 			Id: id,
-			State: { ...answer.State, StartedAt: new Date().toISOString() },
-			HostConfig: { ...restOfInspection.HostConfig, ...answer.HostConfig },
+			State: { ...response.State, StartedAt: new Date().toISOString() },
+			HostConfig: { ...restOfInspection.HostConfig, ...response.HostConfig },
 		},
 		listed: {
 			Id: id,

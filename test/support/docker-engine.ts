@@ -8,7 +8,7 @@ import { dockerVersion } from "./tools.ts";
 export interface DockerEngine {
 	/** The beginning of a command that runs in the engine's network namespace, with DOCKER_HOST set. */
 	readonly inside: readonly [string, ...string[]];
-	readonly folder: string;
+	readonly dir: string;
 	stop(): Promise<void>;
 }
 
@@ -16,11 +16,11 @@ const script = "scripts/docker-engine.sh";
 
 /** Starts an engine without images. The version `29` needs the tools of the release suite. */
 export async function startEngine(version = dockerVersion): Promise<DockerEngine> {
-	const folder = mkdtempSync(join(tmpdir(), "disco-engine-"));
-	await succeed("env", [`DISCO_DOCKER=${version}`, "bash", script, "start", folder]);
+	const dir = mkdtempSync(join(tmpdir(), "disco-engine-"));
+	await succeed("env", [`DISCO_DOCKER=${version}`, "bash", script, "start", dir]);
 	return {
-		inside: ["bash", script, "run", folder],
-		folder,
-		stop: async () => void (await succeed("bash", [script, "stop", folder])),
+		inside: ["bash", script, "run", dir],
+		dir,
+		stop: async () => void (await succeed("bash", [script, "stop", dir])),
 	};
 }

@@ -10,7 +10,7 @@ export interface EtcdMember {
 	readonly host: string;
 	readonly port: number;
 	/** Its data. */
-	readonly folder: string;
+	readonly dir: string;
 	/** Starts the member again after `kill`, with the same data. */
 	start(): Promise<void>;
 	kill(): Promise<void>;
@@ -48,7 +48,7 @@ export async function startEtcd({
 	flags = [],
 	program = "etcd",
 }: EtcdOptions = {}): Promise<EtcdCluster> {
-	const folder = mkdtempSync(join(tmpdir(), "disco-etcd-"));
+	const dir = mkdtempSync(join(tmpdir(), "disco-etcd-"));
 	const secure = flags.some((flag) => flag.startsWith("--cert-file"));
 	const ports = await Promise.all(
 		Array.from({ length: count }, async () => ({ client: await freePort(host), peer: await freePort(host) })),
@@ -57,11 +57,11 @@ export async function startEtcd({
 	const members = ports.map(({ client, peer }, at): EtcdMember => {
 		let running: Background | undefined;
 		const url = `${secure ? "https" : "http"}://${host}:${client}`;
-		const data = join(folder, `m${at}`);
+		const data = join(dir, `m${at}`);
 		return {
 			host,
 			port: client,
-			folder: data,
+			dir: data,
 			async start() {
 				running = background(program, [
 					...["--name", `m${at}`, "--data-dir", data, "--initial-cluster", peers, "--logger=zap"],
@@ -85,19 +85,19 @@ export async function startEtcd({
 		members,
 		url: `etcd://${members.map(({ port }) => `${host}:${port}`).join(",")}`,
 		async post(method, body, token) {
-			const answer = await fetch(`http://${host}:${members[0]?.port}/v3/${method}`, {
+			const response = await fetch(`http://${host}:${members[0]?.port}/v3/${method}`, {
 				method: "POST",
 				body: JSON.stringify(body),
 				headers: token === undefined ? {} : { authorization: token },
 			});
-			const text = await answer.text();
-			if (!answer.ok) throw new Error(`etcd ${method}: ${text}`);
+			const text = await response.text();
+			if (!response.ok) throw new Error(`etcd ${method}: ${text}`);
 			return JSON.parse(text);
 		},
 		async stop() {
 			for (const member of members) member.thaw();
 			await Promise.all(members.map((member) => member.kill()));
-			rmSync(folder, { recursive: true, force: true });
+			rmSync(dir, { recursive: true, force: true });
 		},
 	};
 	await Promise.all(members.map((member) => member.start()));

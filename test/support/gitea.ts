@@ -15,13 +15,13 @@ export interface Gitea extends Background {
 }
 
 /** Starts a Gitea with one user. It asks no other host. */
-export async function startGitea(host: string, folder: string): Promise<Gitea> {
+export async function startGitea(host: string, dir: string): Promise<Gitea> {
 	const port = await freePort(host);
 	const url = `http://${host}:${port}`;
-	mkdirSync(folder, { recursive: true });
+	mkdirSync(dir, { recursive: true });
 	const settings = {
 		server: { HTTP_ADDR: host, HTTP_PORT: port, ROOT_URL: url, DISABLE_SSH: true, OFFLINE_MODE: true },
-		database: { DB_TYPE: "sqlite3", PATH: join(folder, "gitea.db") },
+		database: { DB_TYPE: "sqlite3", PATH: join(dir, "gitea.db") },
 		security: { INSTALL_LOCK: true },
 		oauth2: { JWT_SIGNING_ALGORITHM: "ES256" },
 		"cron.update_checker": { ENABLED: false },
@@ -34,8 +34,8 @@ export async function startGitea(host: string, folder: string): Promise<Gitea> {
 				.map(([key, value]) => `${key} = ${value}\n`)
 				.join("")}`,
 	);
-	writeFileSync(join(folder, "app.ini"), `I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true\n${sections.join("")}`);
-	const words = ["--work-path", folder, "--config", join(folder, "app.ini")];
+	writeFileSync(join(dir, "app.ini"), `I_AM_BEING_UNSAFE_RUNNING_AS_ROOT = true\n${sections.join("")}`);
+	const words = ["--work-path", dir, "--config", join(dir, "app.ini")];
 	const running = background(programPath("gitea"), [...words, "web"]);
 	try {
 		await whileRunning([running], "Gitea", async () => (await fetch(`${url}/api/healthz`)).ok);
@@ -54,9 +54,9 @@ export async function startGitea(host: string, folder: string): Promise<Gitea> {
 		async create(path, body) {
 			const authorization = `Basic ${btoa(`${giteaUser.name}:${giteaUser.password}`)}`;
 			const headers = { authorization, "content-type": "application/json" };
-			const answer = await fetch(`${url}/api/v1/${path}`, { method: "POST", headers, body: JSON.stringify(body) });
-			if (!answer.ok) throw new Error(`${path}: ${await answer.text()}`);
-			return (await answer.json()) as Record<string, string>;
+			const response = await fetch(`${url}/api/v1/${path}`, { method: "POST", headers, body: JSON.stringify(body) });
+			if (!response.ok) throw new Error(`${path}: ${await response.text()}`);
+			return (await response.json()) as Record<string, string>;
 		},
 	};
 }

@@ -15,7 +15,7 @@ export interface NameServerOptions {
 	readonly host: string;
 	readonly port: number;
 	/** An existing folder. */
-	readonly folder: string;
+	readonly dir: string;
 	/** The lines of each zone. They must give `ns` a loopback address. */
 	readonly zones: Readonly<Record<string, readonly string[]>>;
 }
@@ -32,37 +32,37 @@ export function startKnot(
 	options: NameServerOptions,
 	peer?: { readonly host: string; readonly role: "notify" | "master" },
 ): Promise<TestNameServer> {
-	const folder = writeZones(options);
+	const dir = writeZones(options);
 	const lines = [
-		`server:\n  listen: ${options.host}@${options.port}\n  rundir: ${folder}\n  udp-workers: 1\n  tcp-workers: 2`,
-		`database:\n  storage: ${folder}\nkey:`,
+		`server:\n  listen: ${options.host}@${options.port}\n  rundir: ${dir}\n  udp-workers: 1\n  tcp-workers: 2`,
+		`database:\n  storage: ${dir}\nkey:`,
 		...keys.map(([id, algorithm]) => `  - id: ${id}\n    algorithm: ${algorithm}\n    secret: ${zoneSecret}`),
 		...(peer ? [`remote:\n  - id: peer\n    address: ${peer.host}\n    key: reader`] : []),
 		`acl:\n  - id: write\n    key: [${tsigAlgorithms.join(", ")}]\n    action: update`,
 		"  - id: read\n    key: reader\n    action: [transfer, notify]\nzone:",
 		...Object.keys(options.zones).map(
 			(name, at) =>
-				`  - domain: ${name}\n    storage: ${folder}\n    acl: [write, read]${peer && at === 0 ? `\n    ${peer.role}: peer` : ""}`,
+				`  - domain: ${name}\n    storage: ${dir}\n    acl: [write, read]${peer && at === 0 ? `\n    ${peer.role}: peer` : ""}`,
 		),
 	];
-	writeFileSync(join(folder, "knot.conf"), `${lines.join("\n")}\n`);
-	return ready(background(programPath("knotd"), ["-c", join(folder, "knot.conf")]), options);
+	writeFileSync(join(dir, "knot.conf"), `${lines.join("\n")}\n`);
+	return ready(background(programPath("knotd"), ["-c", join(dir, "knot.conf")]), options);
 }
 
 /** Starts BIND without recursion, validation and notifications, so that it asks no other server. It listens only on addresses of interfaces. */
 export function startBind(options: NameServerOptions): Promise<TestNameServer> {
-	const folder = writeZones(options);
+	const dir = writeZones(options);
 	const writers = tsigAlgorithms.map((name) => `key ${name};`).join(" ");
 	const lines = [
-		`options { directory "${folder}"; pid-file none; session-keyfile none; recursion no; dnssec-validation no; notify no;`,
+		`options { directory "${dir}"; pid-file none; session-keyfile none; recursion no; dnssec-validation no; notify no;`,
 		`listen-on port ${options.port} { ${options.host}; }; listen-on-v6 { none; }; }; controls { };`,
 		...keys.map(([id, algorithm]) => `key "${id}" { algorithm ${algorithm}; secret "${zoneSecret}"; };`),
 		...Object.keys(options.zones).map(
 			(name) => `zone "${name}" { type primary; file "${name}.zone"; allow-update { ${writers} }; };`,
 		),
 	];
-	writeFileSync(join(folder, "named.conf"), `${lines.join("\n")}\n`);
-	return ready(background(programPath("named"), ["-g", "-n", "1", "-c", join(folder, "named.conf")]), options);
+	writeFileSync(join(dir, "named.conf"), `${lines.join("\n")}\n`);
+	return ready(background(programPath("named"), ["-g", "-n", "1", "-c", join(dir, "named.conf")]), options);
 }
 
 /** Returns the surroundings of a provider that has only these variables and this resolver. */
@@ -74,12 +74,12 @@ export function providerWorld(
 	return { variables: new ProviderVariables(env), resolver, hostsFile: "/dev/null", clock };
 }
 
-function writeZones({ folder: parent, zones }: NameServerOptions): string {
-	const folder = mkdtempSync(join(parent, "dns-"));
+function writeZones({ dir: parent, zones }: NameServerOptions): string {
+	const dir = mkdtempSync(join(parent, "dns-"));
 	const head = ["$TTL 60", "@ SOA ns admin 1 60 60 6000 1", "@ NS ns"];
 	for (const [name, lines] of Object.entries(zones))
-		writeFileSync(join(folder, `${name}.zone`), `${[...head, ...lines].join("\n")}\n`);
-	return folder;
+		writeFileSync(join(dir, `${name}.zone`), `${[...head, ...lines].join("\n")}\n`);
+	return dir;
 }
 
 async function ready(program: Background, { host, port, zones }: NameServerOptions): Promise<TestNameServer> {

@@ -2,7 +2,7 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { get } from "node:https";
 import { join } from "node:path";
-import { createAuthority, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCertificate } from "../../lib/x509/index.ts";
 import { type Background, background, whileRunning } from "./programs.ts";
 import { programPath } from "./tools.ts";
 
@@ -35,7 +35,7 @@ export interface PebbleOptions {
 	/** The loopback address of both programs. */
 	readonly host: string;
 	/** An existing folder for their files. */
-	readonly folder: string;
+	readonly dir: string;
 	/** The port at which hosts are validated. */
 	readonly httpPort: number;
 	readonly lifetimeSeconds?: number;
@@ -47,20 +47,20 @@ export interface PebbleOptions {
 
 export async function startPebble({
 	host,
-	folder,
+	dir,
 	httpPort,
 	lifetimeSeconds = 90 * 86_400,
 	newest,
 	nameServer,
 }: PebbleOptions): Promise<Pebble> {
 	const file = (name: string, content: string, mode = 0o644) => {
-		writeFileSync(join(folder, name), content, { mode });
-		return join(folder, name);
+		writeFileSync(join(dir, name), content, { mode });
+		return join(dir, name);
 	};
 	const validity = { days: 2, nowMs: Date.now() };
-	const authority = createAuthority({ commonName: "Authority of Pebble's listener" }, validity);
+	const ca = createCa({ commonName: "Authority of Pebble's listener" }, validity);
 	const { publicKey, privateKey } = createKeyPair();
-	const certificate = signCertificate(authority, {
+	const certificate = signCertificate(ca, {
 		publicKey,
 		subject: { commonName: "pebble", ipAddresses: [host], dnsNames: [pebbleName] },
 		...validity,
@@ -101,7 +101,7 @@ export async function startPebble({
 	const root = await whileRunning(programs, "Pebble's root", async () => {
 		await manage("clear-a", { host: "unknown.invalid." });
 		const [response] = await once(
-			get(`https://${pebble.managementListenAddress}/roots/0`, { ca: authority.certificate, agent: false }),
+			get(`https://${pebble.managementListenAddress}/roots/0`, { ca: ca.certificate, agent: false }),
 			"response",
 		);
 		return Buffer.concat(await response.toArray()).toString();
@@ -110,7 +110,7 @@ export async function startPebble({
 		throw error;
 	});
 	const directory = `https://${pebble.listenAddress}/dir`;
-	const caFile = file("pebble-ca.pem", authority.certificate);
+	const caFile = file("pebble-ca.pem", ca.certificate);
 	const script = [
 		"#!/bin/sh",
 		'if [ "$1" = present ]; then action=set; else action=clear; fi',

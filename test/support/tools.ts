@@ -3,7 +3,7 @@ import { homedir } from "node:os";
 import { delimiter, join } from "node:path";
 
 /** The folder in which `npm run tools` keeps what it builds. */
-export const toolsFolder = process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools");
+export const toolsDir = process.env["DISCO_TOOLS"] ?? join(homedir(), ".cache/disco-tools");
 
 /** The engine of the tests: `newest`, `29` or `old` (CONTRIBUTING.md). */
 export const dockerVersion = process.env["DISCO_DOCKER"] ?? "newest";
@@ -14,8 +14,8 @@ export const dockerVersion = process.env["DISCO_DOCKER"] ?? "newest";
  */
 export const toolsPath = [
 	...new Set([
-		...(dockerVersion === "old" ? [] : [join(toolsFolder, "compose-newest")]),
-		join(toolsFolder, "bin"),
+		...(dockerVersion === "old" ? [] : [join(toolsDir, "compose-newest")]),
+		join(toolsDir, "bin"),
 		...(process.env["PATH"] ?? "").split(delimiter),
 		"/usr/sbin",
 		"/sbin",
@@ -27,7 +27,7 @@ export const toolsPath = [
 export function findProgram(name: string): string | undefined {
 	return toolsPath
 		.split(delimiter)
-		.map((folder) => join(folder, name))
+		.map((dir) => join(dir, name))
 		.find((path) => existsSync(path));
 }
 

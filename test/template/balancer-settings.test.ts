@@ -6,11 +6,11 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { newHost, newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { type Background, background, eventually, succeed } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 // Tests that no HAProxy or nginx file in examples/ harms the applications behind it, with the real programs.
 
-const { path, file, content } = useFolder();
+const { path, file, content } = useDir();
 const network = newNetwork();
 const agentHost = `${network}.1`;
 const upstreams = [`${network}.2`, `${network}.3`];
@@ -85,13 +85,11 @@ async function rendered(example: string, host: string): Promise<string> {
  */
 async function startBalancer(example: string, text: string, host: string): Promise<Background> {
 	const isNginx = example.startsWith("nginx");
-	const folders = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map(
-		(name) => `${name}_temp_path ${path(name)};`,
-	);
+	const dirs = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((name) => `${name}_temp_path ${path(name)};`);
 	file(
 		"running",
 		isNginx
-			? text.replace("\nhttp {", `\nhttp { ${folders.join(" ")}`).replace(/(server [\d.:]+);/g, "$1 max_fails=0;")
+			? text.replace("\nhttp {", `\nhttp { ${dirs.join(" ")}`).replace(/(server [\d.:]+);/g, "$1 max_fails=0;")
 			: text,
 	);
 	const balancer = isNginx

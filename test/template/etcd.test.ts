@@ -4,17 +4,17 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, whileRunning } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /** Tests templates with keys from a real etcd instead of an agent (`-source etcd=...`). */
-const { path, file, content, shows, run, daemon } = useFolder();
+const { path, file, content, shows, run, daemon } = useDir();
 const host = newHost();
 const source = `etcd=${host}:2379`;
 
 const base64 = (text: string) => Buffer.from(text).toString("base64");
 async function etcd(method: string, body: object): Promise<void> {
-	const answer = await fetch(`http://${host}:2379/v3/${method}`, { method: "POST", body: JSON.stringify(body) });
-	expect(answer.status, await answer.text()).toBe(200);
+	const response = await fetch(`http://${host}:2379/v3/${method}`, { method: "POST", body: JSON.stringify(body) });
+	expect(response.status, await response.text()).toBe(200);
 }
 const put = (key: string, value: string) => etcd("kv/put", { key: base64(key), value: base64(value) });
 const remove = (key: string) => etcd("kv/deleterange", { key: base64(key) });
@@ -22,11 +22,11 @@ const removeAll = () => etcd("kv/deleterange", { key: base64("\0"), range_end: b
 
 describe("keys of etcd", () => {
 	let server: Background;
-	const start = async (folder: string) => {
+	const start = async (dir: string) => {
 		const url = `http://${host}:2379`;
 		const peer = `http://${host}:2380`;
 		server = background("etcd", [
-			...["--data-dir", folder, "--listen-client-urls", url, "--advertise-client-urls", url],
+			...["--data-dir", dir, "--listen-client-urls", url, "--advertise-client-urls", url],
 			...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", `default=${peer}`],
 			"--logger=zap",
 		]);
@@ -100,11 +100,11 @@ describe("keys of etcd", () => {
 		await shows("out", "1");
 		await server.stop("SIGKILL");
 		await start(data);
-		const answer = await fetch(`http://${host}:2379/v3/kv/put`, {
+		const response = await fetch(`http://${host}:2379/v3/kv/put`, {
 			method: "POST",
 			body: JSON.stringify({ key: base64("/x"), value: base64("2") }),
 		});
-		const { header } = (await answer.json()) as { readonly header: { readonly revision: string } };
+		const { header } = (await response.json()) as { readonly header: { readonly revision: string } };
 		await etcd("kv/compaction", { revision: header.revision });
 		await shows("out", "2");
 		await put("/x", "3");

@@ -3,10 +3,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /** Tests `-exec` with commands that end and with programs that keep running. */
-const { path, file, content, run, shows, daemon } = useFolder();
+const { path, file, content, run, shows, daemon } = useDir();
 let agent: DevAgent;
 beforeAll(async () => {
 	agent = await startDevAgent(discoWords, newHost());

@@ -3,10 +3,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /** Tests that a failure in one template is reported, and that all others are still updated. */
-const { path, file, content, daemon } = useFolder();
+const { path, file, content, daemon } = useDir();
 
 let agent: DevAgent;
 beforeAll(async () => {

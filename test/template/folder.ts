@@ -7,17 +7,17 @@ import { type Background, background, eventually, outcome } from "../support/pro
 const program = "dist/disco-template.js";
 
 /** Gives each test a folder and functions that start programs. Both end with the test. */
-export function useFolder() {
-	let folder = "";
+export function useDir() {
+	let dir = "";
 	const running: Background[] = [];
 	beforeEach(() => {
-		folder = mkdtempSync(join(tmpdir(), "disco-template-e2e-"));
+		dir = mkdtempSync(join(tmpdir(), "disco-template-e2e-"));
 	});
 	afterEach(async () => {
 		await Promise.all(running.splice(0).map((one) => one.stop("SIGKILL")));
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
-	const path = (name: string) => join(folder, name);
+	const path = (name: string) => join(dir, name);
 	const content = (name: string) => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : undefined);
 	return {
 		path,

@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 const network = newNetwork();
 
 /** Tests several files that are written together: groups, and templates with many files. */
 const host = `${network}.3`;
-const { path, file, content, shows, run, daemon } = useFolder();
+const { path, file, content, shows, run, daemon } = useDir();
 const rounds = process.env["DISCO_EXPLORE"] === undefined ? 150 : 10_000;
 
 describe("several files as one", () => {

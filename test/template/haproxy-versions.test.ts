@@ -5,7 +5,7 @@ import { newNetwork } from "../support/addresses.ts";
 import { type Balancer, createBalancer, haproxyPrograms, startUpstreams, type Upstreams } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually, succeed } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /** Tests the `haproxy` block with the oldest and the newest HAProxy, and with DISCO_LONG with every version. If one version refuses a command, the rest must still work. */
 const network = newNetwork();
@@ -13,7 +13,7 @@ const host = `${network}.2`;
 const upstreamHost = `${network}.4`;
 const bind = `${network}.3:8080`;
 const http = `${network}.3:9480`;
-const { path, file, daemon } = useFolder();
+const { path, file, daemon } = useDir();
 const versions = await Promise.all(
 	haproxyPrograms().map(async (program) => ({
 		program,

@@ -6,7 +6,7 @@ import { type Balancer, createBalancer, startUpstreams, type Upstreams } from ".
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { startLoad } from "../support/load.ts";
 import { eventually } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /**
  * Tests the `haproxy` block with the real HAProxy and the real Consul: there must be no reload and no failed request, and kills
@@ -19,7 +19,7 @@ const http = `${network}.3:9480`;
 /** Selects another version of HAProxy than the installed one. */
 const program = process.env["DISCO_HAPROXY"] ?? "haproxy";
 const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
-const { path, file, daemon, run } = useFolder();
+const { path, file, daemon, run } = useDir();
 
 /** Creates instances of `api`, one for each port, on their own node. */
 function catalogOf(client: Client, ports: readonly number[]) {
@@ -116,7 +116,7 @@ describe("haproxy block", { timeout: isExploring ? 900_000 : 120_000 }, () => {
 			expect(balancer.serversInFile()).toEqual(await balancer.servers());
 			return true;
 		});
-	// This must run before the cleanup of `useFolder`, which removes the folder that HAProxy's master uses.
+	// This must run before the cleanup of `useDir`, which removes the folder that HAProxy's master uses.
 	afterEach(() => Promise.all(open.splice(0).map((balancer) => balancer.kill())));
 
 	test.each([

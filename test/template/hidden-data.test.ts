@@ -4,11 +4,11 @@ import { type Client, createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /** Tests the tools with an agent that denies by default: they use the profile, and never treat hidden data as empty. */
 const management = "0b1c7f0e-5d0a-4c55-8f0c-3e1f7a9d2b64";
-const { path, file, content, shows, daemon } = useFolder();
+const { path, file, content, shows, daemon } = useDir();
 let agent: DevAgent;
 let admin: Client;
 

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
-const { path, file, content, run } = useFolder();
+const { path, file, content, run } = useDir();
 const render = (source: string) => run("-once", "-template", `${path(source)}:${path("out")}`);
 
 it("renders a large Go template", async () => {

@@ -1,12 +1,12 @@
 import { spawn } from "node:child_process";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 // Tests examples/layer4 with real connections: a client, a router that balances, and servers, each in a network namespace that
 // cannot be reached from outside. The agent and disco-template run on the router.
 
-const { path, file, content } = useFolder();
+const { path, file, content } = useDir();
 const vip = "192.0.2.10:80";
 const peer = [process.execPath, "test/template/layer4-peer.mjs"];
 const api = "http://127.0.0.1:8500/v1";
@@ -149,7 +149,7 @@ describe("examples/layer4", () => {
 				await register(own);
 				await deregister(own);
 			}
-			expect(Object.keys(await under).filter((answer) => !instances.includes(answer))).toEqual([]);
+			expect(Object.keys(await under).filter((response) => !instances.includes(response))).toEqual([]);
 			await kept.says("and still");
 			for (const instance of others) await deregister(instance);
 			await reached(["ECONNREFUSED"]);

@@ -4,10 +4,10 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { outcome } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /** Tests that unusual destinations and first mistakes damage no file, and get a message with their cause. */
-const { path, file, content } = useFolder();
+const { path, file, content } = useDir();
 let agent: DevAgent;
 beforeAll(async () => {
 	agent = await startDevAgent(discoWords, newHost());

@@ -3,11 +3,11 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 /** Tests how files are checked, replaced, verified and rolled back, and what remains after a kill. */
 const host = newHost();
-const { path, file, content, shows, run, daemon } = useFolder();
+const { path, file, content, shows, run, daemon } = useDir();
 
 describe("check, swap, verify, roll back", () => {
 	let agent: DevAgent;

@@ -3,13 +3,13 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { useFolder } from "./folder.ts";
+import { useDir } from "./folder.ts";
 
 const network = newNetwork();
 
 /** Tests how disco-template shows what it is waiting for (status, -http, -once -timeout) and what it would change (plan). */
 const host = `${network}.2`;
-const { path, file, content, shows, run, daemon } = useFolder();
+const { path, file, content, shows, run, daemon } = useDir();
 const http = `${network}.12:9480`;
 
 describe("what disco-template is waiting for", () => {

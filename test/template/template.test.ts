@@ -13,17 +13,17 @@ const network = newNetwork();
 const program = "dist/disco-template.js";
 if (!existsSync(program)) throw new Error(`${program} is missing: npm run build makes it`);
 
-let folder: string;
+let dir: string;
 const running: Background[] = [];
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "disco-template-e2e-"));
+	dir = mkdtempSync(join(tmpdir(), "disco-template-e2e-"));
 });
 afterEach(async () => {
 	await Promise.all(running.splice(0).map((one) => one.stop("SIGKILL")));
-	rmSync(folder, { recursive: true, force: true });
+	rmSync(dir, { recursive: true, force: true });
 });
 
-const path = (name: string) => join(folder, name);
+const path = (name: string) => join(dir, name);
 const file = (name: string, text: string) => writeFileSync(path(name), text);
 const content = (name: string) => (existsSync(path(name)) ? readFileSync(path(name), "utf8") : undefined);
 const shows = (name: string, text: string) => eventually(`${name}: ${text}`, () => content(name) === text);
@@ -274,7 +274,7 @@ describe("errors are one line with the problem and its place", () => {
 		const result = await once("-template", `${path("t.ctmpl")}:${path("plain/out")}`);
 		expect(result).toMatchObject({ exitCode: 14 });
 		expect(result.stderr).toContain(`cannot write ${path("plain/out")}: a part of the path is a file`);
-		expect(readdirSync(folder).sort()).toEqual(["plain", "t.ctmpl"]);
+		expect(readdirSync(dir).sort()).toEqual(["plain", "t.ctmpl"]);
 		expect(content("plain")).toBe("old");
 	});
 

@@ -49,20 +49,20 @@ export interface UiBrowser {
 /** Starts a browser and a proxy for the agent at `host:8500`. */
 export async function openBrowser(host: string): Promise<UiBrowser> {
 	const problems: string[] = [];
-	const proxy = createServer((incoming, answer) => {
-		if (incoming.url === "/empty") return void answer.setHeader("Content-Type", "text/html").end();
+	const proxy = createServer((incoming, response) => {
+		if (incoming.url === "/empty") return void response.setHeader("Content-Type", "text/html").end();
 		const path = incoming.url?.startsWith(`${prefix}/`) ? incoming.url.slice(prefix.length) : undefined;
 		if (path === undefined) problems.push(`${incoming.url} is outside of the prefix`);
 		const { method } = incoming;
 		const { [fromHeader]: from = "127.0.0.1", ...headers } = incoming.headers;
 		const target = { host, port: 8500, path: path ?? "/outside", localAddress: String(from) };
 		const sent = request({ ...target, method, headers }, (received) => {
-			answer.writeHead(received.statusCode ?? 502, received.headers);
+			response.writeHead(received.statusCode ?? 502, received.headers);
 			// If the agent ends in the middle of an answer, so does the browser's connection.
-			pipeline(received, answer, () => {});
+			pipeline(received, response, () => {});
 		});
-		sent.on("error", () => answer.destroy());
-		answer.on("close", () => sent.destroy());
+		sent.on("error", () => response.destroy());
+		response.on("close", () => sent.destroy());
 		incoming.pipe(sent);
 	});
 	await new Promise<void>((resolve) => proxy.listen(0, host, resolve));
@@ -161,8 +161,8 @@ export async function expectAccessibleIfLong(page: Page): Promise<void> {
 
 /** With DISCO_SCREENSHOTS=FOLDER, saves a picture of the page there. */
 export async function savePicture(page: Page, name: string): Promise<void> {
-	const folder = process.env["DISCO_SCREENSHOTS"];
-	if (folder === undefined) return;
-	mkdirSync(folder, { recursive: true });
-	await page.screenshot({ path: join(folder, `${name.replaceAll(/[^\w]+/g, "-")}.png`), fullPage: true });
+	const dir = process.env["DISCO_SCREENSHOTS"];
+	if (dir === undefined) return;
+	mkdirSync(dir, { recursive: true });
+	await page.screenshot({ path: join(dir, `${name.replaceAll(/[^\w]+/g, "-")}.png`), fullPage: true });
 }

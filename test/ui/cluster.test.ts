@@ -1,7 +1,7 @@
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { temporaryFolder } from "../agent/support.ts";
+import { temporaryDir } from "../agent/support.ts";
 import { ClusterAgent } from "../cluster/cluster.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { eventually } from "../support/programs.ts";
@@ -10,7 +10,7 @@ import { expectTitle, inEachView, openBrowser, type UiBrowser } from "./browser.
 const network = newNetwork();
 
 const hosts = [`${network}.125`, `${network}.126`, `${network}.127`];
-const folder = temporaryFolder();
+const dir = temporaryDir();
 const servers = hosts.map((host, at) => {
 	const name = `server-${at + 1}`;
 	const options =
@@ -18,7 +18,7 @@ const servers = hosts.map((host, at) => {
 	const joined = hosts.map((each) => `-retry-join=${each}`);
 	// The first server leads immediately. With -bootstrap-expect, the first election would wait for Raft's default time-out.
 	const role = at === 0 ? ["-server", "-bootstrap"] : ["-server"];
-	const args = [...role, `-data-dir=${join(folder, name)}`, "-ui", "-retry-interval=500ms"];
+	const args = [...role, `-data-dir=${join(dir, name)}`, "-ui", "-retry-interval=500ms"];
 	return new ClusterAgent(name, host, [...args, ...joined, "-hcl", options]);
 });
 
@@ -55,7 +55,7 @@ describe("the page of a cluster in Chromium", () => {
 		await ui?.close();
 		for (const each of servers) each.client.close();
 		await Promise.all(servers.map((each) => each.end("SIGKILL")));
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	});
 
 	inEachView(

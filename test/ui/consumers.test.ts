@@ -13,28 +13,22 @@ const host = newHost();
 
 let agent: DevAgent;
 let ui: UiBrowser;
-let folder = "";
+let dir = "";
 const templates: { stop(): Promise<unknown> }[] = [];
 const script = new AbortController();
 
 /** Starts a disco-template that reads the key and the service. */
 function startTemplate(name: string): void {
-	const source = join(folder, `${name}.ctmpl`);
+	const source = join(dir, `${name}.ctmpl`);
 	writeFileSync(source, '{{ key "app/web.json" }}{{ range service "web" }}{{ .Address }}{{ end }}');
-	const line = [
-		"dist/disco-template.js",
-		"-consul-addr",
-		agent.address,
-		"-template",
-		`${source}:${folder}/${name}.cfg`,
-	];
+	const line = ["dist/disco-template.js", "-consul-addr", agent.address, "-template", `${source}:${dir}/${name}.cfg`];
 	templates.push(background(process.execPath, line));
 }
 
 describe("programs that depend on something, in Chromium", () => {
 	beforeAll(async () => {
 		agent = await startDevAgent(discoWords, host);
-		folder = mkdtempSync(join(tmpdir(), "disco-consumers-"));
+		dir = mkdtempSync(join(tmpdir(), "disco-consumers-"));
 		await agent.client.catalog.register({
 			Node: "node-1",
 			Address: "10.0.0.7",
@@ -59,7 +53,7 @@ describe("programs that depend on something, in Chromium", () => {
 		await Promise.all(templates.map((template) => template.stop()));
 		await ui?.close();
 		await agent?.stop();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	inEachView(
@@ -100,8 +94,8 @@ describe("programs that depend on something, in Chromium", () => {
 			"Permission denied",
 		],
 		["the tools are secret", "dc1/tools", "tools", { status: 403, body: "Permission denied" }, "Permission denied"],
-	])("says that %s", async (_, path, endpoint, answer, text) => {
-		await ui.page.route(new RegExp(`/v1/disco/${endpoint}`), (route) => route.fulfill(answer));
+	])("says that %s", async (_, path, endpoint, response, text) => {
+		await ui.page.route(new RegExp(`/v1/disco/${endpoint}`), (route) => route.fulfill(response));
 		const page = await ui.open(path);
 		await page.getByText(text).first().waitFor();
 		await expectAccessibleIfLong(page);
@@ -198,6 +192,6 @@ describe("programs that depend on something, in Chromium", () => {
 	it("names the templates that read a key", async () => {
 		const readers = await agent.client.consumers.of({ key: "app/web.json" });
 		const files = readers.flatMap(({ Files: found }) => found.map(({ Destination: destination }) => destination));
-		expect(files.sort()).toEqual([`${folder}/haproxy.cfg`, `${folder}/nginx.cfg`]);
+		expect(files.sort()).toEqual([`${dir}/haproxy.cfg`, `${dir}/nginx.cfg`]);
 	});
 });

@@ -287,6 +287,6 @@ async function put(folder: string, count: number, nameOf: (number: number) => st
 		value: Buffer.from(`value ${number}`).toString("base64"),
 	}));
 	const url = `http://${host}:8500/v1/disco/kv-import/`;
-	const answer = await fetch(url, { method: "PUT", body: JSON.stringify(keys) });
-	expect(answer.status, await answer.text()).toBe(200);
+	const response = await fetch(url, { method: "PUT", body: JSON.stringify(keys) });
+	expect(response.status, await response.text()).toBe(200);
 }

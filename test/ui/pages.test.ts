@@ -30,8 +30,8 @@ async function registerMany(count: number): Promise<void> {
 		const services = names.slice(at, at + perRequest).map((name) => ({
 			Service: { Verb: "set", Node: "node-db-1", Service: { ID: name, Service: name } },
 		}));
-		const answer = await fetch(`http://${host}:8500/v1/txn`, { method: "PUT", body: JSON.stringify(services) });
-		expect(answer.status).toBe(200);
+		const response = await fetch(`http://${host}:8500/v1/txn`, { method: "PUT", body: JSON.stringify(services) });
+		expect(response.status).toBe(200);
 	}
 }
 

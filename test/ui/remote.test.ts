@@ -24,7 +24,7 @@ const host = `${network}.115`;
 const otherHost = `${network}.116`;
 const dyingHost = `${network}.117`;
 
-let folder: string;
+let dir: string;
 let agent: DevAgent;
 let other: Background;
 let dying: Background;
@@ -33,7 +33,7 @@ let ui: UiBrowser;
 /** Starts a client agent, and registers services at it. */
 async function startClient(node: string, address: string, services: readonly object[]): Promise<Background> {
 	const [program, ...words] = discoWords;
-	const options = ["-node", node, "-bind", address, "-client", address, "-data-dir", join(folder, node)];
+	const options = ["-node", node, "-bind", address, "-client", address, "-data-dir", join(dir, node)];
 	const client = background(program, [...words, "agent", ...options, "-retry-join", host, "-log-level=warn"]);
 	for (const service of services)
 		await eventually(`a service at ${node}`, async () => {
@@ -60,7 +60,7 @@ const button = (page: Page, name: string | RegExp) => page.getByRole("button", {
 
 describe("actions for other nodes in Chromium", () => {
 	beforeAll(async () => {
-		folder = mkdtempSync(join(tmpdir(), "disco-ui-"));
+		dir = mkdtempSync(join(tmpdir(), "disco-ui-"));
 		agent = await startDevAgent(discoWords, host, ["-node", "server-1"]);
 		await agent.client.agent.registerService({ ID: "web-1", Name: "web", Port: 8080 });
 		const services = ["web-2", "web-3"].map((id) => ({ ID: id, Name: "web", Port: 8080 }));
@@ -79,7 +79,7 @@ describe("actions for other nodes in Chromium", () => {
 		await ui?.close();
 		await Promise.all([other?.stop("SIGKILL"), dying?.stop("SIGKILL")]);
 		await agent?.stop();
-		rmSync(folder, { recursive: true, force: true });
+		rmSync(dir, { recursive: true, force: true });
 	});
 
 	inEachView(

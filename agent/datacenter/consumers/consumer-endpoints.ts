@@ -4,7 +4,7 @@ import { withoutPause } from "../../../lib/async/steps.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Answer, ConsumerEndpoints, ReadOptions, Server } from "../../endpoints/index.ts";
+import type { ConsumerEndpoints, ReadOptions, Result, Server } from "../../endpoints/index.ts";
 import {
 	type ChangeRecord,
 	foldCase,
@@ -38,7 +38,7 @@ interface Reported {
 	readonly atMs: number;
 }
 
-interface ConsumerParts {
+interface ConsumerDependencies {
 	readonly clock: Clock;
 	readonly commits: CommitTimes;
 	readonly datacenter: string;
@@ -46,8 +46,8 @@ interface ConsumerParts {
 	readonly ownNode: () => string;
 }
 
-export function consumerEndpoints(server: Server, parts: ConsumerParts): ConsumerEndpoints {
-	const { clock, commits, datacenter, ownNode } = parts;
+export function consumerEndpoints(server: Server, deps: ConsumerDependencies): ConsumerEndpoints {
+	const { clock, commits, datacenter, ownNode } = deps;
 	const reports = new Map<string, Reported>();
 	const relay = new RequestRelay(clock);
 
@@ -75,7 +75,7 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 		}
 	}
 
-	async function answer<Value>(options: ReadOptions, read: () => Value | Promise<Value>): Promise<Answer<Value>> {
+	async function result<Value>(options: ReadOptions, read: () => Value | Promise<Value>): Promise<Result<Value>> {
 		await server.admit(options);
 		return { value: await read(), index: 1, knownLeader: true, lastContactMs: 0 };
 	}
@@ -93,16 +93,16 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 			const report = await inSlices(decodeReport(encoded), nodeClock);
 			// Other reports may have been stored meanwhile.
 			requireRoom(node, encoded);
-			const former = reports.get(node);
-			const keptSize = report.Clients === undefined ? (former?.fullSize ?? 0) : 0;
-			const differenceMs = clockDifference(former?.byMs, report.SentMs, clock.nowMs());
+			const previous = reports.get(node);
+			const keptSize = report.Clients === undefined ? (previous?.fullSize ?? 0) : 0;
+			const differenceMs = clockDifference(previous?.byMs, report.SentMs, clock.nowMs());
 			// This server's own agent has the same clock, unless most servers agree that it is wrong.
 			const byMs = node === ownNode() && Math.abs(differenceMs) <= ownDifferenceMsMax ? 0 : differenceMs;
 			const inOwnTime = (tool: Tool) =>
 				tool.Changes === undefined ? tool : { ...tool, Changes: shifted(tool.Changes, byMs) };
 			reports.set(node, {
 				report: {
-					Clients: report.Clients ?? former?.report.Clients ?? [],
+					Clients: report.Clients ?? previous?.report.Clients ?? [],
 					Tools: report.Tools.map(inOwnTime),
 					Node: node,
 				},
@@ -114,13 +114,13 @@ export function consumerEndpoints(server: Server, parts: ConsumerParts): Consume
 				atMs: clock.monotonicMs(),
 			});
 		},
-		list: (subject, options) => answer(options, () => consumersOf(subject, current(), server.store)),
-		tools: (options) => answer(options, () => current().flatMap(toolsOf).sort(byName)),
-		requests: (question, options) => answer(options, () => relay.read(question, balancerNodes())),
-		traffic: (question, options) => answer(options, () => relay.traffic(question, balancerNodes())),
-		balancerTurn: (node, turn, options) => answer(options, () => relay.turn(node, turn, options)),
+		list: (subject, options) => result(options, () => consumersOf(subject, current(), server.store)),
+		tools: (options) => result(options, () => current().flatMap(toolsOf).sort(byName)),
+		requests: (question, options) => result(options, () => relay.read(question, balancerNodes())),
+		traffic: (question, options) => result(options, () => relay.traffic(question, balancerNodes())),
+		balancerTurn: (node, turn, options) => result(options, () => relay.turn(node, turn, options)),
 		traces: ({ service, sinceMs, untilMs = Number.POSITIVE_INFINITY, limit }, options) =>
-			answer(options, () => {
+			result(options, () => {
 				const question = {
 					kinds: ["service", "check"],
 					limit,

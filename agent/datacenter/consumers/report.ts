@@ -274,12 +274,12 @@ const messageMsMax = 1_000;
 
 /**
  * Returns the difference between our clock and that of a sender. It contains the time that a message takes, so the message that took the shortest time is
- * the best one. `formerMs` is the last result.
+ * the best one. `previousMs` is the last result.
  */
-export function clockDifference(formerMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
+export function clockDifference(previousMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
 	if (sentMs === undefined) return 0;
 	const newMs = nowMs - sentMs;
-	return formerMs === undefined || newMs - formerMs > messageMsMax ? newMs : Math.min(newMs, formerMs + driftMs);
+	return previousMs === undefined || newMs - previousMs > messageMsMax ? newMs : Math.min(newMs, previousMs + driftMs);
 }
 
 /** Moves the times of changes by the difference between two clocks. */

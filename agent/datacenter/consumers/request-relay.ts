@@ -115,7 +115,7 @@ export class RequestRelay {
 
 		const known = answers.filter(({ log }) => log.Traffic !== undefined);
 		// A node can have two balancers, and each of them may have open requests.
-		const failed = [...asked].flatMap(([id, { node }]) => (known.some((answer) => answer.id === id) ? [] : node));
+		const failed = [...asked].flatMap(([id, { node }]) => (known.some((result) => result.id === id) ? [] : node));
 		const missing = expected.filter((name) => !known.some(({ node }) => node === name));
 		return {
 			Balancers: known.map(({ node, log }) => ({ Node: node, Routes: log.Traffic ?? [] })),

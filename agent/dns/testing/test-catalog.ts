@@ -1,12 +1,12 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import {
-	type Answer,
 	type CheckRecord,
 	type GuardedEndpoints,
 	type InstanceRecord,
 	type NodeRecord,
 	openToAll,
 	type ReadOptions,
+	type Result,
 	type ServiceContent,
 	type ServiceRecord,
 } from "../../endpoints/index.ts";
@@ -38,7 +38,7 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 	const asked: ReadOptions[] = [];
 	let failure: Error | undefined;
 
-	const answerNow = <Value>(options: ReadOptions, make: () => Value): Answer<Value> => {
+	const answerNow = <Value>(options: ReadOptions, make: () => Value): Result<Value> => {
 		asked.push(options);
 		if (failure !== undefined) throw failure;
 		if (options.datacenter !== "") throw new DiscoError("DATACENTER_UNKNOWN", "no path to the datacenter");

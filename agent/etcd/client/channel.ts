@@ -7,7 +7,7 @@ import type { Endpoint, TlsFiles } from "./options.ts";
 const { credentials, Metadata } = grpc;
 
 /** Maximum size of an answer: the log is read in parts of up to 8 batches of 1 MiB. */
-const answerBytesMax = 16 * 1024 * 1024;
+const replyBytesMax = 16 * 1024 * 1024;
 
 export function endpointName({ host, port }: Endpoint): string {
 	return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
@@ -45,7 +45,7 @@ export class Channel {
 	constructor(endpoint: Endpoint, tls: TlsFiles | undefined) {
 		this.name = endpointName(endpoint);
 		this.#client = new grpc.Client(this.name, credentialsOf(endpoint, tls), {
-			"grpc.max_receive_message_length": answerBytesMax,
+			"grpc.max_receive_message_length": replyBytesMax,
 			"grpc.enable_channelz": 0,
 			"grpc.enable_http_proxy": 0,
 			"grpc.enable_retries": 0,
@@ -69,8 +69,8 @@ export class Channel {
 				request,
 				metadataOf(token),
 				{ deadline: deadlineMs },
-				(error, answer) => {
-					if (error === null && answer !== undefined) resolve(answer);
+				(error, reply) => {
+					if (error === null && reply !== undefined) resolve(reply);
 					else reject(error ?? new Error("etcd sent an empty answer"));
 				},
 			);

@@ -66,7 +66,7 @@ export class MemoryEtcd {
 				if (isClosed) throw etcdError("ETCD_UNREACHABLE", "the client is closed");
 				const { requestMs, answerMs } = journey();
 				const timer = clock.after(timeoutMs, () => reject(etcdError("ETCD_UNREACHABLE", "deadline exceeded")));
-				const answer = (settle: () => void) => {
+				const reply = (settle: () => void) => {
 					if (!Number.isFinite(answerMs)) return;
 					clock.after(answerMs, () => {
 						timer.cancel();
@@ -78,9 +78,9 @@ export class MemoryEtcd {
 					if (this.#isDown) return;
 					try {
 						const value = act();
-						answer(() => resolve(value));
+						reply(() => resolve(value));
 					} catch (error) {
-						answer(() => reject(error));
+						reply(() => reject(error));
 					}
 				});
 			});

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
-import { InternalQueries, type InternalQueryParts } from "./internal-queries.ts";
+import { InternalQueries, type InternalQueryDependencies } from "./internal-queries.ts";
 import type { QueryOptions } from "./query.ts";
 
 const timeoutMs = 3_000;
@@ -21,7 +21,7 @@ it("asks members again that have not answered after half of the query's time", a
 		queryTimeoutMs: () => timeoutMs,
 		clock,
 		logger: { warn: (text: string) => void warnings.push(text) },
-	} as unknown as InternalQueryParts);
+	} as unknown as InternalQueryDependencies);
 	const report = queries.keys("list-keys", undefined, {});
 	await clock.advanceAsync(timeoutMs / 2);
 	expect(asked.map(({ nodes }) => nodes)).toEqual([undefined, ["n2", "n3"]]);

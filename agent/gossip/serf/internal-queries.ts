@@ -15,7 +15,7 @@ import {
 	keyReport,
 } from "./key-queries.ts";
 import type { Member, MemberStatus, QueryReceived } from "./member.ts";
-import type { QueryAnswer, QueryOptions, QueryResult } from "./query.ts";
+import type { QueryOptions, QueryReply, QueryResult } from "./query.ts";
 
 const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leaving: 2, left: 3, failed: 4 };
 
@@ -26,7 +26,7 @@ export interface KeyQueryOptions extends QueryOptions {
 	readonly ignores?: (member: string) => boolean;
 }
 
-export interface InternalQueryParts {
+export interface InternalQueryDependencies {
 	readonly name: string;
 	/** Returns the present keys; undefined in a pool without encryption. */
 	readonly keyring: () => Keyring | undefined;
@@ -45,15 +45,15 @@ export interface InternalQueryParts {
 
 /** Serf's own queries: changing and listing keys, and finding out which node owns a name. */
 export class InternalQueries {
-	readonly #parts: InternalQueryParts;
+	readonly #deps: InternalQueryDependencies;
 
-	constructor(parts: InternalQueryParts) {
-		this.#parts = parts;
+	constructor(deps: InternalQueryDependencies) {
+		this.#deps = deps;
 	}
 
 	/** Answers an internal query. Never fails: errors are logged. A `ping` needs no response besides the ack that it asks for. */
 	answer(received: QueryReceived): void {
-		const { keyring, save, fetchKey, logger, responseSizeBytesMax } = this.#parts;
+		const { keyring, save, fetchKey, logger, responseSizeBytesMax } = this.#deps;
 		const name = received.name.slice(internalPrefix.length);
 		if (name === "conflict") this.#answerConflict(received);
 		else if (isKeyOperation(name)) {
@@ -71,25 +71,25 @@ export class InternalQueries {
 	 */
 	async keys(operation: KeyOperation, key: Uint8Array | undefined, options: KeyQueryOptions): Promise<KeyReport> {
 		const { ignores = () => false } = options;
-		const { clock, logger, ask } = this.#parts;
-		const asked = this.#parts
+		const { clock, logger, ask } = this.#deps;
+		const asked = this.#deps
 			.members()
 			.flatMap(({ status, name }) => (status === "alive" && !ignores(name) ? [name] : []));
 		const missing = new Set(asked);
-		const answers = new Map<string, QueryAnswer>();
+		const replies = new Map<string, QueryReply>();
 		let allAnswered: () => void = () => undefined;
 		const complete = new Promise<void>((resolve) => {
 			allAnswered = resolve;
 		});
-		const onResponse = (answer: QueryAnswer) => {
-			if (ignores(answer.from) || answers.has(answer.from)) return;
-			answers.set(answer.from, answer);
-			missing.delete(answer.from);
-			if (answers.size >= asked.length) allAnswered();
+		const onResponse = (reply: QueryReply) => {
+			if (ignores(reply.from) || replies.has(reply.from)) return;
+			replies.set(reply.from, reply);
+			missing.delete(reply.from);
+			if (replies.size >= asked.length) allAnswered();
 		};
 		const name = `${internalPrefix}${operation}`;
 		const payload = key === undefined ? new Uint8Array() : encodeKeyRequest(key);
-		const timeoutMs = options.timeoutMs ?? this.#parts.queryTimeoutMs();
+		const timeoutMs = options.timeoutMs ?? this.#deps.queryTimeoutMs();
 		const secondTry = clock.after(timeoutMs / 2, () => {
 			const nodes = [...missing].slice(0, askedAgainMax);
 			ask(name, payload, { ...options, nodes, onResponse, timeoutMs: timeoutMs / 2 }).catch((error: unknown) =>
@@ -102,12 +102,12 @@ export class InternalQueries {
 			secondTry.cancel();
 		}
 		if (missing.size > 0) logger.warn(`no answer to ${name} from ${[...missing].slice(0, askedAgainMax).join(", ")}`);
-		return keyReport(asked.length, [...answers.values()]);
+		return keyReport(asked.length, [...replies.values()]);
 	}
 
 	/** Returns whether most of the members that answer know our name at our address. If the query fails, returns true. */
 	async isOurName(): Promise<boolean> {
-		const { ask, name, self, logger } = this.#parts;
+		const { ask, name, self, logger } = this.#deps;
 		try {
 			const { responses } = await ask(`${internalPrefix}conflict`, new TextEncoder().encode(name), {});
 			const address = self();
@@ -126,8 +126,8 @@ export class InternalQueries {
 	/** Responds with the member that we know by the name. A node does not respond to a question about its own name. */
 	#answerConflict(received: QueryReceived): void {
 		const name = new TextDecoder().decode(received.payload);
-		if (name === this.#parts.name) return;
-		const member = this.#parts.members().find((one) => one.name === name);
+		if (name === this.#deps.name) return;
+		const member = this.#deps.members().find((one) => one.name === name);
 		if (member === undefined) return;
 		const [ProtocolMin = 0, ProtocolMax = 0, ProtocolCur = 0, DelegateMin = 0, DelegateMax = 0, DelegateCur = 0] =
 			member.versions;

@@ -99,13 +99,13 @@ function listKeys(keyring: Keyring, sizeBytesMax: number): Uint8Array {
 /** Adds up the answers of all members. */
 export function keyReport(
 	memberCount: number,
-	answers: readonly { readonly from: string; readonly payload: Uint8Array }[],
+	replies: readonly { readonly from: string; readonly payload: Uint8Array }[],
 ): KeyReport {
 	const messages = new Map<string, string>();
 	const keys = new Map<string, number>();
 	const primaryKeys = new Map<string, number>();
 	let errorCount = 0;
-	for (const { from, payload } of answers) {
+	for (const { from, payload } of replies) {
 		const response = tryDecode(payload);
 		if (response === undefined || !response.Result) errorCount++;
 		const message = response === undefined ? "the answer is malformed" : response.Message;
@@ -114,7 +114,7 @@ export function keyReport(
 		const primary = response?.PrimaryKey ?? "";
 		if (primary !== "") primaryKeys.set(primary, (primaryKeys.get(primary) ?? 0) + 1);
 	}
-	return { memberCount, responseCount: answers.length, messages, errorCount, keys, primaryKeys };
+	return { memberCount, responseCount: replies.length, messages, errorCount, keys, primaryKeys };
 }
 
 function tryDecode(payload: Uint8Array): KeyResponse | undefined {

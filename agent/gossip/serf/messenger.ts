@@ -35,7 +35,7 @@ const eventSizeBytesCeiling = 9_216;
 /** First delegate protocol version whose members relay query responses. */
 const relayProtocolMin = 5;
 
-export interface MessengerParts {
+export interface MessengerDependencies {
 	readonly name: string;
 	readonly settings: SerfSettings;
 	readonly gossipIntervalMs: number;
@@ -60,19 +60,19 @@ export class Messenger {
 	readonly queryClock = new LamportClock();
 	readonly events: EventRing<{ readonly name: string; readonly payload: Uint8Array }>;
 	readonly queries: EventRing<number>;
-	readonly #parts: MessengerParts;
+	readonly #deps: MessengerDependencies;
 	readonly #open = new Map<number, OpenQuery>();
 
-	constructor(parts: MessengerParts) {
-		this.#parts = parts;
-		const { eventBuffer } = parts.settings;
+	constructor(deps: MessengerDependencies) {
+		this.#deps = deps;
+		const { eventBuffer } = deps.settings;
 		this.events = new EventRing(eventBuffer, (a, b) => a.name === b.name && sameBytes(a.payload, b.payload));
 		this.queries = new EventRing(eventBuffer, (a, b) => a === b);
 	}
 
 	/** Sends a user event to every member. Fails with `EVENT_TOO_LARGE`. */
 	fire(name: string, payload: Uint8Array, coalesce: boolean): void {
-		const limit = Math.min(this.#parts.settings.userEventSizeBytesMax, eventSizeBytesCeiling);
+		const limit = Math.min(this.#deps.settings.userEventSizeBytesMax, eventSizeBytesCeiling);
 		const event: UserEvent = { LTime: this.eventClock.time, Name: name, Payload: orNil(payload), CC: coalesce };
 		const message = encode(userEvent, event, serfType.userEvent);
 		if (message.length > limit)
@@ -82,7 +82,7 @@ export class Messenger {
 			);
 		this.eventClock.increment();
 		this.receiveEvent(event);
-		this.#parts.eventQueue.push(message);
+		this.#deps.eventQueue.push(message);
 	}
 
 	/** Handles an event and returns whether it is new and must be passed on. */
@@ -90,7 +90,7 @@ export class Messenger {
 		this.eventClock.witness(LTime);
 		const payload = (Payload ?? new Uint8Array()).slice();
 		if (!this.events.add(LTime, { name: Name, payload }, this.eventClock.time)) return false;
-		this.#parts.emit({ kind: "user", name: Name, payload, lamportTime: LTime, coalesce: CC });
+		this.#deps.emit({ kind: "user", name: Name, payload, lamportTime: LTime, coalesce: CC });
 		return true;
 	}
 
@@ -99,15 +99,15 @@ export class Messenger {
 	 * Fails with `QUERY_TOO_LARGE` or `QUERIES_TOO_MANY`.
 	 */
 	async ask(name: string, payload: Uint8Array, options: QueryOptions): Promise<QueryResult> {
-		const { settings, random, clock } = this.#parts;
+		const { settings, random, clock } = this.#deps;
 		const timeoutMs = options.timeoutMs ?? this.timeoutMs();
-		const self = this.#parts.self();
+		const self = this.#deps.self();
 		const asked: Query = {
 			LTime: this.queryClock.time,
 			ID: Math.floor(random.next() * 2 ** 32),
 			Addr: addressBytes(self.host),
 			Port: self.port,
-			SourceNode: this.#parts.name,
+			SourceNode: this.#deps.name,
 			Filters: encodeFilters(options),
 			Flags: options.ack === true ? queryFlag.ack : 0,
 			RelayFactor: options.relayFactor ?? 0,
@@ -123,7 +123,7 @@ export class Messenger {
 		const open = new OpenQuery(asked.ID, options);
 		this.#open.set(asked.LTime, open);
 		this.receiveQuery(asked);
-		this.#parts.queryQueue.push(message);
+		this.#deps.queryQueue.push(message);
 		await new Promise<void>((resolve) => void clock.after(timeoutMs, resolve));
 		this.#open.delete(asked.LTime);
 		return open.result();
@@ -131,13 +131,13 @@ export class Messenger {
 
 	/** Returns the default time for a query to all members. */
 	timeoutMs(): number {
-		const { settings, gossipIntervalMs, members } = this.#parts;
+		const { settings, gossipIntervalMs, members } = this.#deps;
 		return defaultQueryTimeoutMs(gossipIntervalMs, settings.queryTimeoutMult, members().length);
 	}
 
 	/** Handles a query and returns whether it must be passed on. */
 	receiveQuery(received: Query): boolean {
-		const { name, tags, matches, emit, onInternalQuery } = this.#parts;
+		const { name, tags, matches, emit, onInternalQuery } = this.#deps;
 		this.queryClock.witness(received.LTime);
 		if (!this.queries.add(received.LTime, received.ID, this.queryClock.time)) return false;
 		const isPassedOn = (received.Flags & queryFlag.noBroadcast) === 0;
@@ -148,10 +148,10 @@ export class Messenger {
 			name: received.SourceNode,
 			relayFactor: received.RelayFactor,
 		};
-		const answer = { LTime: received.LTime, ID: received.ID, From: name };
-		if ((received.Flags & queryFlag.ack) !== 0) this.#answer({ ...answer, Flags: queryFlag.ack, Payload: null }, asker);
+		const reply = { LTime: received.LTime, ID: received.ID, From: name };
+		if ((received.Flags & queryFlag.ack) !== 0) this.#answer({ ...reply, Flags: queryFlag.ack, Payload: null }, asker);
 		const event = this.#received(received, (payload) => {
-			this.#answer({ ...answer, Flags: 0, Payload: orNil(payload) }, asker);
+			this.#answer({ ...reply, Flags: 0, Payload: orNil(payload) }, asker);
 		});
 		if (event.name.startsWith("_serf_")) onInternalQuery(event);
 		else emit(event);
@@ -167,11 +167,11 @@ export class Messenger {
 	relay(message: Uint8Array, bodyAt: number, to: { readonly IP: Uint8Array | null; readonly Port: number }): void {
 		const host = hostOf(to.IP);
 		if (host === undefined || to.Port <= 0 || to.Port > 65_535 || bodyAt >= message.length) return;
-		this.#parts.sendTo({ host, port: to.Port }, message.subarray(bodyAt));
+		this.#deps.sendTo({ host, port: to.Port }, message.subarray(bodyAt));
 	}
 
 	#received(received: Query, send: (payload: Uint8Array) => void): QueryReceived {
-		const { clock, settings } = this.#parts;
+		const { clock, settings } = this.#deps;
 		const deadlineMs = clock.monotonicMs() + received.Timeout / 1e6;
 		let answered = false;
 		return {
@@ -194,25 +194,23 @@ export class Messenger {
 	/** Sends the response to the asker, and copies through as many relays as it wants, because the direct way may be broken. */
 	#answer(response: QueryResponse, { address, name, relayFactor }: Asker): void {
 		const message = encode(queryResponse, response, serfType.queryResponse);
-		this.#parts.sendTo(address, message);
+		this.#deps.sendTo(address, message);
 		if (relayFactor === 0) return;
 		const header = { DestAddr: { IP: addressBytes(address.host), Port: address.port, Zone: "" }, DestName: name };
 		const wrapped = Uint8Array.of(...encode(relayHeader, header, serfType.relay), ...message);
-		for (const member of this.#relays(relayFactor)) this.#parts.sendTo(member.address, wrapped);
+		for (const member of this.#relays(relayFactor)) this.#deps.sendTo(member.address, wrapped);
 	}
 
 	#relays(count: number): readonly Member[] {
-		const fit = this.#parts
+		const fit = this.#deps
 			.members()
 			.filter(
 				(member) =>
-					member.status === "alive" &&
-					member.name !== this.#parts.name &&
-					(member.versions[4] ?? 0) >= relayProtocolMin,
+					member.status === "alive" && member.name !== this.#deps.name && (member.versions[4] ?? 0) >= relayProtocolMin,
 			);
 		if (fit.length < count) return [];
 		for (let at = 0; at < count; at++) {
-			const other = at + Math.floor(this.#parts.random.next() * (fit.length - at));
+			const other = at + Math.floor(this.#deps.random.next() * (fit.length - at));
 			[fit[at], fit[other]] = [fit[other] as Member, fit[at] as Member];
 		}
 		return fit.slice(0, count);

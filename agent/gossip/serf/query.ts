@@ -3,7 +3,7 @@ import { decode, encode } from "../../../lib/msgpack/index.ts";
 import { filterType, nodeFilter, type QueryResponse, queryFlag, tagFilter } from "../wire/serf-messages.ts";
 
 /** A member's response to a query. */
-export interface QueryAnswer {
+export interface QueryReply {
 	readonly from: string;
 	readonly payload: Uint8Array;
 }
@@ -20,7 +20,7 @@ export interface QueryOptions {
 	/** Default: grows with the size of the pool. */
 	readonly timeoutMs?: number;
 	readonly onAck?: (from: string) => void;
-	readonly onResponse?: (answer: QueryAnswer) => void;
+	readonly onResponse?: (reply: QueryReply) => void;
 }
 
 /** Returns the default time for a query. It grows with the pool, because the query spreads by gossip. */
@@ -60,7 +60,7 @@ export class OpenQuery {
 	readonly id: number;
 	readonly #options: QueryOptions;
 	readonly #acks = new Set<string>();
-	readonly #responses = new Map<string, QueryAnswer>();
+	readonly #responses = new Map<string, QueryReply>();
 
 	constructor(id: number, options: QueryOptions) {
 		this.id = id;
@@ -73,9 +73,9 @@ export class OpenQuery {
 			this.#acks.add(From);
 			this.#options.onAck?.(From);
 		} else if (!this.#responses.has(From)) {
-			const answer = { from: From, payload: (Payload ?? new Uint8Array()).slice() };
-			this.#responses.set(From, answer);
-			this.#options.onResponse?.(answer);
+			const reply = { from: From, payload: (Payload ?? new Uint8Array()).slice() };
+			this.#responses.set(From, reply);
+			this.#options.onResponse?.(reply);
 		}
 	}
 
@@ -86,7 +86,7 @@ export class OpenQuery {
 
 export interface QueryResult {
 	readonly acks: readonly string[];
-	readonly responses: readonly QueryAnswer[];
+	readonly responses: readonly QueryReply[];
 }
 
 /** The member that sent a query. */

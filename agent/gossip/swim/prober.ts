@@ -28,7 +28,7 @@ interface Waiting {
 	readonly timer: Timer;
 }
 
-export interface ProberParts {
+export interface ProberDependencies {
 	readonly name: string;
 	readonly settings: SwimSettings;
 	readonly clock: Clock;
@@ -48,7 +48,7 @@ export interface ProberParts {
  * (SWIM §3, Lifeguard §IV).
  */
 export class Prober {
-	readonly #parts: ProberParts;
+	readonly #deps: ProberDependencies;
 	readonly #waiting = new Map<number, Waiting>();
 	#sequence = 0;
 	#relayed = 0;
@@ -58,14 +58,14 @@ export class Prober {
 	/** Number of probes without any answer. */
 	failedProbes = 0;
 
-	constructor(parts: ProberParts) {
-		this.#parts = parts;
+	constructor(deps: ProberDependencies) {
+		this.#deps = deps;
 	}
 
 	/** Starts the next probe. Called each probe interval; does nothing while the last probe still runs. */
 	tick(): void {
 		if (this.#isProbing) return;
-		const { members, settings, clock, name } = this.#parts;
+		const { members, settings, clock, name } = this.#deps;
 		const isForgotten = (node: PoolNode) =>
 			clock.monotonicMs() - (node.goneSinceMs ?? Number.POSITIVE_INFINITY) > settings.gossipToTheDeadMs;
 		const node = members.list.nextToProbe((one) => one.name !== name && !isGone(one), isForgotten);
@@ -73,19 +73,19 @@ export class Prober {
 	}
 
 	onPing(message: Ping, from: Address): void {
-		if (message.Node !== "" && message.Node !== this.#parts.name) return;
-		this.#parts.send(sourceOf(message, from), [encode(ack, this.ackOf(message), messageType.ack)]);
+		if (message.Node !== "" && message.Node !== this.#deps.name) return;
+		this.#deps.send(sourceOf(message, from), [encode(ack, this.ackOf(message), messageType.ack)]);
 	}
 
 	ackOf(message: Ping): Ack {
-		return { SeqNo: message.SeqNo, Payload: this.#parts.delegate.ackPayload() };
+		return { SeqNo: message.SeqNo, Payload: this.#deps.delegate.ackPayload() };
 	}
 
 	/** Pings a node on behalf of another member and reports the result to it. */
 	onIndirectPing(message: IndirectPing, from: Address): void {
 		const host = hostOf(message.Target);
 		if (host === undefined || this.#relayed >= relayedMax) return;
-		const { send, clock, settings } = this.#parts;
+		const { send, clock, settings } = this.#deps;
 		const asker = sourceOf(message, from);
 		this.#relayed++;
 		const nackTimer = clock.after(settings.probeTimeoutMs, () => {
@@ -123,7 +123,7 @@ export class Prober {
 	}
 
 	#probe(node: PoolNode): void {
-		const { settings, clock, awareness, send, delegate, members } = this.#parts;
+		const { settings, clock, awareness, send, delegate, members } = this.#deps;
 		// Use the name in callbacks, because the node may be forgotten before they run.
 		const { name, announcement } = node;
 		const intervalMs = awareness.scaleMs(settings.probeIntervalMs);
@@ -149,7 +149,7 @@ export class Prober {
 					this.#isProbing = false;
 					if (answered) {
 						awareness.apply(-1);
-						this.#parts.logger.warn(
+						this.#deps.logger.warn(
 							`${name} answered over a stream but not to datagrams: the network may be misconfigured`,
 						);
 					} else this.#fail(name, expectedNacks === 0 ? 1 : Math.max(0, expectedNacks - nacks));
@@ -166,13 +166,13 @@ export class Prober {
 			expectedNacks = this.#askOthers(announcement, message);
 			if (!settings.streamPings || !supports(announcement, "streamPing")) return;
 			const leftMs = Math.max(1, intervalMs - settings.probeTimeoutMs);
-			byStream = this.#parts.pingByStream(announcement.address, message, leftMs).catch(() => false);
+			byStream = this.#deps.pingByStream(announcement.address, message, leftMs).catch(() => false);
 		});
 	}
 
 	/** Asks other members to ping the node. Returns how many of them send a nack if they get no answer either. */
 	#askOthers(node: Announcement, message: Ping): number {
-		const { members, settings, send, name } = this.#parts;
+		const { members, settings, send, name } = this.#deps;
 		const helpers = members.list.sample(
 			settings.indirectChecks,
 			(one) => one.status === "alive" && one.name !== name && one.name !== node.name,
@@ -193,7 +193,7 @@ export class Prober {
 	}
 
 	#fail(node: string, awarenessDelta: number): void {
-		const { awareness, members, name, logger } = this.#parts;
+		const { awareness, members, name, logger } = this.#deps;
 		this.failedProbes++;
 		awareness.apply(awarenessDelta);
 		logger.info(`suspect ${node} has failed, no acks received`);
@@ -204,26 +204,26 @@ export class Prober {
 	#suspectMessage(node: PoolNode): Uint8Array {
 		return encode(
 			suspect,
-			{ Incarnation: node.incarnation, Node: node.name, From: this.#parts.name },
+			{ Incarnation: node.incarnation, Node: node.name, From: this.#deps.name },
 			messageType.suspect,
 		);
 	}
 
 	#pingOf(node: string, sequence: number): Ping {
-		const { host, port } = this.#parts.self();
+		const { host, port } = this.#deps.self();
 		return {
 			SeqNo: sequence,
 			Node: node,
 			SourceAddr: addressBytes(host),
 			SourcePort: port,
-			SourceNode: this.#parts.name,
+			SourceNode: this.#deps.name,
 		};
 	}
 
 	#wait(timeoutMs: number, handlers: Pick<Waiting, "onAck" | "onNack"> & { readonly onTimeout: () => void }): number {
 		this.#sequence = (this.#sequence + 1) >>> 0;
 		const sequence = this.#sequence;
-		const timer = this.#parts.clock.after(timeoutMs, () => {
+		const timer = this.#deps.clock.after(timeoutMs, () => {
 			this.#waiting.delete(sequence);
 			handlers.onTimeout();
 		});

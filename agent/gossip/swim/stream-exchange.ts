@@ -10,7 +10,7 @@ import { nodeStateOf } from "./pool-node.ts";
 import { ServedStreams } from "./served-streams.ts";
 import type { SwimSettings } from "./settings.ts";
 
-export interface StreamExchangeParts {
+export interface StreamExchangeDependencies {
 	readonly settings: SwimSettings;
 	readonly framing: Framing;
 	readonly clock: Clock;
@@ -23,11 +23,11 @@ export interface StreamExchangeParts {
 
 /** Exchanges over streams, each with one request and at most one answer: push/pulls, pings and messages. */
 export class StreamExchange {
-	readonly #parts: StreamExchangeParts;
+	readonly #deps: StreamExchangeDependencies;
 	readonly #served = new ServedStreams();
 
-	constructor(parts: StreamExchangeParts) {
-		this.#parts = parts;
+	constructor(deps: StreamExchangeDependencies) {
+		this.#deps = deps;
 	}
 
 	/**
@@ -35,21 +35,21 @@ export class StreamExchange {
 	 * refused by us.
 	 */
 	async pushPull(to: Address, join: boolean): Promise<void> {
-		const answer = await this.#ask(to, this.#localState(join), this.#parts.settings.streamTimeoutMs);
-		if (answer.kind === "error") throw new DiscoError("PUSH_PULL_REFUSED", `remote error: ${answer.text}`);
-		if (answer.kind !== "pushPull") throw new DiscoError("PUSH_PULL_REFUSED", "the answer is not a push/pull");
-		this.#merge({ ...answer, join });
+		const reply = await this.#ask(to, this.#localState(join), this.#deps.settings.streamTimeoutMs);
+		if (reply.kind === "error") throw new DiscoError("PUSH_PULL_REFUSED", `remote error: ${reply.text}`);
+		if (reply.kind !== "pushPull") throw new DiscoError("PUSH_PULL_REFUSED", "the answer is not a push/pull");
+		this.#merge({ ...reply, join });
 	}
 
 	/** Returns whether the member answers with the right sequence number. */
 	async ping(to: Address, ping: Ping, timeoutMs: number): Promise<boolean> {
-		const answer = await this.#ask(to, { kind: "ping", ping }, timeoutMs);
-		return answer.kind === "ack" && answer.ack.SeqNo === ping.SeqNo;
+		const reply = await this.#ask(to, { kind: "ping", ping }, timeoutMs);
+		return reply.kind === "ack" && reply.ack.SeqNo === ping.SeqNo;
 	}
 
 	/** Answers one request and closes the connection. Never fails. */
 	async serve(connection: Connection): Promise<void> {
-		const { framing, logger, settings, clock, delegate } = this.#parts;
+		const { framing, logger, settings, clock, delegate } = this.#deps;
 		if (!this.#served.admit(connection)) return connection.close();
 		const timeout = clock.after(settings.streamTimeoutMs, () => void connection.close());
 		try {
@@ -58,7 +58,7 @@ export class StreamExchange {
 				await connection.write(encodeStream(this.#localState(false), framing));
 				this.#merge(message);
 			} else if (message.kind === "ping") {
-				await connection.write(encodeStream({ kind: "ack", ack: this.#parts.ackOf(message.ping) }, framing));
+				await connection.write(encodeStream({ kind: "ack", ack: this.#deps.ackOf(message.ping) }, framing));
 			} else if (message.kind === "user") delegate.onMessage(message.message, connection.remote);
 		} catch (error) {
 			logger.debug(`stream from ${connection.remote.host} failed: ${errorMessage(error)}`);
@@ -73,7 +73,7 @@ export class StreamExchange {
 	}
 
 	async #ask(to: Address, question: StreamMessage, timeoutMs: number): Promise<StreamMessage> {
-		const { network, clock, framing } = this.#parts;
+		const { network, clock, framing } = this.#deps;
 		const startedMs = clock.monotonicMs();
 		const connection = await network.connect(to, { timeoutMs });
 		const leftMs = Math.max(0, timeoutMs - (clock.monotonicMs() - startedMs));
@@ -97,7 +97,7 @@ export class StreamExchange {
 	}
 
 	async #read(connection: Connection): Promise<StreamMessage> {
-		const reader = new StreamReader(this.#parts.framing);
+		const reader = new StreamReader(this.#deps.framing);
 		// Call the iterator directly: leaving a `for await` loop early would close the connection, and we still have to write the
 		// answer.
 		const chunks = connection.incoming[Symbol.asyncIterator]();
@@ -112,12 +112,12 @@ export class StreamExchange {
 	}
 
 	#localState(join: boolean): StreamMessage {
-		const nodes = Array.from(this.#parts.members.list.all(), nodeStateOf);
-		return { kind: "pushPull", join, nodes, userState: this.#parts.delegate.localState(join) };
+		const nodes = Array.from(this.#deps.members.list.all(), nodeStateOf);
+		return { kind: "pushPull", join, nodes, userState: this.#deps.delegate.localState(join) };
 	}
 
 	#merge({ nodes, userState, join }: PushPull): void {
-		const { members, delegate } = this.#parts;
+		const { members, delegate } = this.#deps;
 		const refusal = members.protocolRefusal(nodes) ?? (join ? delegate.refuseMerge?.(remoteNodes(nodes)) : undefined);
 		if (refusal !== undefined) throw new DiscoError("PUSH_PULL_REFUSED", refusal);
 		members.merge(nodes);

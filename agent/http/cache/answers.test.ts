@@ -86,7 +86,7 @@ describe("cached answers", () => {
 						);
 						// Only the first answer with `cached` says `MISS`.
 						if (line.includes("cached")) continue;
-						for (const answer of got) expect(`${line}\n${answer}`).toBe(`${line}\n${await expected}`);
+						for (const response of got) expect(`${line}\n${response}`).toBe(`${line}\n${await expected}`);
 					}
 					await expected;
 				}

@@ -3,7 +3,7 @@ import type { Timer } from "../../../lib/env/index.ts";
 import type { QuickConnection, QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
-import type { CacheParts } from "./parts.ts";
+import type { CacheDependencies } from "./parts.ts";
 import { minIndexOf, notesFor } from "./questions.ts";
 import { RecentUrls } from "./recent-urls.ts";
 import type { Stamp } from "./versions.ts";
@@ -15,7 +15,7 @@ const overheadBytes = 1024;
 /** Answers that were not used for this long are evicted, so that an idle agent needs no memory for them. */
 const unusedMs = 10_000;
 
-interface CachedAnswer {
+interface CachedResponse {
 	readonly stamp: Stamp;
 	readonly head: string;
 	readonly body: EncodedBody | undefined;
@@ -28,25 +28,25 @@ interface CachedAnswer {
  * Caches answers by the bytes of their request, and repeats them while nothing has changed that they depend on. An answer is cached when its URL is
  * requested for the second time, because most are requested only once.
  */
-export class Answers {
-	readonly #parts: CacheParts;
-	readonly #cached = new BoundedMap<string, CachedAnswer>({ entriesMax: answersMax, weightMax: bytesMax });
+export class Responses {
+	readonly #deps: CacheDependencies;
+	readonly #cached = new BoundedMap<string, CachedResponse>({ entriesMax: answersMax, weightMax: bytesMax });
 	readonly #asked = new RecentUrls();
 	#timer: Timer | undefined;
 
-	constructor(parts: CacheParts) {
-		this.#parts = parts;
+	constructor(deps: CacheDependencies) {
+		this.#deps = deps;
 	}
 
 	/** Answers a request, given as it was received. Returns false if no current answer is cached. */
 	readonly repeat = (question: string, connection: QuickConnection): boolean => {
-		const answer = this.#cached.peek(question);
-		const { versions, mayShare, clock } = this.#parts;
-		if (answer === undefined || !versions.isCurrent(answer.stamp) || !mayShare()) return false;
-		answer.isUsed = true;
+		const response = this.#cached.peek(question);
+		const { versions, mayShare, clock } = this.#deps;
+		if (response === undefined || !versions.isCurrent(response.stamp) || !mayShare()) return false;
+		response.isUsed = true;
 		const startMs = clock.monotonicMs();
-		connection.write(answer.head, answer.body);
-		answer.record(clock.monotonicMs() - startMs);
+		connection.write(response.head, response.body);
+		response.record(clock.monotonicMs() - startMs);
 		return true;
 	};
 
@@ -55,7 +55,7 @@ export class Answers {
 		const { question } = exchange;
 		// Blocking queries wait, also for the same answer.
 		if (question === undefined || minIndexOf(request.search) > 0 || !this.#asked.add(request.url)) return;
-		const { mayShare, versions, timerOf, clock } = this.#parts;
+		const { mayShare, versions, timerOf, clock } = this.#deps;
 		if (!mayShare()) return;
 		const notes = notesFor(request);
 		const record = timerOf(request);
@@ -80,10 +80,10 @@ export class Answers {
 	}
 
 	readonly #evictUnused = (): void => {
-		for (const [question, answer] of this.#cached) {
-			if (!answer.isUsed) this.#cached.delete(question);
-			answer.isUsed = false;
+		for (const [question, response] of this.#cached) {
+			if (!response.isUsed) this.#cached.delete(question);
+			response.isUsed = false;
 		}
-		this.#timer = this.#cached.size === 0 ? undefined : this.#parts.clock.after(unusedMs, this.#evictUnused);
+		this.#timer = this.#cached.size === 0 ? undefined : this.#deps.clock.after(unusedMs, this.#evictUnused);
 	};
 }

@@ -1,35 +1,35 @@
-import type { QuickParts } from "../quick/quick-connection.ts";
+import type { QuickDependencies } from "../quick/quick-connection.ts";
 import { isQuickStream } from "../quick/quick-routes.ts";
-import { Answers } from "./answers.ts";
-import type { CacheParts } from "./parts.ts";
+import { Responses } from "./answers.ts";
+import type { CacheDependencies } from "./parts.ts";
 import { Polls } from "./polls.ts";
 import { Streams } from "./streams.ts";
 
 export type { Take } from "./parts.ts";
 export { Versions } from "./versions.ts";
 
-export interface ReadCache extends Pick<QuickParts, "take" | "repeat"> {
+export interface ReadCache extends Pick<QuickDependencies, "take" | "repeat"> {
 	close(): void;
 }
 
 /** Creates the cache that answers the reads of quick connections: with an earlier answer, together with other clients, or through `parts.take`. */
-export function createReadCache(parts: CacheParts): ReadCache {
-	const answers = new Answers(parts);
-	const polls = new Polls(parts);
-	const streams = new Streams(parts);
+export function createReadCache(deps: CacheDependencies): ReadCache {
+	const responses = new Responses(deps);
+	const polls = new Polls(deps);
+	const streams = new Streams(deps);
 	return {
-		repeat: answers.repeat,
+		repeat: responses.repeat,
 		take(request, exchange, destroy) {
-			if (isQuickStream(request) && parts.timerOf(request) !== undefined) {
+			if (isQuickStream(request) && deps.timerOf(request) !== undefined) {
 				streams.add(request, exchange);
 				return true;
 			}
 			if (request.method === "GET") {
 				if (polls.join(request, exchange)) return true;
-				answers.watch(request, exchange);
+				responses.watch(request, exchange);
 			}
-			return parts.take(request, exchange, destroy);
+			return deps.take(request, exchange, destroy);
 		},
-		close: () => answers.close(),
+		close: () => responses.close(),
 	};
 }

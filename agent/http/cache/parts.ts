@@ -7,7 +7,7 @@ import type { Versions } from "./versions.ts";
 /** Answers a request without the cache, or returns false if it belongs to node:http. Calls `destroy` if the request fails without an answer. */
 export type Take = (request: QuickRequest, exchange: Exchange, destroy: () => void) => boolean;
 
-export interface CacheParts {
+export interface CacheDependencies {
 	readonly take: Take;
 	readonly versions: Versions;
 	/** Returns whether a client may get an answer that was made for another request. */

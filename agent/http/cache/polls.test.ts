@@ -31,8 +31,8 @@ describe("blocking queries with the same question", () => {
 	it("share one query and its answer, and each client is counted", async () => {
 		const { clients, put, made, metrics } = await waiting(300);
 		await put("/v1/kv/a", "2");
-		const answers = new Set(await Promise.all(clients.map((client) => client.answer())));
-		expect([...answers]).toEqual([expect.stringMatching(/\r\n\r\n2$/)]);
+		const responses = new Set(await Promise.all(clients.map((client) => client.answer())));
+		expect([...responses]).toEqual([expect.stringMatching(/\r\n\r\n2$/)]);
 		// These are the answers for the key `b` and for all but one of the clients that waited.
 		expect(made()).toBe(2);
 		expect(answered(metrics)).toBe(600);
@@ -82,11 +82,13 @@ describe("blocking queries with the same question", () => {
 			while (begun < 150) {
 				const before = seen;
 				const search = number < 6 ? "" : `&index=${index}&wait=20ms`;
-				const answer = await client.send(request(`GET /v1/kv/a?raw${search}`)).answer();
-				const value = answer.startsWith("HTTP/1.1 200 ") ? Number(answer.slice(answer.indexOf("\r\n\r\n") + 4)) : 0;
+				const response = await client.send(request(`GET /v1/kv/a?raw${search}`)).answer();
+				const value = response.startsWith("HTTP/1.1 200 ")
+					? Number(response.slice(response.indexOf("\r\n\r\n") + 4))
+					: 0;
 				if (!(value >= before && value <= begun)) wrong.push(`${value} after ${before}, at most ${begun}`);
 				seen = Math.max(seen, value);
-				index = /^X-Consul-Index: (\d+)/m.exec(answer)?.[1] ?? "1";
+				index = /^X-Consul-Index: (\d+)/m.exec(response)?.[1] ?? "1";
 			}
 		});
 		const writer = new RawClient(port);

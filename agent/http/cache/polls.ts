@@ -6,7 +6,7 @@ import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
-import type { CacheParts } from "./parts.ts";
+import type { CacheDependencies } from "./parts.ts";
 import { isRepeatable, minIndexOf, notesFor, waitMsOf, withWait } from "./questions.ts";
 
 /** Up to a sixteenth of the wait is added at random, as in all blocking queries. */
@@ -18,7 +18,7 @@ const shortest = "1ns";
 /** Number of clients that get their answer before other tasks get a turn. Each needs about 10 us. */
 const answersPerTurn = 256;
 
-interface PollAnswer {
+interface PollResponse {
 	readonly head: string;
 	readonly body: EncodedBody | undefined;
 	/** The answer contains at least this many changes (`Versions.changesNow`). */
@@ -26,7 +26,7 @@ interface PollAnswer {
 }
 
 /** Gets undefined if the query failed. */
-type OnAnswer = (answer: PollAnswer | undefined) => void;
+type OnResponse = (response: PollResponse | undefined) => void;
 
 /** A blocking query that is made in the name of a client, and does not end when that client disconnects. */
 class Query extends ParsedExchange {
@@ -34,15 +34,15 @@ class Query extends ParsedExchange {
 	readonly remotePort: number;
 	readonly notes: WatchSet | undefined;
 	readonly #changesBefore: number;
-	#onAnswer: OnAnswer | undefined;
+	#onResponse: OnResponse | undefined;
 
-	constructor(request: QuickRequest, client: QuickExchange, changesBefore: number, onAnswer: OnAnswer) {
+	constructor(request: QuickRequest, client: QuickExchange, changesBefore: number, onResponse: OnResponse) {
 		super(request);
 		this.remoteAddress = client.remoteAddress;
 		this.remotePort = client.remotePort;
 		this.notes = notesFor(request);
 		this.#changesBefore = changesBefore;
-		this.#onAnswer = onAnswer;
+		this.#onResponse = onResponse;
 	}
 
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
@@ -53,15 +53,15 @@ class Query extends ParsedExchange {
 		});
 	}
 
-	end(answer: PollAnswer | undefined): void {
-		const onAnswer = this.#onAnswer;
-		this.#onAnswer = undefined;
-		onAnswer?.(answer);
+	end(response: PollResponse | undefined): void {
+		const onResponse = this.#onResponse;
+		this.#onResponse = undefined;
+		onResponse?.(response);
 	}
 
 	cancel(): void {
-		if (this.#onAnswer === undefined) return;
-		this.#onAnswer = undefined;
+		if (this.#onResponse === undefined) return;
+		this.#onResponse = undefined;
 		this.gone();
 	}
 }
@@ -103,16 +103,16 @@ class Member implements Waiting {
  * waits alone, because most questions have only one.
  */
 export class Polls {
-	readonly #parts: CacheParts;
+	readonly #deps: CacheDependencies;
 	readonly #deadlines: Deadlines;
 	/** The questions with a client that waits alone. */
 	readonly #alone = new Set<string>();
 	readonly #polls = new Map<string, Poll>();
-	#due: { readonly exchange: QuickExchange; readonly answer: PollAnswer | undefined }[] = [];
+	#due: { readonly exchange: QuickExchange; readonly answer: PollResponse | undefined }[] = [];
 
-	constructor(parts: CacheParts) {
-		this.#parts = parts;
-		this.#deadlines = createDeadlines(parts.clock);
+	constructor(deps: CacheDependencies) {
+		this.#deps = deps;
+		this.#deadlines = createDeadlines(deps.clock);
 	}
 
 	/** Answers a blocking query later, together with others. Returns false if the request does not wait, or has to wait alone. */
@@ -120,7 +120,7 @@ export class Polls {
 		const { question } = exchange;
 		const { search } = request;
 		if (question === undefined || minIndexOf(search) === 0) return false;
-		const { versions, mayShare, timerOf, waits, random, clock } = this.#parts;
+		const { versions, mayShare, timerOf, waits, random, clock } = this.#deps;
 		const record = timerOf(request);
 		if (record === undefined) return false;
 		if (!this.#alone.has(question)) {
@@ -145,7 +145,7 @@ export class Polls {
 	}
 
 	#pollOf(request: QuickRequest, exchange: QuickExchange): Poll {
-		const { versions, clock } = this.#parts;
+		const { versions, clock } = this.#deps;
 		const rules = versions.rulesNow();
 		// The agent lists the programs that wait, by their address and some of their headers.
 		const name = `${exchange.remoteAddress}\n${rules}\n${request.url}\n${request.head.lines}`;
@@ -156,42 +156,42 @@ export class Polls {
 			rules,
 			startMs: clock.monotonicMs(),
 			members: new Set(),
-			query: this.#ask(request, exchange, longest, (answer) => this.#answer(poll, answer)),
+			query: this.#ask(request, exchange, longest, (response) => this.#answer(poll, response)),
 		};
 		this.#polls.set(name, poll);
 		return poll;
 	}
 
-	/** Starts a query with another time to wait. `onAnswer` is never called before this returns. */
-	#ask(given: QuickRequest, client: QuickExchange, wait: string, onAnswer: OnAnswer): Query {
-		const { versions, take } = this.#parts;
+	/** Starts a query with another time to wait. `onResponse` is never called before this returns. */
+	#ask(given: QuickRequest, client: QuickExchange, wait: string, onResponse: OnResponse): Query {
+		const { versions, take } = this.#deps;
 		// `dispatch` records the duration of this client's request.
 		client.onEnd = undefined;
 		const request = { ...given, search: withWait(given.search, wait) };
-		const query = new Query(request, client, versions.changesNow(), onAnswer);
+		const query = new Query(request, client, versions.changesNow(), onResponse);
 		const isTaken = take(request, query, () => query.end(undefined));
 		assert(isTaken, "`join` was called for a quick route");
 		return query;
 	}
 
 	/** Answers the clients, except those that may have seen a newer state or can wait longer than the query. They ask alone. */
-	#answer(poll: Poll, answer: PollAnswer | undefined): void {
-		const { versions, clock, waits } = this.#parts;
+	#answer(poll: Poll, response: PollResponse | undefined): void {
+		const { versions, clock, waits } = this.#deps;
 		this.#polls.delete(poll.name);
 		const isForAll = versions.rulesNow() === poll.rules && clock.monotonicMs() - poll.startMs < waits.waitMaxMs;
 		for (const member of poll.members) {
 			this.#remove(member);
-			if (answer === undefined || (isForAll && answer.changes >= member.changes))
-				this.#deliver(member.exchange, answer);
+			if (response === undefined || (isForAll && response.changes >= member.changes))
+				this.#deliver(member.exchange, response);
 			else this.#askAlone(member);
 		}
 	}
 
 	/** Starts a query of the client's own for the rest of its time. */
 	#askAlone({ request, exchange, endMs }: Member): void {
-		const leftMs = Math.ceil(endMs - this.#parts.clock.monotonicMs());
+		const leftMs = Math.ceil(endMs - this.#deps.clock.monotonicMs());
 		const wait = leftMs > 0 ? `${leftMs}ms` : shortest;
-		const query = this.#ask(request, exchange, wait, (answer) => this.#deliver(exchange, answer));
+		const query = this.#ask(request, exchange, wait, (response) => this.#deliver(exchange, response));
 		exchange.onGone(() => query.cancel());
 	}
 
@@ -204,15 +204,15 @@ export class Polls {
 		poll.query.cancel();
 	}
 
-	#deliver(exchange: QuickExchange, answer: PollAnswer | undefined): void {
+	#deliver(exchange: QuickExchange, answer: PollResponse | undefined): void {
 		this.#due.push({ exchange, answer });
-		if (this.#due.length === 1) this.#parts.clock.after(0, this.#write);
+		if (this.#due.length === 1) this.#deps.clock.after(0, this.#write);
 	}
 
 	readonly #write = (): void => {
 		const now = this.#due.slice(0, answersPerTurn);
 		this.#due = this.#due.slice(answersPerTurn);
-		if (this.#due.length > 0) this.#parts.clock.after(0, this.#write);
+		if (this.#due.length > 0) this.#deps.clock.after(0, this.#write);
 		for (const { exchange, answer } of now) {
 			if (exchange.isGone) continue;
 			if (answer === undefined) exchange.connection.destroy();

@@ -4,7 +4,7 @@ import type { QuickConnection, QuickExchange } from "../quick/quick-connection.t
 import { parseHead, type QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import { errorEvent } from "../wire/event-frames.ts";
-import type { CacheParts } from "./parts.ts";
+import type { CacheDependencies } from "./parts.ts";
 import { chunkOf, partsOf, type StreamPart } from "./stream-parts.ts";
 
 /** Number of bytes that are written before other tasks get a turn. */
@@ -117,14 +117,14 @@ interface Member {
  * the same question that have reached the same index then share one feed, so that a change needs one read for thousands of them.
  */
 export class Streams {
-	readonly #parts: CacheParts;
+	readonly #deps: CacheDependencies;
 	/** The feeds that are between two events. */
 	readonly #joinable = new Map<string, Feed>();
 	/** The parts that are being written. Each step writes to one client and yields the number of bytes. */
 	readonly #deliveries = new Set<Iterator<number, void>>();
 
-	constructor(parts: CacheParts) {
-		this.#parts = parts;
+	constructor(deps: CacheDependencies) {
+		this.#deps = deps;
 	}
 
 	/** Answers a request for a stream. */
@@ -148,7 +148,7 @@ export class Streams {
 	}
 
 	#open(member: Member, request: QuickRequest): void {
-		const { versions, take } = this.#parts;
+		const { versions, take } = this.#deps;
 		const { connection } = member;
 		const rules = versions.rulesNow();
 		const source = new Source(request, connection, {
@@ -206,7 +206,7 @@ export class Streams {
 		// The first part does not say whether the client has the present state.
 		if (isShareable && part.endsEvent && part.head === undefined) {
 			if (part.id !== undefined) feed.rulesOfId = feed.rules;
-			feed.rules = this.#parts.versions.rulesNow();
+			feed.rules = this.#deps.versions.rulesNow();
 			if (this.#joinOther(feed, first.lastId)) return;
 		}
 		this.#askForMore(feed);
@@ -231,7 +231,7 @@ export class Streams {
 	/** Moves the clients to a feed with the same question and index. Returns false if none exists; then later ones may join this one. */
 	#joinOther(feed: Feed, id: string): boolean {
 		// With other rights, the same index can stand for another answer.
-		if (feed.rulesOfId !== feed.rules || !this.#parts.mayShare()) return false;
+		if (feed.rulesOfId !== feed.rules || !this.#deps.mayShare()) return false;
 		const position = `${feed.rules}\n${id}\n${feed.name}`;
 		const other = this.#joinable.get(position);
 		if (other === undefined) {

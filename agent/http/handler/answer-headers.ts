@@ -1,22 +1,22 @@
-import type { Answer } from "../../endpoints/index.ts";
+import type { Result } from "../../endpoints/index.ts";
 import type { ReadRequest } from "./read-options.ts";
 import type { ApiRequest, Context } from "./route.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
 /** Returns the index and leader headers of every read through the servers. */
-export function indexHeaders(answer: Answer<unknown>): Record<string, string> {
+export function indexHeaders(response: Result<unknown>): Record<string, string> {
 	const headers = {
-		"X-Consul-Index": String(Math.max(1, answer.index)),
-		"X-Consul-Knownleader": String(answer.knownLeader),
-		"X-Consul-Lastcontact": String(Math.round(answer.lastContactMs)),
+		"X-Consul-Index": String(Math.max(1, response.index)),
+		"X-Consul-Knownleader": String(response.knownLeader),
+		"X-Consul-Lastcontact": String(Math.round(response.lastContactMs)),
 		"X-Consul-Query-Backend": "blocking-query",
 	};
-	return answer.filteredByAcls === true ? { ...filteredHeader(answer), ...headers } : headers;
+	return response.filteredByAcls === true ? { ...filteredHeader(response), ...headers } : headers;
 }
 
 /** Returns the header that says that the token may not read a part of the answer. */
-export function filteredHeader({ filteredByAcls }: Pick<Answer<unknown>, "filteredByAcls">): Headers {
+export function filteredHeader({ filteredByAcls }: Pick<Result<unknown>, "filteredByAcls">): Headers {
 	return filteredByAcls === true ? { "X-Consul-Results-Filtered-By-Acls": "true" } : {};
 }
 
@@ -25,17 +25,17 @@ export function filteredHeader({ filteredByAcls }: Pick<Answer<unknown>, "filter
  * nanoseconds.
  */
 export function readBodyFields(
-	answer: Pick<Answer<unknown>, "knownLeader" | "lastContactMs" | "filteredByAcls">,
+	response: Pick<Result<unknown>, "knownLeader" | "lastContactMs" | "filteredByAcls">,
 	consistency: string,
 ) {
 	return {
 		Index: 1,
-		LastContact: Math.round(answer.lastContactMs * 1e6),
-		KnownLeader: answer.knownLeader,
+		LastContact: Math.round(response.lastContactMs * 1e6),
+		KnownLeader: response.knownLeader,
 		ConsistencyLevel: consistency,
 		NotModified: false,
 		Backend: 0,
-		ResultsFilteredByACLs: answer.filteredByAcls === true,
+		ResultsFilteredByACLs: response.filteredByAcls === true,
 	} as const;
 }
 
@@ -44,13 +44,13 @@ export function readBodyFields(
  * has one.
  */
 export function catalogHeaders(
-	answer: Answer<unknown>,
+	response: Result<unknown>,
 	read: ReadRequest,
 	request: ApiRequest,
 	context: Context,
 	options: { readonly hasCache: boolean },
 ): Record<string, string> {
-	const headers = indexHeaders(answer);
+	const headers = indexHeaders(response);
 	headers["X-Consul-Effective-Consistency"] = read.effective;
 	return options.hasCache && read.cached ? Object.assign(headers, cacheHeaders(request, context)) : headers;
 }

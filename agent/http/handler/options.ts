@@ -2,13 +2,13 @@ import type { DnsAnswer, DnsQuestionType, NotifyResult, Verdict } from "../../..
 import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { Metrics } from "../../../lib/metrics/index.ts";
-import type { SocketRights } from "../../../lib/node/index.ts";
+import type { SocketPermissions } from "../../../lib/node/index.ts";
 import type { TlsFiles } from "../../../lib/tls/index.ts";
 import type { HttpSettings, UiMetricsConfig } from "../../config/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ChangeListener, Endpoints, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
 import type { AgentTokens, LocalAgent, MemberPool } from "../../local/index.ts";
-import type { Authorizer, RightsSource } from "../../security/policy/index.ts";
+import type { Authorizer, PermissionsSource } from "../../security/policy/index.ts";
 import type { FairQueue } from "../../util/fair-queue/index.ts";
 import type { RecordWrite } from "./write-event.ts";
 
@@ -20,7 +20,7 @@ export type HttpListenAddress =
 			readonly secure?: true;
 			readonly admits?: (client: string) => boolean;
 	  }
-	| ({ readonly path: string; readonly secure?: true } & SocketRights);
+	| ({ readonly path: string; readonly secure?: true } & SocketPermissions);
 
 /** The TLS settings for `secure` addresses. */
 export interface HttpTls {
@@ -63,7 +63,7 @@ export interface MetricsOptions {
 
 export interface UiOptions {
 	/** The folder with the built files (`dist/ui`). They are read when the UI is opened for the first time. */
-	readonly folder: string;
+	readonly dir: string;
 	/** Set if it is a folder of the user's (`ui_config.dir`): what its page may show in addition. */
 	readonly users?: { readonly primaryDatacenter: string };
 	/** Path of the pages, with a slash at both ends: `/ui/`. */
@@ -83,7 +83,7 @@ export type DnsLookup = (name: string, type: DnsQuestionType, token: string) => 
 export type Judge = (question: {
 	readonly endpoints: Endpoints;
 	readonly token: string;
-	readonly rights: Authorizer;
+	readonly permissions: Authorizer;
 	readonly mayReadAgent: boolean;
 	/** Empty for the agent's own datacenter. */
 	readonly datacenter: string;
@@ -105,7 +105,7 @@ export interface CacheOptions {
 	/** Calls `changed` immediately when the result of `mayAnswer` changes. */
 	readonly onLeadership: (changed: () => void) => void;
 	/** Returns whether the rights of a token last until an ACL table changes. Others can expire, or come from another datacenter. */
-	readonly hasLastingRights: (token: string) => boolean;
+	readonly hasLastingPermissions: (token: string) => boolean;
 }
 
 /** Gives this agent an identity in its cluster, which was open before, and logs in its operator. */
@@ -131,7 +131,7 @@ export interface HttpServerOptions {
 	/** The gossip pool, for joining, leaving and gossip keys. Without it, the agent has no other members. */
 	readonly pool?: MemberPool | undefined;
 	/** Finds the rights of the requests' tokens. Without it (ACLs off), everything is allowed. It may change, so do not store it. */
-	readonly rights?: RightsSource | undefined;
+	readonly permissions?: PermissionsSource | undefined;
 	/** The agent's own tokens, of which one is used for requests without a token (default: the agent has none). */
 	readonly tokens?: AgentTokens;
 	/** Returns the body of `GET /v1/agent/self`, with the API's names of fields. */

@@ -20,8 +20,8 @@ export function visitorOf(headers: IncomingHttpHeaders): string | undefined {
 }
 
 /** Refuses a visitor without a token, because the default token and the anonymous one are meant for this machine. Fails with `ACL_NOT_FOUND`. */
-export async function visitorRefusal(ownToken: string, { rights }: HttpServerOptions): Promise<Reply | undefined> {
-	if (rights === undefined) return needsAcls;
+export async function visitorRefusal(ownToken: string, { permissions }: HttpServerOptions): Promise<Reply | undefined> {
+	if (permissions === undefined) return needsAcls;
 	if (ownToken === "") return needsToken;
-	return (await rights.rightsOf(ownToken)).accessorId === anonymousToken.accessorId ? needsToken : undefined;
+	return (await permissions.permissionsOf(ownToken)).accessorId === anonymousToken.accessorId ? needsToken : undefined;
 }

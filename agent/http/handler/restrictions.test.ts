@@ -6,8 +6,8 @@ import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
-const statusAndText = async (answer: Promise<Response>) => {
-	const got = await answer;
+const statusAndText = async (response: Promise<Response>) => {
+	const got = await response;
 	return [got.status, await got.text()];
 };
 

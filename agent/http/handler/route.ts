@@ -6,7 +6,7 @@ import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { EndSignal, GuardedEndpoints, WatchSet } from "../../endpoints/index.ts";
 import type { LocalAgent, MemberPool } from "../../local/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
-import type { Authorizer, Permission, TokenRights } from "../../security/policy/index.ts";
+import type { Authorizer, Permission, TokenPermissions } from "../../security/policy/index.ts";
 import type { ClientRates } from "../../util/client-rates.ts";
 import type { Description } from "./description.ts";
 import type { HttpConfig, HttpServerOptions } from "./options.ts";
@@ -78,7 +78,7 @@ export interface ApiRequest {
 	/** The token that the client sent, for registrations: without one, they follow the agent's default token when it changes. */
 	readonly ownToken: string;
 	/** The rights of the token. They are known only to operations whose permission is neither `open` nor `guarded`. */
-	readonly caller: TokenRights;
+	readonly caller: TokenPermissions;
 	/**
 	 * Looks the rights up again and repeats the check of the operation's permission. Handlers call it before they send anything after a wait.
 	 * Fails like the first check.

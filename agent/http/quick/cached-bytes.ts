@@ -1,4 +1,4 @@
-import type { EncodedBody, SentAnswer } from "../wire/encode-body.ts";
+import type { EncodedBody, SentResponse } from "../wire/encode-body.ts";
 
 /**
  * Returns the bytes of an answer that was already sent with the same head. Within one second, the head is the same for all clients that
@@ -6,7 +6,7 @@ import type { EncodedBody, SentAnswer } from "../wire/encode-body.ts";
  */
 export function cachedBytes(
 	{ content, isAscii }: EncodedBody,
-	sent: SentAnswer,
+	sent: SentResponse,
 	{ head, end }: { readonly head: string; readonly end: string },
 ): Buffer | undefined {
 	if (Array.isArray(content)) return undefined;

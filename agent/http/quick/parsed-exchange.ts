@@ -56,7 +56,7 @@ export abstract class ParsedExchange implements Exchange {
 	}
 }
 
-/** Returns the first lines of an answer. `QuickParts.headEnd` returns the others. */
+/** Returns the first lines of an answer. `QuickDependencies.headEnd` returns the others. */
 export function headOf(status: number, headers: readonly string[]): string {
 	let head = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n`;
 	for (let at = 0; at < headers.length; at += 2) {

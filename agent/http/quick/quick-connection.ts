@@ -26,7 +26,7 @@ const letterG = 0x47;
 const beginningLength = 1_024;
 
 /** The functions that a connection gets from its server. */
-export interface QuickParts {
+export interface QuickDependencies {
 	/** Answers the request, or returns false if quick connections do not answer requests like this one. */
 	readonly take: (request: QuickRequest, exchange: QuickExchange, destroy: () => void) => boolean;
 	/** Answers a request immediately if its answer is cached. The text is the request as it was received. Absent without a cache. */
@@ -49,7 +49,7 @@ export interface QuickParts {
  */
 export class QuickConnection implements QueuedRequest {
 	readonly #socket: Socket;
-	readonly #parts: QuickParts;
+	readonly #deps: QuickDependencies;
 	#head: QuickHead | undefined;
 	#exchange: QuickExchange | undefined;
 	/** Present while an event stream is being sent. */
@@ -70,9 +70,9 @@ export class QuickConnection implements QueuedRequest {
 	/** Whether this connection has already had a request. */
 	isUsed = false;
 
-	constructor(socket: Socket, parts: QuickParts) {
+	constructor(socket: Socket, deps: QuickDependencies) {
 		this.#socket = socket;
-		this.#parts = parts;
+		this.#deps = deps;
 		socket.on("data", this.#onData);
 		socket.on("end", this.#onEnd);
 		socket.on("drain", this.#onDrain);
@@ -128,7 +128,7 @@ export class QuickConnection implements QueuedRequest {
 		this.#exchange = undefined;
 		this.stillTurns = 0;
 		if (!socket.writable) return;
-		const end = this.#parts.headEnd();
+		const end = this.#deps.headEnd();
 		if (body !== undefined && isLarge(body)) {
 			this.#writeLarge(head, end, body);
 			return;
@@ -169,7 +169,7 @@ export class QuickConnection implements QueuedRequest {
 		this.#onStreamDrain = onDrain;
 		if (!this.#socket.writable) return;
 		this.#socket.setKeepAlive(true, keepAliveMs);
-		this.#socket.write(`${head}${this.#parts.headEnd().slice(0, -2)}Transfer-Encoding: chunked\r\n\r\n`, "latin1");
+		this.#socket.write(`${head}${this.#deps.headEnd().slice(0, -2)}Transfer-Encoding: chunked\r\n\r\n`, "latin1");
 	}
 
 	writeChunk(chunk: Buffer | string): void {
@@ -213,7 +213,7 @@ export class QuickConnection implements QueuedRequest {
 	};
 
 	readonly #onClose = (): void => {
-		this.#parts.gone(this);
+		this.#deps.gone(this);
 		this.#dropRequest();
 	};
 
@@ -266,17 +266,17 @@ export class QuickConnection implements QueuedRequest {
 		if (request.sizeBytes < pending.length) this.#pending = pending.subarray(request.sizeBytes);
 		this.#head = request.head;
 		this.isUsed = true;
-		this.#socket.write(headOf(status, headers) + this.#parts.headEnd() + refusalText, "latin1");
+		this.#socket.write(headOf(status, headers) + this.#deps.headEnd() + refusalText, "latin1");
 		// Without a pause, clients that ignore `Retry-After` could keep the agent busy with refusals.
 		this.#isWaiting = true;
-		this.#parts.rest(() => {
+		this.#deps.rest(() => {
 			this.#isWaiting = false;
 			this.#next();
 		});
 	}
 
 	#read(given: Buffer): void {
-		const { queue } = this.#parts;
+		const { queue } = this.#deps;
 		if (queue === undefined || queue.isFree()) {
 			this.#answer(given);
 			return;
@@ -290,7 +290,7 @@ export class QuickConnection implements QueuedRequest {
 
 	#answer(given: Buffer): void {
 		const question = given[0] === letterG && given.length <= questionBytesMax ? given.toString("latin1") : undefined;
-		if (question !== undefined && this.#parts.repeat?.(question, this) === true) {
+		if (question !== undefined && this.#deps.repeat?.(question, this) === true) {
 			this.isUsed = true;
 			return;
 		}
@@ -312,7 +312,7 @@ export class QuickConnection implements QueuedRequest {
 		const exchange = new QuickExchange(request, this, isAlone ? question : undefined);
 		this.#exchange = exchange;
 		if (request.sizeBytes < chunk.length) this.#pending = chunk.subarray(request.sizeBytes);
-		if (this.#parts.take(request, exchange, this.#onError)) {
+		if (this.#deps.take(request, exchange, this.#onError)) {
 			this.isUsed = true;
 			this.#head = request.head;
 			return;
@@ -332,7 +332,7 @@ export class QuickConnection implements QueuedRequest {
 		socket.off("close", this.#onClose);
 		socket.pause();
 		socket.unshift(chunk);
-		this.#parts.handOver(this, socket);
+		this.#deps.handOver(this, socket);
 	}
 }
 

@@ -1,6 +1,6 @@
 import type { Socket } from "node:net";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
-import { QuickConnection, type QuickParts } from "./quick-connection.ts";
+import { QuickConnection, type QuickDependencies } from "./quick-connection.ts";
 
 export interface QuickLimits {
 	/** Maximum time until the first request. */
@@ -28,7 +28,7 @@ export interface QuickConnections {
 const restMs = 500;
 
 /** Returns a function that calls back later, with one timer for all callers. */
-function createRests(clock: Clock): QuickParts["rest"] {
+function createRests(clock: Clock): QuickDependencies["rest"] {
 	let older: (() => void)[] = [];
 	let newer: (() => void)[] = [];
 	const wake = () => {
@@ -45,14 +45,14 @@ function createRests(clock: Clock): QuickParts["rest"] {
 
 /** Creates an empty set of quick connections, which closes those that exceed a limit. */
 export function createQuickConnections(
-	{ take, repeat, queue, handOver }: Omit<QuickParts, "headEnd" | "rest" | "gone">,
+	{ take, repeat, queue, handOver }: Omit<QuickDependencies, "headEnd" | "rest" | "gone">,
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
 ): QuickConnections {
 	const connections = new Set<QuickConnection>();
 	let headEnd = "";
 	let headEndSecond = 0;
 	const keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(limits.keepAliveTimeoutMs / 1000)}\r\n\r\n`;
-	const parts: QuickParts = {
+	const deps: QuickDependencies = {
 		take,
 		repeat,
 		queue,
@@ -95,7 +95,7 @@ export function createQuickConnections(
 
 	return {
 		add(socket) {
-			connections.add(new QuickConnection(socket, parts));
+			connections.add(new QuickConnection(socket, deps));
 		},
 		closeIdleConnections() {
 			for (const connection of connections) if (connection.isIdle) connection.destroy();

@@ -49,11 +49,11 @@ const unusual = new Set([
 
 /**
  * Parses the request at the beginning of `chunk`. Returns undefined if it is incomplete or leaves any room for interpretation. node:http
- * then reads it from the first byte. `former` is the head of the previous request on this connection. `text` is the beginning of `chunk`.
+ * then reads it from the first byte. `previous` is the head of the previous request on this connection. `text` is the beginning of `chunk`.
  */
 export function parseQuickRequest(
 	chunk: Buffer,
-	former: QuickHead | undefined,
+	previous: QuickHead | undefined,
 	text = chunk.toString("latin1", 0, Math.min(chunk.length, headBytesMax)),
 ): QuickRequest | undefined {
 	const lineEnd = text.indexOf("\r\n");
@@ -64,7 +64,7 @@ export function parseQuickRequest(
 	const [, method = "", path = "", search] = line;
 	if (!isPlainPath(path)) return undefined;
 	const lines = text.slice(lineEnd + 2, headEnd);
-	const head = former?.lines === lines ? former : parseHead(lines);
+	const head = previous?.lines === lines ? previous : parseHead(lines);
 	if (head === undefined) return undefined;
 	const { contentLength } = head;
 	if (method === "GET" && contentLength !== undefined) return undefined;

@@ -3,7 +3,7 @@ import { filterInSteps } from "../../../lib/async/steps.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Answer, NodeRecord, ServiceRecord, TaggedService } from "../../endpoints/index.ts";
+import type { NodeRecord, Result, ServiceRecord, TaggedService } from "../../endpoints/index.ts";
 import {
 	deregistrationObject,
 	parseDeregistration,
@@ -114,21 +114,21 @@ const encodeCatalogService = elementOfRecord(catalogServiceJson);
 async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = filterOf(request, "node");
-	const answer = await context.endpoints.catalog.nodes({ ...read, ...nodeMetaOf(request) });
-	const headers = catalogHeaders(answer, read, request, context, { hasCache: false });
-	const near = await nearestFirst(request, context, answer.value, ({ node }) => node);
+	const response = await context.endpoints.catalog.nodes({ ...read, ...nodeMetaOf(request) });
+	const headers = catalogHeaders(response, read, request, context, { hasCache: false });
+	const near = await nearestFirst(request, context, response.value, ({ node }) => node);
 	const shown = await applyFilter(filter, near, nodeJson.view);
-	return jsonList(shown, encodeNode, { headers, keyOf: ({ node }) => node, ...sharedIf(shown, answer, "nodes") });
+	return jsonList(shown, encodeNode, { headers, keyOf: ({ node }) => node, ...sharedIf(shown, response, "nodes") });
 }
 
 async function services(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = filterOf(request, "catalog-service");
-	const answer = await context.endpoints.catalog.services({ ...read, ...nodeMetaOf(request) });
-	const headers = catalogHeaders(answer, read, request, context, { hasCache: true });
+	const response = await context.endpoints.catalog.services({ ...read, ...nodeMetaOf(request) });
+	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
 	const shown =
-		filter === undefined ? answer.value : await filteredServices(answer.value, filter, { request, read, context });
-	return jsonMembers(shown, encodeServiceTags, { headers, ...sharedIf(shown, answer, "services") });
+		filter === undefined ? response.value : await filteredServices(response.value, filter, { request, read, context });
+	return jsonMembers(shown, encodeServiceTags, { headers, ...sharedIf(shown, response, "services") });
 }
 
 /**
@@ -165,22 +165,22 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service name");
 	const filter = filterOf(request, "catalog-service");
 	const tags = request.query.all("tag");
-	const answer = await context.endpoints.catalog.service(request.item, {
+	const response = await context.endpoints.catalog.service(request.item, {
 		...read,
 		...nodeMetaOf(request),
 		...(tags.length === 0 ? {} : { tags }),
 	});
-	const headers = catalogHeaders(answer, read, request, context, { hasCache: true });
-	const near = await nearestFirst(request, context, answer.value, ({ node }) => node.node);
+	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
+	const near = await nearestFirst(request, context, response.value, ({ node }) => node.node);
 	const shown = await applyFilter(filter, near, catalogServiceJson.view);
 	return jsonList(shown, encodeCatalogService, {
 		headers,
 		keyOf: instanceKey,
-		...sharedIf(shown, answer, "catalog-service"),
+		...sharedIf(shown, response, "catalog-service"),
 	});
 }
 
-type NodeAnswer = Answer<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>;
+type NodeResponse = Result<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>;
 
 async function node(request: ApiRequest, context: Context): Promise<Reply> {
 	const { answer, read, shown } = await readNode(request, context);
@@ -206,11 +206,11 @@ async function nodeServices(request: ApiRequest, context: Context): Promise<Repl
 async function readNode(
 	request: ApiRequest,
 	context: Context,
-): Promise<{ readonly answer: NodeAnswer; readonly read: ReadRequest; readonly shown: NodeAnswer["value"] }> {
+): Promise<{ readonly answer: NodeResponse; readonly read: ReadRequest; readonly shown: NodeResponse["value"] }> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing node name");
 	const filter = filterOf(request, "service");
-	const answer: NodeAnswer = await context.endpoints.catalog.node(request.item, read);
+	const answer: NodeResponse = await context.endpoints.catalog.node(request.item, read);
 	const found = answer.value;
 	if (found === undefined) return { answer, read, shown: undefined };
 	return {
@@ -223,8 +223,8 @@ async function readNode(
 /** Returns what identifies an unfiltered answer, so that it is encoded once for all its readers. */
 export function sharedIf(
 	shown: unknown,
-	answer: Answer<object>,
+	response: Result<object>,
 	view: string,
 ): { readonly shared?: { readonly source: object; readonly view: string } } {
-	return shown === answer.value ? { shared: { source: answer.value, view } } : {};
+	return shown === response.value ? { shared: { source: response.value, view } } : {};
 }

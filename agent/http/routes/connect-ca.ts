@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
-import { type Answer, type AuthorityRoots, rootDetails } from "../../endpoints/index.ts";
+import { type CaRoots, type Result, rootDetails } from "../../endpoints/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { type ReadRequest, readOptions, writeOptions } from "../handler/read-options.ts";
@@ -47,19 +47,19 @@ async function roots(request: ApiRequest, { endpoints }: Context): Promise<Reply
 	if (!["", "true", "false", "1", "0"].includes(pem)) {
 		throw badRequest("The 'pem' query parameter must be a boolean value");
 	}
-	const answer = await family(endpoints, "authority").roots(readOptions(request));
-	const headers = indexHeaders(answer);
-	const certificates = (answer.value?.roots ?? []).map(({ certificate }) => certificate);
+	const response = await family(endpoints, "authority").roots(readOptions(request));
+	const headers = indexHeaders(response);
+	const certificates = (response.value?.roots ?? []).map(({ certificate }) => certificate);
 	if (pem === "true" || pem === "1") {
 		const body = { kind: "bytes", bytes: Buffer.from(certificates.join("")), contentType: pemChain } as const;
 		return { status: 200, headers, body };
 	}
-	return json(rootsJson(answer), headers);
+	return json(rootsJson(response), headers);
 }
 
 const pemChain = "application/pem-certificate-chain";
 
-function rootsJson({ value }: Answer<AuthorityRoots | undefined>): Encodable {
+function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 	if (value === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
 	const { trustDomain, roots: given } = value;
 	const shown = given.map((root, place) => {
@@ -117,7 +117,7 @@ async function leaf(request: ApiRequest, context: Context, leaves: Leaves): Prom
 
 async function issue(
 	service: string,
-	former: Leaf | undefined,
+	previous: Leaf | undefined,
 	request: ApiRequest,
 	{ endpoints }: Context,
 ): Promise<Leaf> {
@@ -125,7 +125,7 @@ async function issue(
 	const signed = await family(endpoints, "authority").signService({ service, publicKey }, writeOptions(request));
 	const certificate = new X509Certificate(signed.certificate);
 	const [fromMs, toMs] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
-	const index = Math.max(signed.index, (former?.index ?? 0) + 1);
+	const index = Math.max(signed.index, (previous?.index ?? 0) + 1);
 	return {
 		index,
 		renewAtMs: (fromMs + toMs) / 2,

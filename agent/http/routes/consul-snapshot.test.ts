@@ -17,7 +17,7 @@ interface Recorded {
 	}[];
 }
 
-const folder = "agent/snapshot/consul/testing";
+const dir = "agent/snapshot/consul/testing";
 
 it.each([
 	["catalog", false],
@@ -30,25 +30,25 @@ it.each([
 		const { base } = await agent();
 		const restore = async (body: Uint8Array<ArrayBuffer>) =>
 			expect((await fetch(`${base}/v1/snapshot`, { method: "PUT", body })).status).toBe(200);
-		await restore(new Uint8Array(readFileSync(`${folder}/${name}.snap`)));
+		await restore(new Uint8Array(readFileSync(`${dir}/${name}.snap`)));
 		if (isAgain) {
 			const saved = await fetch(`${base}/v1/snapshot?format=consul`);
 			// Settings that Consul does not have.
 			expect(saved.headers.get("x-disco-left-out") ?? "").toMatch(/^(kv-history-rule=1)?$/);
 			await restore(new Uint8Array(await saved.arrayBuffer()));
 		}
-		const { requests, ignoreFields } = JSON.parse(readFileSync(`${folder}/${name}.json`, "utf8")) as Recorded;
+		const { requests, ignoreFields } = JSON.parse(readFileSync(`${dir}/${name}.json`, "utf8")) as Recorded;
 		const known = (text: string) =>
 			JSON.parse(text, (field, value) => (ignoreFields.includes(field) ? undefined : value)) as unknown;
 		for (const { path, status, index, body: expected } of requests) {
 			// This agent has no servers to operate. `consul-state.test.ts` tests these settings.
 			if (path.startsWith("/v1/operator/")) continue;
-			const answer = await fetch(base + path);
-			const text = await answer.text();
-			expect(answer.status, path).toBe(status);
+			const response = await fetch(base + path);
+			const text = await response.text();
+			expect(response.status, path).toBe(status);
 			expect(known(text === "" ? '""' : text), path).toEqual(known(JSON.stringify(expected)));
 			// A lower index would hide changes from clients that wait with an older one.
-			if (index > 0) expect(Number(answer.headers.get("x-consul-index")), path).toBeGreaterThanOrEqual(index);
+			if (index > 0) expect(Number(response.headers.get("x-consul-index")), path).toBeGreaterThanOrEqual(index);
 		}
 	},
 );

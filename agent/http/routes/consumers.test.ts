@@ -9,9 +9,9 @@ import {
 	token,
 } from "../../security/authorization/acl/testing/acl-server.ts";
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
-import { createServerRights } from "../../security/authorization/guard/server-rights.ts";
+import { createServerPermissions } from "../../security/authorization/guard/server-rights.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
-import { answerFilters } from "../answer-filters.ts";
+import { responseFilters } from "../answer-filters.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
@@ -22,12 +22,12 @@ const management = { ...write, token: initialManagement };
 async function start() {
 	const { endpoints: own, acl, store, clock } = await startAclServer();
 	const parts = { datacenter: "dc1", clock, defaultPolicy: "deny", hash: String } as const;
-	const rights = createServerRights({ ...parts, tables: () => store.acl });
-	const guard = { datacenter: "dc1", rights, state: store, filters: answerFilters, keyListPolicy: false };
+	const permissions = createServerPermissions({ ...parts, tables: () => store.acl });
+	const guard = { datacenter: "dc1", permissions, state: store, filters: responseFilters, keyListPolicy: false };
 	const consumers = new ConsumerLog(clock, "n1");
 	const { base } = await agent(
 		{ defaultAclPolicy: "deny" },
-		{ rights, consumers, endpoints: guardEndpoints(own, guard) },
+		{ permissions, consumers, endpoints: guardEndpoints(own, guard) },
 	);
 	async function announce(ID: string, secret: string, Uses: readonly object[] = []) {
 		const body = { Name: "tool", ID, Files: [{ Name: "a", Uses }] };

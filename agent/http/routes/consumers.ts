@@ -61,13 +61,13 @@ export function currentOptions(request: ApiRequest) {
 }
 
 async function consumers(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const answer = await family(endpoints, "consumers").list(subjectOf(request), currentOptions(request));
-	return json(answer.value as unknown as Encodable, filteredHeader(answer));
+	const response = await family(endpoints, "consumers").list(subjectOf(request), currentOptions(request));
+	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
 async function tools(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const answer = await family(endpoints, "consumers").tools(currentOptions(request));
-	return json(answer.value as unknown as Encodable, filteredHeader(answer));
+	const response = await family(endpoints, "consumers").tools(currentOptions(request));
+	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
 async function traces(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
@@ -76,8 +76,8 @@ async function traces(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const given = request.query.first("limit") ?? String(tracesDefault);
 	const limit = /^\d{1,9}$/.test(given) ? Math.min(Number(given), tracesMax) : 0;
 	if (limit < 1) throw badRequest(`Invalid value for limit; give a number from 1 to ${tracesMax}`);
-	const answer = await family(endpoints, "consumers").traces({ service, limit }, currentOptions(request));
-	return json(answer.value as unknown as Encodable, filteredHeader(answer));
+	const response = await family(endpoints, "consumers").traces({ service, limit }, currentOptions(request));
+	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
 function subjectOf({ query }: ApiRequest): Use {

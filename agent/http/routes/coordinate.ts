@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { anything, decodeBody, objectOf, text } from "../../../lib/json/index.ts";
-import type { Answer, CoordinateRecord } from "../../endpoints/index.ts";
+import type { CoordinateRecord, Result } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { coordinateInput, coordinateJson } from "../../structs/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
@@ -63,26 +63,26 @@ async function datacenters(_request: ApiRequest, { endpoints }: Context): Promis
 }
 
 async function nodes(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const answer = await family(endpoints, "coordinate").nodes(readOptions(request));
-	return listReply(request, answer);
+	const response = await family(endpoints, "coordinate").nodes(readOptions(request));
+	return listReply(request, response);
 }
 
 async function node(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const options = readOptions(request);
-	const answer = await family(endpoints, "coordinate").node(request.item, options);
-	const reply = listReply(request, answer);
-	if (answer.value.length > 0) return reply;
+	const response = await family(endpoints, "coordinate").node(request.item, options);
+	const reply = listReply(request, response);
+	if (response.value.length > 0) return reply;
 	// Consul's 404 has no index, but a stream needs one to wait for changes.
 	return empty(404, request.query.has("stream") ? reply.headers : {});
 }
 
 const encodeCoordinate = elementOfRecord(coordinateJson);
 
-function listReply(request: ApiRequest, answer: Answer<readonly CoordinateRecord[]>): Reply {
+function listReply(request: ApiRequest, response: Result<readonly CoordinateRecord[]>): Reply {
 	const segment = request.query.first("segment");
-	const shown = segment === undefined ? answer.value : answer.value.filter((each) => each.segment === segment);
+	const shown = segment === undefined ? response.value : response.value.filter((each) => each.segment === segment);
 	return jsonList(shown, encodeCoordinate, {
-		headers: indexHeaders(answer),
+		headers: indexHeaders(response),
 		keyOf: ({ node, segment }) => `${node}\t${segment}`,
 	});
 }

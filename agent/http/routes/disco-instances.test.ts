@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, expect, it } from "vitest";
 import type { ServiceChanges, ServiceInstances } from "../../../lib/api/index.ts";
-import { compileRights, parsePolicy } from "../../security/policy/index.ts";
+import { compilePermissions, parsePolicy } from "../../security/policy/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 let base: string;
@@ -20,41 +20,44 @@ beforeEach(async () => {
 afterEach(closeAgents);
 
 async function together(search: string): Promise<readonly ServiceInstances[]> {
-	const answer = await fetch(`${base}/v1/disco/instances?${search}`);
-	expect(answer.status).toBe(200);
-	return (await answer.json()) as readonly ServiceInstances[];
+	const response = await fetch(`${base}/v1/disco/instances?${search}`);
+	expect(response.status).toBe(200);
+	return (await response.json()) as readonly ServiceInstances[];
 }
 
 it.each(["", "&passing", "&stale&pretty"])("returns the same as one request for each service%s", async (options) => {
 	const names = ["web", "none", 'a "b"', "api"];
 	const search = names.map((name) => `service=${encodeURIComponent(name)}`).join("&");
 	const alone = names.map(async (Service): Promise<ServiceInstances> => {
-		const answer = await fetch(`${base}/v1/health/service/${encodeURIComponent(Service)}?${options}`);
-		const Index = Number(answer.headers.get("x-consul-index"));
-		return { Service, Index, Instances: (await answer.json()) as ServiceInstances["Instances"] };
+		const response = await fetch(`${base}/v1/health/service/${encodeURIComponent(Service)}?${options}`);
+		const Index = Number(response.headers.get("x-consul-index"));
+		return { Service, Index, Instances: (await response.json()) as ServiceInstances["Instances"] };
 	});
 	expect(await together(search + options)).toEqual(await Promise.all(alone));
 });
 
 it("leaves out what the token may not read, and says where", async () => {
-	const some = compileRights(
+	const some = compilePermissions(
 		[parsePolicy('service "api" { policy = "read" } node_prefix "" { policy = "read" }', "p")],
 		"deny",
 	);
-	const all = compileRights([], "allow");
-	const rightsOf = (token: string) => ({ accessorId: token || "anonymous", rights: token === "t" ? some : all });
-	({ base } = await agent({}, { rights: { rightsOf } }));
+	const all = compilePermissions([], "allow");
+	const permissionsOf = (token: string) => ({
+		accessorId: token || "anonymous",
+		permissions: token === "t" ? some : all,
+	});
+	({ base } = await agent({}, { permissions: { permissionsOf } }));
 	await register("n1", "api");
 	await register("n1", "web");
-	const answer = await fetch(`${base}/v1/disco/instances?service=api&service=web`, {
+	const response = await fetch(`${base}/v1/disco/instances?service=api&service=web`, {
 		headers: { "x-consul-token": "t" },
 	});
-	const found = (await answer.json()) as readonly ServiceInstances[];
+	const found = (await response.json()) as readonly ServiceInstances[];
 	expect(found.map(({ Service, Filtered, Instances }) => [Service, Filtered, Instances.length])).toEqual([
 		["api", undefined, 1],
 		["web", true, 0],
 	]);
-	expect(answer.headers.get("x-consul-results-filtered-by-acls")).toBe("true");
+	expect(response.headers.get("x-consul-results-filtered-by-acls")).toBe("true");
 	const changes = await fetch(`${base}/v1/disco/service-changes`, { headers: { "x-consul-token": "t" } });
 	expect(await changes.json()).toMatchObject({ Services: [{ Service: "api" }] });
 });
@@ -73,9 +76,9 @@ it("refuses requests without a service, and with too many", async () => {
 it("lists the services that have changed, and all of them after one has gone", async () => {
 	let index = "0";
 	const next = async (more = "") => {
-		const answer = await fetch(`${base}/v1/disco/service-changes?index=${index}${more}`);
-		index = answer.headers.get("x-consul-index") ?? "";
-		const { IsWhole, Services } = (await answer.json()) as ServiceChanges;
+		const response = await fetch(`${base}/v1/disco/service-changes?index=${index}${more}`);
+		index = response.headers.get("x-consul-index") ?? "";
+		const { IsWhole, Services } = (await response.json()) as ServiceChanges;
 		return [IsWhole, ...Services.map(({ Service, HasRoutes }) => Service + (HasRoutes ? " routed" : ""))];
 	};
 	const all = await next();

@@ -1,6 +1,6 @@
 import { slicePauses } from "../../../lib/async/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
-import type { Answer, InstanceRecord } from "../../endpoints/index.ts";
+import type { InstanceRecord, Result } from "../../endpoints/index.ts";
 import { healthEntryJson } from "../../structs/index.ts";
 import { filteredHeader, indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -44,9 +44,15 @@ export const discoInstancesRoutes: readonly Route[] = [
 
 async function serviceChanges(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const read = readOptions(request);
-	const answer = await family(endpoints, "internal").serviceChanges(request.query.has("all") ? 0 : read.minIndex, read);
-	if (answer.value === undefined) return plainText(404, "The servers cannot list changed services; upgrade them");
-	return json({ ...answer.value, Services: answer.value.Services.map((each) => ({ ...each })) }, indexHeaders(answer));
+	const response = await family(endpoints, "internal").serviceChanges(
+		request.query.has("all") ? 0 : read.minIndex,
+		read,
+	);
+	if (response.value === undefined) return plainText(404, "The servers cannot list changed services; upgrade them");
+	return json(
+		{ ...response.value, Services: response.value.Services.map((each) => ({ ...each })) },
+		indexHeaders(response),
+	);
 }
 
 async function instances(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
@@ -57,22 +63,22 @@ async function instances(request: ApiRequest, { endpoints, clock }: Context): Pr
 	const { filter: _, ...read } = readOptions(request);
 	const options = { ...read, minIndex: 0, passing: passingOf(request) };
 	const pieces: Piece[] = [];
-	const answers: Answer<readonly InstanceRecord[]>[] = [];
+	const responses: Result<readonly InstanceRecord[]>[] = [];
 	const pauseIfDue = slicePauses(clock);
 	for (let at = 0; at < names.length; at += readsAtOnce) {
 		const some = names.slice(at, at + readsAtOnce);
 		const found = await Promise.all(some.map((name) => endpoints.health.service(name, options)));
-		for (const [position, answer] of found.entries()) {
-			answers.push(answer);
-			pieces.push(...piecesOf(some[position] as string, answer));
+		for (const [position, response] of found.entries()) {
+			responses.push(response);
+			pieces.push(...piecesOf(some[position] as string, response));
 		}
 		await pauseIfDue();
 	}
 	return jsonList(pieces, encodePiece, {
 		headers: {
-			...filteredHeader(answers.find(({ filteredByAcls }) => filteredByAcls === true) ?? {}),
-			"X-Consul-Knownleader": String(answers.every(({ knownLeader }) => knownLeader)),
-			"X-Consul-Lastcontact": String(Math.round(Math.max(...answers.map(({ lastContactMs }) => lastContactMs)))),
+			...filteredHeader(responses.find(({ filteredByAcls }) => filteredByAcls === true) ?? {}),
+			"X-Consul-Knownleader": String(responses.every(({ knownLeader }) => knownLeader)),
+			"X-Consul-Lastcontact": String(Math.round(Math.max(...responses.map(({ lastContactMs }) => lastContactMs)))),
 			"X-Consul-Effective-Consistency": read.effective,
 		},
 	});
@@ -85,7 +91,7 @@ interface Piece {
 	readonly after: string;
 }
 
-function piecesOf(name: string, { value, index, filteredByAcls }: Answer<readonly InstanceRecord[]>): readonly Piece[] {
+function piecesOf(name: string, { value, index, filteredByAcls }: Result<readonly InstanceRecord[]>): readonly Piece[] {
 	const filtered = filteredByAcls === true ? `"Filtered":true,` : "";
 	const before = `{"Service":${encodeJson(name)},"Index":${Math.max(1, index)},${filtered}"Instances":[`;
 	if (value.length <= instancesPerPiece) return [{ before, instances: value, after: "]}" }];

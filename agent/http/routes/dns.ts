@@ -14,7 +14,7 @@ export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 		const type = types.find((each) => each === wanted);
 		if (type === undefined) throw badRequest(`type ${JSON.stringify(wanted)} is not one of ${types.join(", ")}`);
 		if (lookUp === undefined) throw badRequest("this agent has no DNS server");
-		return json(answerJson(await lookUp(item, type, token)));
+		return json(responseJson(await lookUp(item, type, token)));
 	};
 	return [
 		{
@@ -26,7 +26,7 @@ export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 	];
 }
 
-function answerJson({ Answers: answers, Additional: additional, ...question }: DnsAnswer) {
+function responseJson({ Answers: responses, Additional: additional, ...question }: DnsAnswer) {
 	const copy = (records: DnsAnswer["Answers"]) => records.map((record) => ({ ...record }));
-	return { ...question, Answers: copy(answers), Additional: copy(additional) };
+	return { ...question, Answers: copy(responses), Additional: copy(additional) };
 }

@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { boolean, decodeBody, durationMs, integer, objectOf, text } from "../../../lib/json/index.ts";
-import type { AuthorityStatus, EnrollmentEndpoints } from "../../endpoints/index.ts";
+import type { CaStatus, EnrollmentEndpoints } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -51,8 +51,8 @@ export const enrollmentRoutes: readonly Route[] = [
 			PUT: { summary: "Replace the authority that signs certificates", query: ["dc"] },
 		},
 		methods: {
-			GET: asking("enrollment.authority", authority),
-			PUT: { ...asking("enrollment.rotateAuthority", rotateAuthority), body: rotationBody },
+			GET: asking("enrollment.authority", ca),
+			PUT: { ...asking("enrollment.rotateAuthority", rotateCa), body: rotationBody },
 		},
 	},
 	{
@@ -189,16 +189,16 @@ async function replaceRoutesKey(enrollment: EnrollmentEndpoints, request: ApiReq
 	return empty();
 }
 
-async function authority(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
-	return authorityReply(await enrollment.authority(writeOptions(request)));
+async function ca(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+	return caReply(await enrollment.authority(writeOptions(request)));
 }
 
-async function rotateAuthority(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
+async function rotateCa(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	const { Now: isUrgent = false } = decodeBody(jsonBody(request) || "{}", rotationBody);
-	return authorityReply(await enrollment.rotateAuthority(isUrgent, writeOptions(request)));
+	return caReply(await enrollment.rotateAuthority(isUrgent, writeOptions(request)));
 }
 
-function authorityReply({ signerId, step, startedMs, isUrgent, waiting }: AuthorityStatus): Reply {
+function caReply({ signerId, step, startedMs, isUrgent, waiting }: CaStatus): Reply {
 	return json({
 		ID: signerId,
 		Step: step,

@@ -70,15 +70,15 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 		const value = query.first(name) ?? "";
 		return value === "" ? [] : [[name, value] as const];
 	});
-	const answer = await family(endpoints, "event").list(Object.fromEntries(filters), {
+	const response = await family(endpoints, "event").list(Object.fromEntries(filters), {
 		token: request.token,
 		// The index may be above 2^53, where `minIndex` is not exact.
 		index: minIndex === 0 ? 0n : parseUint64(query.first("index") ?? "", "index"),
 		maxWaitMs,
 		...(minIndex === 0 ? {} : { signal: request.signal() }),
 	});
-	const { value, index } = answer;
-	const headers = { "X-Consul-Index": String(index === 0n ? 1n : index), ...filteredHeader(answer) };
+	const { value, index } = response;
+	const headers = { "X-Consul-Index": String(index === 0n ? 1n : index), ...filteredHeader(response) };
 	return json(value.map(eventJson), headers);
 }
 

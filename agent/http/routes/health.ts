@@ -1,4 +1,4 @@
-import { type Answer, type CheckRecord, hasProtected, type InstanceRecord } from "../../endpoints/index.ts";
+import { type CheckRecord, hasProtected, type InstanceRecord, type Result } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { checkJson, healthEntryJson } from "../../structs/index.ts";
 import { catalogHeaders } from "../handler/answer-headers.ts";
@@ -69,7 +69,7 @@ const encodeBriefEntry = elementOf((entry: InstanceRecord) => ({
 function checks(
 	method: MethodName,
 	missing: string,
-	ask: (item: string, read: Read, context: Context) => Promise<Answer<readonly CheckRecord[]>>,
+	ask: (item: string, read: Read, context: Context) => Promise<Result<readonly CheckRecord[]>>,
 ): Operation {
 	return {
 		permission: "guarded",
@@ -78,11 +78,11 @@ function checks(
 			const read = readOptions(request);
 			if (request.item === "") throw badRequest(missing);
 			const filter = filterOf(request, "check");
-			const answer = await ask(request.item, { ...read, ...nodeMetaOf(request) }, context);
-			const headers = catalogHeaders(answer, read, request, context, { hasCache: false });
-			const near = await nearestFirst(request, context, answer.value, ({ node }) => node);
+			const response = await ask(request.item, { ...read, ...nodeMetaOf(request) }, context);
+			const headers = catalogHeaders(response, read, request, context, { hasCache: false });
+			const near = await nearestFirst(request, context, response.value, ({ node }) => node);
 			const shown = await applyFilter(filter, near, checkJson.view);
-			return jsonList(shown, encodeCheck, { headers, keyOf: checkKey, ...sharedIf(shown, answer, "checks") });
+			return jsonList(shown, encodeCheck, { headers, keyOf: checkKey, ...sharedIf(shown, response, "checks") });
 		},
 	};
 }
@@ -92,21 +92,21 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service name");
 	const filter = filterOf(request, "health-service");
 	const criteria = { tags: request.query.all("tag"), passing: passingOf(request) };
-	const answer = await context.endpoints.health.service(
+	const response = await context.endpoints.health.service(
 		request.item,
 		Object.assign(read, criteria, nodeMetaOf(request)),
 	);
-	const headers = catalogHeaders(answer, read, request, context, { hasCache: true });
+	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
 	if (context.config.compat) Object.assign(headers, streamingHeaders(read, request));
-	if (hasProtected(answer.value)) headers["X-Disco-Protected"] = "true";
-	const near = await nearestFirst(request, context, answer.value, ({ node }) => node.node);
+	if (hasProtected(response.value)) headers["X-Disco-Protected"] = "true";
+	const near = await nearestFirst(request, context, response.value, ({ node }) => node.node);
 	const shown = await applyFilter(filter, near, healthEntryJson.view);
 	const isBrief = request.query.has("brief");
 	return jsonList(shown, isBrief ? encodeBriefEntry : encodeEntry, {
 		headers,
 		keyOf: instanceKey,
-		isSelection: shown !== answer.value,
-		...sharedIf(shown, answer, isBrief ? "brief-health-service" : "health-service"),
+		isSelection: shown !== response.value,
+		...sharedIf(shown, response, isBrief ? "brief-health-service" : "health-service"),
 	});
 }
 

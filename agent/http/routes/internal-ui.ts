@@ -4,11 +4,11 @@ import { filterGroupsInSteps } from "../../../lib/async/steps.ts";
 import { type Encodable, encodeJson } from "../../../lib/json/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import {
-	type Answer,
 	type HealthCount,
 	type InstanceRecord,
 	type NodeInfoRecord,
 	type ReadOptions,
+	type Result,
 	type ServiceDigest,
 	serviceDigests,
 } from "../../endpoints/index.ts";
@@ -100,22 +100,22 @@ async function services(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = filterOf(request, "health-service");
 	const internal = family(context.endpoints, "internal");
-	const answer = await (filter === undefined
+	const response = await (filter === undefined
 		? internal.serviceSummaries(read)
 		: internal.serviceDump(read).then((dump) => summariesOfPassing(dump, filter)));
 	const isBrief = request.query.has("brief");
-	return jsonList(answer.value, isBrief ? encodeBriefService : encodeService, {
-		headers: indexHeaders(answer),
+	return jsonList(response.value, isBrief ? encodeBriefService : encodeService, {
+		headers: indexHeaders(response),
 		keyOf: ({ Name }) => Name,
-		shared: { source: answer.value, view: isBrief ? "brief-summaries" : "summaries" },
+		shared: { source: response.value, view: isBrief ? "brief-summaries" : "summaries" },
 	});
 }
 
 /** Summarizes the instances that pass the filter. */
 async function summariesOfPassing(
-	dump: Answer<readonly (readonly InstanceRecord[])[]>,
+	dump: Result<readonly (readonly InstanceRecord[])[]>,
 	filter: Predicate,
-): Promise<Answer<readonly ServiceDigest[]>> {
+): Promise<Result<readonly ServiceDigest[]>> {
 	const groups = await inSlices(
 		filterGroupsInSteps(dump.value, (each) => filter(healthEntryJson.view(each))),
 		nodeClock,
@@ -129,9 +129,9 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const filter = filterOf(request, "node-info");
 	if (request.query.has("brief") && filter === undefined) return briefNodes(read, context);
 	const internal = family(context.endpoints, "internal");
-	const answer = await internal.nodeDump(read);
-	const shown = await applyFilter(filter, answer.value, nodeInfoShape);
-	const headers = indexHeaders(answer);
+	const response = await internal.nodeDump(read);
+	const shown = await applyFilter(filter, response.value, nodeInfoShape);
+	const headers = indexHeaders(response);
 	if (request.query.has("brief")) {
 		const names = new Set(shown.map(({ node: { node: name } }) => name));
 		const summaries = await internal.nodeSummaries({ ...read, minIndex: 0 });
@@ -139,32 +139,32 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 		return jsonList(passing, encodeBriefNode, { headers, keyOf: ({ Node }) => Node });
 	}
 	const keyOf = (info: NodeInfoRecord) => info.node.node;
-	return jsonList(shown, encodeNode, { headers, keyOf, ...sharedIf(shown, answer, "nodes") });
+	return jsonList(shown, encodeNode, { headers, keyOf, ...sharedIf(shown, response, "nodes") });
 }
 
 async function briefNodes(read: ReadOptions, context: Context): Promise<Reply> {
-	const answer = await family(context.endpoints, "internal").nodeSummaries(read);
-	return jsonList(answer.value, encodeBriefNode, {
-		headers: indexHeaders(answer),
+	const response = await family(context.endpoints, "internal").nodeSummaries(read);
+	return jsonList(response.value, encodeBriefNode, {
+		headers: indexHeaders(response),
 		keyOf: ({ Node }) => Node,
-		shared: { source: answer.value, view: "brief-nodes" },
+		shared: { source: response.value, view: "brief-nodes" },
 	});
 }
 
 async function node(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing node name");
-	const answer = await family(context.endpoints, "internal").nodeInfo(request.item, read);
-	const headers = indexHeaders(answer);
-	if (answer.value === undefined) return empty(404, headers);
-	const shape = nodeInfoShape(answer.value);
+	const response = await family(context.endpoints, "internal").nodeInfo(request.item, read);
+	const headers = indexHeaders(response);
+	if (response.value === undefined) return empty(404, headers);
+	const shape = nodeInfoShape(response.value);
 	if (!request.query.has("brief")) return json(shape, headers);
-	return json({ ...shape, Checks: answer.value.checks.map(briefCheckJson) }, headers);
+	return json({ ...shape, Checks: response.value.checks.map(briefCheckJson) }, headers);
 }
 
 async function overview(request: ApiRequest, context: Context): Promise<Reply> {
-	const answer = await family(context.endpoints, "internal").catalogOverview(readOptions(request));
-	const { nodes: ofNodes, services: ofServices, checks } = answer.value;
+	const response = await family(context.endpoints, "internal").catalogOverview(readOptions(request));
+	const { nodes: ofNodes, services: ofServices, checks } = response.value;
 	const lists = [
 		["Nodes", ofNodes],
 		["Services", ofServices],
@@ -173,8 +173,8 @@ async function overview(request: ApiRequest, context: Context): Promise<Reply> {
 	const encode = ([name, counts]: (typeof lists)[number], pretty: boolean) =>
 		`${encodeJson(name)}:${pretty ? " " : ""}${encodeJson(counts.map(countShape), pretty, 1)}`;
 	return jsonMembers(lists, encode, {
-		headers: indexHeaders(answer),
-		shared: { source: answer.value, view: "overview" },
+		headers: indexHeaders(response),
+		shared: { source: response.value, view: "overview" },
 	});
 }
 

@@ -17,10 +17,10 @@ export const locksRoutes: readonly Route[] = [
 ];
 
 async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const answer = await family(endpoints, "session").locks(readOptions(request));
+	const response = await family(endpoints, "session").locks(readOptions(request));
 	// Without an index, clients see that they cannot wait for changes.
-	const { "X-Consul-Index": _, ...headers } = indexHeaders(answer);
-	return json(answer.value.map(sessionJson), headers);
+	const { "X-Consul-Index": _, ...headers } = indexHeaders(response);
+	return json(response.value.map(sessionJson), headers);
 }
 
 function sessionJson({ id, name, node, behavior, ttl, lockDelayMs, createdMs, expiresMs, keys }: SessionLocks) {

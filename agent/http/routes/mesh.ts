@@ -115,8 +115,8 @@ function intentions(request: ApiRequest, context: Context): Promise<Reply> {
 
 /** A blocking query waits as it would for a service that does not exist, so that the UI does not ask all the time. */
 async function unchanging(value: Encodable, request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const { filteredByAcls: _, ...answer } = await endpoints.catalog.service("", readOptions(request));
-	return json(value, indexHeaders(answer));
+	const { filteredByAcls: _, ...response } = await endpoints.catalog.service("", readOptions(request));
+	return json(value, indexHeaders(response));
 }
 
 function uiOperation(what: string, answerOf: (request: ApiRequest) => Encodable): Operation {
@@ -145,9 +145,9 @@ function nothing(path: string, schema: SchemaName | "none"): Operation {
 			if (schema !== "none") filterOf(request, schema);
 			if (schema === "health-service") passingOf(request);
 			// The headers are those of an empty list, so nothing in it is hidden.
-			const { filteredByAcls: _, ...answer } = await context.endpoints.catalog.service(request.item, read);
+			const { filteredByAcls: _, ...response } = await context.endpoints.catalog.service(request.item, read);
 			return json([], {
-				...catalogHeaders(answer, read, request, context, { hasCache: schema !== "none" }),
+				...catalogHeaders(response, read, request, context, { hasCache: schema !== "none" }),
 				...(path === "/v1/health/connect/" && context.config.compat ? streamingHeaders(read, request) : {}),
 			});
 		},

@@ -1,7 +1,7 @@
 import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
-import { compileRights, parsePolicy } from "../../security/policy/index.ts";
+import { compilePermissions, parsePolicy } from "../../security/policy/index.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
 
 let server: Server;
@@ -10,14 +10,14 @@ let baseUrl: string;
 const received: { readonly url: string; readonly headers: NodeJS.Dict<string | string[]> }[] = [];
 
 beforeAll(async () => {
-	server = createServer(({ url = "", headers }, answer) => {
+	server = createServer(({ url = "", headers }, response) => {
 		received.push({ url, headers });
 		if (url.includes("large")) {
-			answer.on("error", () => {});
-			for (let piece = 0; piece < 17; piece++) answer.write(Buffer.alloc(1024 * 1024));
-			answer.end();
-		} else if (url.includes("broken")) answer.destroy();
-		else answer.writeHead(url.includes("bad") ? 400 : 200, { "Content-Type": "application/json" }).end('{"up":1}');
+			response.on("error", () => {});
+			for (let piece = 0; piece < 17; piece++) response.write(Buffer.alloc(1024 * 1024));
+			response.end();
+		} else if (url.includes("broken")) response.destroy();
+		else response.writeHead(url.includes("bad") ? 400 : 200, { "Content-Type": "application/json" }).end('{"up":1}');
 	});
 	await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
 	baseUrl = `http://127.0.0.1:${(server.address() as AddressInfo).port}/prom`;
@@ -32,8 +32,8 @@ const proxy = "/v1/internal/ui/metrics-proxy";
 
 /** Starts an agent that forwards queries. The token `t` has the rules. */
 async function start(rules = 'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }') {
-	const rights = compileRights([parsePolicy(rules, "p")], "deny");
-	const none = compileRights([], "deny");
+	const permissions = compilePermissions([parsePolicy(rules, "p")], "deny");
+	const none = compilePermissions([], "deny");
 	const allowedPaths = ["/api/v1/query", "/prom/api/v1/labels"];
 	const metrics = {
 		provider: "prometheus",
@@ -43,8 +43,13 @@ async function start(rules = 'node_prefix "" { policy = "read" } service_prefix 
 	const { base } = await agent(
 		{},
 		{
-			ui: { folder: "", contentPath: "/ui/", metrics },
-			rights: { rightsOf: (secret) => ({ accessorId: secret || "anonymous", rights: secret === "t" ? rights : none }) },
+			ui: { dir: "", contentPath: "/ui/", metrics },
+			permissions: {
+				permissionsOf: (secret) => ({
+					accessorId: secret || "anonymous",
+					permissions: secret === "t" ? permissions : none,
+				}),
+			},
 		},
 	);
 	return (path: string, headers: Record<string, string> = { "X-Consul-Token": "t" }) =>
@@ -54,10 +59,10 @@ async function start(rules = 'node_prefix "" { policy = "read" } service_prefix 
 describe("the proxy for metrics", () => {
 	it("forwards allowed paths with the configured headers, and neither token nor cookies", async () => {
 		const ask = await start();
-		const answer = await ask("/api/v1/query?query=up%7Ba%3D%22b%22%7D&token=t&time=1", { Cookie: "c=1" });
-		expect(answer.status).toBe(200);
-		expect(answer.headers.get("content-type")).toBe("application/json");
-		expect(await answer.json()).toEqual({ up: 1 });
+		const response = await ask("/api/v1/query?query=up%7Ba%3D%22b%22%7D&token=t&time=1", { Cookie: "c=1" });
+		expect(response.status).toBe(200);
+		expect(response.headers.get("content-type")).toBe("application/json");
+		expect(await response.json()).toEqual({ up: 1 });
 		expect((await ask("/api/v1/labels", { Authorization: "Bearer t" })).status).toBe(200);
 		expect(received.map(({ url }) => url)).toEqual([
 			"/prom/api/v1/query?query=up%7Ba%3D%22b%22%7D&time=1",
@@ -85,9 +90,9 @@ describe("the proxy for metrics", () => {
 			'node_prefix "" { policy = "read" } service_prefix "" { policy = "read" } service "db" { policy = "deny" }',
 		],
 	])("needs the right to read every %s", async (resource, rules) => {
-		const answer = await (await start(rules))("/api/v1/query");
-		expect(answer.status).toBe(403);
-		expect(await answer.text()).toContain(`lacks permission '${resource}:read' on "all ${resource}s"`);
+		const response = await (await start(rules))("/api/v1/query");
+		expect(response.status).toBe(403);
+		expect(await response.text()).toContain(`lacks permission '${resource}:read' on "all ${resource}s"`);
 		expect(received).toEqual([]);
 	});
 
@@ -101,8 +106,8 @@ describe("the proxy for metrics", () => {
 	it("is off unless it is configured", async () => {
 		const withoutUi = await fetch(`${(await agent()).base}${proxy}/api/v1/query`);
 		expect([withoutUi.status, await withoutUi.text()]).toEqual([404, "UI is not enabled"]);
-		const { base } = await agent({}, { ui: { folder: "", contentPath: "/ui/" } });
-		const answer = await fetch(`${base}${proxy}/api/v1/query`);
-		expect([answer.status, await answer.text()]).toEqual([404, "Metrics proxy is not enabled"]);
+		const { base } = await agent({}, { ui: { dir: "", contentPath: "/ui/" } });
+		const response = await fetch(`${base}${proxy}/api/v1/query`);
+		expect([response.status, await response.text()]).toEqual([404, "Metrics proxy is not enabled"]);
 	});
 });

@@ -68,7 +68,7 @@ async function forward(
 	const limit = createLimit(gone.signal, timeoutMs);
 	request.signal().addEventListener("abort", () => gone.abort());
 	try {
-		const answer = await new Promise<IncomingMessage>((resolve, reject) => {
+		const response = await new Promise<IncomingMessage>((resolve, reject) => {
 			const start = url.protocol === "https:" ? requestHttps : requestHttp;
 			start(url, {
 				...(url.protocol === "https:" ? clientTls() : {}),
@@ -79,9 +79,9 @@ async function forward(
 				.on("error", reject)
 				.end();
 		});
-		const bytes = await readBody(answer);
-		const contentType = answer.headers["content-type"] ?? "application/octet-stream";
-		return { status: answer.statusCode ?? 502, headers: {}, body: { kind: "bytes", bytes, contentType } };
+		const bytes = await readBody(response);
+		const contentType = response.headers["content-type"] ?? "application/octet-stream";
+		return { status: response.statusCode ?? 502, headers: {}, body: { kind: "bytes", bytes, contentType } };
 	} catch (error) {
 		const reason = limit.signal.aborted ? `no answer within ${timeoutMs / 1_000} seconds` : errorMessage(error);
 		// The server is not to blame if the client has left.
@@ -97,10 +97,10 @@ async function forward(
 	}
 }
 
-async function readBody(answer: IncomingMessage): Promise<Uint8Array> {
+async function readBody(response: IncomingMessage): Promise<Uint8Array> {
 	const pieces: Buffer[] = [];
 	let sizeBytes = 0;
-	for await (const piece of answer as AsyncIterable<Buffer>) {
+	for await (const piece of response as AsyncIterable<Buffer>) {
 		sizeBytes += piece.length;
 		if (sizeBytes > bodyBytesMax) throw new Error(`the answer has more than ${bodyBytesMax} bytes`);
 		pieces.push(piece);

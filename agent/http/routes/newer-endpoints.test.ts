@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import { testAuthority } from "../../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../../lib/x509/testing/test-authority.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
@@ -20,8 +20,8 @@ it("tells the version, and filters members", async () => {
 });
 
 it("reports how long the agent's certificates are valid", async () => {
-	const authority = testAuthority("ours");
-	const [https, rpc] = [authority.issue(["localhost"]), authority.issue(["server.dc1.consul"], { agedDays: 10 })];
+	const ca = testCa("ours");
+	const [https, rpc] = [ca.issue(["localhost"]), ca.issue(["server.dc1.consul"], { agedDays: 10 })];
 	const tls = { files: { cert: https.cert, key: https.key }, verifyIncoming: false, handshakeTimeoutMs: 1 };
 	const report = async (parts: Parameters<typeof agent>[1], days = {}) => {
 		const { base } = await agent(days, parts);

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { decodeBody } from "../../../lib/json/index.ts";
-import type { Answer, PreparedQueryRecord } from "../../endpoints/index.ts";
+import type { PreparedQueryRecord, Result } from "../../endpoints/index.ts";
 import { nodeJson, queryInput, queryJson } from "../../structs/index.ts";
 import { catalogHeaders, indexHeaders, readBodyFields } from "../handler/answer-headers.ts";
 import { jsonBody } from "../handler/body.ts";
@@ -60,9 +60,9 @@ const encodeQuery = elementOfRecord(queryJson);
 
 async function list(request: ApiRequest, context: Context): Promise<Reply> {
 	const options = readOptions(request);
-	const answer = await family(context.endpoints, "query").list(options);
-	const headers = catalogHeaders(answer, options, request, context, { hasCache: false });
-	return jsonList(answer.value, encodeQuery, { headers, keyOf: ({ id }) => id });
+	const response = await family(context.endpoints, "query").list(options);
+	const headers = catalogHeaders(response, options, request, context, { hasCache: false });
+	return jsonList(response.value, encodeQuery, { headers, keyOf: ({ id }) => id });
 }
 
 async function create(request: ApiRequest, context: Context): Promise<Reply> {
@@ -96,31 +96,31 @@ function read(request: ApiRequest, context: Context): Promise<Reply> {
 
 async function show(request: ApiRequest, context: Context, id: string): Promise<Reply> {
 	const options = readOptions(request);
-	const answer = await family(context.endpoints, "query").get(id, options);
-	const { value } = answer;
-	if (value === undefined) return unknownQuery(context, answer);
+	const response = await family(context.endpoints, "query").get(id, options);
+	const { value } = response;
+	if (value === undefined) return unknownQuery(context, response);
 	return jsonList([value], encodeQuery, {
-		headers: catalogHeaders(answer, options, request, context, { hasCache: false }),
+		headers: catalogHeaders(response, options, request, context, { hasCache: false }),
 	});
 }
 
 async function explain(request: ApiRequest, context: Context, name: string): Promise<Reply> {
 	const options = readOptions(request);
-	const answer: Answer<PreparedQueryRecord | undefined> = await family(context.endpoints, "query").explain(
+	const response: Result<PreparedQueryRecord | undefined> = await family(context.endpoints, "query").explain(
 		name,
 		options,
 	);
-	const { value } = answer;
-	if (value === undefined) return unknownQuery(context, answer);
-	const headers = catalogHeaders(answer, options, request, context, { hasCache: false });
-	return json({ Query: queryJson.shape(value), ...readBodyFields(answer, options.effective) }, headers);
+	const { value } = response;
+	if (value === undefined) return unknownQuery(context, response);
+	const headers = catalogHeaders(response, options, request, context, { hasCache: false });
+	return json({ Query: queryJson.shape(value), ...readBodyFields(response, options.effective) }, headers);
 }
 
 async function execute(request: ApiRequest, context: Context, name: string): Promise<Reply> {
 	const options = readOptions(request);
 	const elsewhere = isElsewhere(request, context.config);
 	const near = elsewhere ? "" : (request.query.first("near") ?? "");
-	const answer = await family(context.endpoints, "query").execute(
+	const response = await family(context.endpoints, "query").execute(
 		name,
 		{
 			agentNode: elsewhere ? "" : context.config.nodeName,
@@ -130,11 +130,11 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 		},
 		options,
 	);
-	const { value } = answer;
+	const { value } = response;
 	// If Consul answers through its cache, it loses the kind of error and answers 500.
 	if (value === undefined)
-		return { ...unknownQuery(context, answer), status: options.cached && context.config.compat ? 500 : 404 };
-	const headers = catalogHeaders(answer, options, request, context, { hasCache: true });
+		return { ...unknownQuery(context, response), status: options.cached && context.config.compat ? 500 : 404 };
+	const headers = catalogHeaders(response, options, request, context, { hasCache: true });
 	const nodes = value.instances.map(({ node, service, checks }) => ({
 		Node: nodeJson.shape(node),
 		Service: bareServiceJson(service),
@@ -148,7 +148,7 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 			DNS: { TTL: value.dnsTtl },
 			Datacenter: value.datacenter,
 			Failovers: value.failovers,
-			...readBodyFields(answer, options.effective),
+			...readBodyFields(response, options.effective),
 		},
 		headers,
 	);
@@ -163,9 +163,9 @@ function limitOf({ query }: ApiRequest): number {
 }
 
 /** Answers 404. Consul also says here that no leader is known. disco does so only with `-compat`, because it does know the leader. */
-function unknownQuery(context: Context, answer: Answer<unknown>): Reply {
+function unknownQuery(context: Context, response: Result<unknown>): Reply {
 	return plainText(404, "Query not found", {
-		...indexHeaders(answer),
+		...indexHeaders(response),
 		...(context.config.compat ? { "X-Consul-Knownleader": "false" } : {}),
 	});
 }

@@ -44,9 +44,9 @@ describe("registration", () => {
 
 	it("refuses the envelope with -compat, as the reference does", async () => {
 		const { base } = await agent({ compat: true });
-		const answer = await put(`${base}/v1/agent/service/register`, published);
-		expect(answer.status).toBe(400);
-		expect(await answer.text()).toBe('Request decode failed: json: unknown field "service"');
+		const response = await put(`${base}/v1/agent/service/register`, published);
+		expect(response.status).toBe(400);
+		expect(await response.text()).toBe('Request decode failed: json: unknown field "service"');
 	});
 
 	it.each([
@@ -65,9 +65,9 @@ describe("registration", () => {
 		['{"Name":"x","Connect":{"SidecarService":{"Zap":1}}}', 400, 'unknown field "Zap"'],
 	])("refuses %s with %i", async (body, status, text) => {
 		const { base } = await agent();
-		const answer = await put(`${base}/v1/agent/service/register`, body);
-		expect(answer.status).toBe(status);
-		expect(await answer.text()).toContain(text);
+		const response = await put(`${base}/v1/agent/service/register`, body);
+		expect(response.status).toBe(status);
+		expect(await response.text()).toContain(text);
 	});
 });
 
@@ -121,8 +121,8 @@ describe("fields without an effect, and several ports", () => {
 	])("refuses %j in the catalog and in transactions", async (fields, text) => {
 		const { base } = await agent();
 		const Service = { Service: "web", ...fields };
-		const answer = await put(`${base}/v1/catalog/register`, { Node: "o", Address: "10.0.0.9", Service });
-		expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining(text)]);
+		const response = await put(`${base}/v1/catalog/register`, { Node: "o", Address: "10.0.0.9", Service });
+		expect([response.status, await response.text()]).toEqual([500, expect.stringContaining(text)]);
 		const txn = await put(`${base}/v1/txn`, [{ Service: { Verb: "set", Node: "n1", Service } }]);
 		expect([txn.status, await txn.text()]).toEqual([400, expect.stringContaining(text)]);
 	});
@@ -147,9 +147,9 @@ describe("several services at once", () => {
 		[Array.from({ length: 1_001 }, (_, number) => ({ Name: `s${number}` })), "send at most 1000"],
 	])("registers none of %.60j", async (body, text) => {
 		const { base } = await agent();
-		const answer = await put(`${base}/v1/agent/services/register`, body);
-		expect(answer.status).toBe(400);
-		expect(await answer.text()).toContain(text);
+		const response = await put(`${base}/v1/agent/services/register`, body);
+		expect(response.status).toBe(400);
+		expect(await response.text()).toContain(text);
 		expect(await (await fetch(`${base}/v1/agent/services`)).json()).toEqual({});
 	});
 });

@@ -42,8 +42,8 @@ export const requestRoutes: readonly Route[] = [
 ];
 
 async function traffic(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
-	const answer = await family(endpoints, "consumers").traffic(trafficQuestion(request), currentOptions(request));
-	return json(answer.value as unknown as Encodable, filteredHeader(answer));
+	const response = await family(endpoints, "consumers").traffic(trafficQuestion(request), currentOptions(request));
+	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
 function trafficQuestion({ query }: ApiRequest): TrafficQuestion {
@@ -72,8 +72,8 @@ async function requests(request: ApiRequest, { endpoints }: Context): Promise<Re
 	} catch (error) {
 		throw badRequest(errorMessage(error));
 	}
-	const answer = await family(endpoints, "consumers").requests(question, currentOptions(request));
-	return json(answer.value as unknown as Encodable, filteredHeader(answer));
+	const response = await family(endpoints, "consumers").requests(question, currentOptions(request));
+	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
 
 async function balancerTurn(request: ApiRequest, { endpoints, config, local }: Context): Promise<Reply> {
@@ -89,6 +89,6 @@ async function balancerTurn(request: ApiRequest, { endpoints, config, local }: C
 		return plainText(501, "The request log needs servers that run disco");
 	const maxWaitMs = request.query.first("wait") ? Math.min(readOptions(request).maxWaitMs, turnWaitMs) : 0;
 	const options = { ...currentOptions(request), minIndex: 1, maxWaitMs, signal: request.signal() };
-	const answer = await family(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);
-	return json(answer.value as unknown as Encodable);
+	const response = await family(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);
+	return json(response.value as unknown as Encodable);
 }

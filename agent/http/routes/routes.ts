@@ -58,7 +58,7 @@ import { sessionRoutes } from "./session.ts";
 import { snapshotRoutes } from "./snapshot.ts";
 import { statusRoutes } from "./status.ts";
 import { timelineRoutes } from "./timeline.ts";
-import { uiFolderRoutes } from "./ui/folder.ts";
+import { uiDirRoutes } from "./ui/folder.ts";
 import { devRoutes, uiRoutes } from "./ui/ui.ts";
 import { verdictRoutes } from "./verdict.ts";
 
@@ -139,9 +139,7 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 		...explain,
 		...openApiRoutes([...api, ...explain]),
 		...(options.devStatus === undefined ? [] : devRoutes(options.devStatus)),
-		...(options.ui === undefined
-			? []
-			: (options.ui.users === undefined ? uiRoutes : uiFolderRoutes)(options.ui, options)),
+		...(options.ui === undefined ? [] : (options.ui.users === undefined ? uiRoutes : uiDirRoutes)(options.ui, options)),
 	];
 }
 

@@ -21,9 +21,9 @@ beforeEach(async () => {
 afterEach(closeAgents);
 
 async function search(text: string): Promise<Record<keyof SearchResults, readonly string[]>> {
-	const answer = await fetch(`${base}/v1/disco/search?q=${encodeURIComponent(text)}`);
-	expect(answer.status).toBe(200);
-	const { Services, Nodes, Instances, Keys, Sessions, Queries } = (await answer.json()) as SearchResults;
+	const response = await fetch(`${base}/v1/disco/search?q=${encodeURIComponent(text)}`);
+	expect(response.status).toBe(200);
+	const { Services, Nodes, Instances, Keys, Sessions, Queries } = (await response.json()) as SearchResults;
 	return {
 		Services: Services.map(({ Name, Status }) => `${Name} ${Status}`),
 		Nodes: Nodes.map(({ Node }) => Node),

@@ -1,7 +1,7 @@
 import type { SearchResults } from "../../../lib/api/index.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { parseIpAddress } from "../../../lib/net/ip-address.ts";
-import type { Answer, Endpoints, InstanceRecord, ReadOptions } from "../../endpoints/index.ts";
+import type { Endpoints, InstanceRecord, ReadOptions, Result } from "../../endpoints/index.ts";
 import { filteredHeader } from "../handler/answer-headers.ts";
 import { bestMatches } from "../handler/best-matches.ts";
 import { badRequest } from "../handler/failures.ts";
@@ -50,7 +50,7 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const options = { ...read, minIndex: 0 };
 	let isPartial = false;
 	/** Returns an empty list for things that the token may not read at all. */
-	const readable = async <Item>(reading: Promise<Answer<readonly Item[]>>): Promise<readonly Item[]> => {
+	const readable = async <Item>(reading: Promise<Result<readonly Item[]>>): Promise<readonly Item[]> => {
 		try {
 			const { value, filteredByAcls } = await reading;
 			isPartial ||= filteredByAcls === true;
@@ -93,10 +93,10 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	return json({ ...results }, filteredHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
 }
 
-async function keysWith(text: string, endpoints: Endpoints, options: ReadOptions): Promise<Answer<readonly string[]>> {
+async function keysWith(text: string, endpoints: Endpoints, options: ReadOptions): Promise<Result<readonly string[]>> {
 	const question = { prefix: "", search: text, inValues: false, after: "", limit: matchesMax };
-	const answer = await keysOnServers(endpoints, "page")(question, options);
-	return { ...answer, value: answer.value.entries.map(({ name }) => name) };
+	const response = await keysOnServers(endpoints, "page")(question, options);
+	return { ...response, value: response.value.entries.map(({ name }) => name) };
 }
 
 /** Returns the reads that find instances: by their address, or by their ID, which usually begins with the name of the service. */
@@ -105,7 +105,7 @@ function instanceReads(
 	services: readonly string[],
 	{ catalog, health }: Endpoints,
 	options: ReadOptions,
-): readonly Promise<Answer<readonly InstanceRecord[]>>[] {
+): readonly Promise<Result<readonly InstanceRecord[]>>[] {
 	const host = /^\[(.*)\](?::\d+)?$/.exec(text)?.[1] ?? text.replace(/^([\d.]+):\d+$/, "$1");
 	if (parseIpAddress(host) !== undefined) {
 		return health.byAddress === undefined ? [] : [health.byAddress(host, options)];
@@ -116,8 +116,8 @@ function instanceReads(
 		.toSorted((a, b) => b.length - a.length)
 		.slice(0, servicesWithIdsMax)
 		.map(async (name) => {
-			const answer = await catalog.service(name, options);
-			return { ...answer, value: bestMatches(answer.value, text, matchesMax, ({ service: { id } }) => [id]) };
+			const response = await catalog.service(name, options);
+			return { ...response, value: bestMatches(response.value, text, matchesMax, ({ service: { id } }) => [id]) };
 		});
 }
 

@@ -11,7 +11,7 @@ import {
 	text,
 	withSchema,
 } from "../../../lib/json/index.ts";
-import type { Answer, SessionEndpoints, SessionRecord, SessionRequest } from "../../endpoints/index.ts";
+import type { Result, SessionEndpoints, SessionRecord, SessionRequest } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { sessionJson } from "../../structs/index.ts";
 import { indexHeaders } from "../handler/answer-headers.ts";
@@ -134,26 +134,26 @@ async function renew(request: ApiRequest, context: Context): Promise<Reply> {
 async function info(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const id = requiredItem(request, "Missing session");
-	const answer = await sessionsOf(context).get(id, read);
-	return listReply(answer, answer.value === undefined ? [] : [answer.value]);
+	const response = await sessionsOf(context).get(id, read);
+	return listReply(response, response.value === undefined ? [] : [response.value]);
 }
 
 async function ofNode(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const node = requiredItem(request, "Missing node name");
-	const answer = await sessionsOf(context).node(node, read);
-	return listReply(answer, answer.value);
+	const response = await sessionsOf(context).node(node, read);
+	return listReply(response, response.value);
 }
 
 async function list(request: ApiRequest, context: Context): Promise<Reply> {
-	const answer = await sessionsOf(context).list(readOptions(request));
-	return listReply(answer, answer.value);
+	const response = await sessionsOf(context).list(readOptions(request));
+	return listReply(response, response.value);
 }
 
 const encodeSession = elementOfRecord(sessionJson);
 
-function listReply(answer: Answer<unknown>, sessions: readonly SessionRecord[]): Reply {
-	return jsonList(sessions, encodeSession, { headers: indexHeaders(answer), keyOf: ({ id }) => id });
+function listReply(response: Result<unknown>, sessions: readonly SessionRecord[]): Reply {
+	return jsonList(sessions, encodeSession, { headers: indexHeaders(response), keyOf: ({ id }) => id });
 }
 
 function requiredItem({ item }: ApiRequest, missing: string): string {

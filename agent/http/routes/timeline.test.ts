@@ -19,8 +19,8 @@ it("returns pages of changes, newest first", async () => {
 it.each(["kind=keys", "kind=key,", "since=yesterday", "after=x", "limit=0", "limit=many"])(
 	"refuses %s",
 	async (query) => {
-		const answer = await fetch(`${(await agent()).base}/v1/disco/timeline?${query}`);
-		expect(answer.status).toBe(400);
-		expect(await answer.text()).toMatch(new RegExp(`^(?:Invalid value for )?${query.split("=")[0]}`));
+		const response = await fetch(`${(await agent()).base}/v1/disco/timeline?${query}`);
+		expect(response.status).toBe(400);
+		expect(await response.text()).toMatch(new RegExp(`^(?:Invalid value for )?${query.split("=")[0]}`));
 	},
 );

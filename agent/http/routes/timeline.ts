@@ -29,15 +29,15 @@ export const timelineRoutes: readonly Route[] = [
 
 async function timeline(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
 	const question = questionOf(request, clock.nowMs());
-	const answer = await family(endpoints, "timeline").changes(question, readOptions(request));
-	const { sinceMs, changes, next } = answer.value;
+	const response = await family(endpoints, "timeline").changes(question, readOptions(request));
+	const { sinceMs, changes, next } = response.value;
 	return json(
 		{
 			HistorySince: sinceMs === undefined ? undefined : timeText(sinceMs),
 			Entries: changes.map(entryJson),
 			Next: next,
 		},
-		indexHeaders(answer),
+		indexHeaders(response),
 	);
 }
 

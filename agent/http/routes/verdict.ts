@@ -12,16 +12,16 @@ import { readsOwnAgent } from "./agent/agent.ts";
 export function verdictRoutes(judge: Judge | undefined): readonly Route[] {
 	async function handle(request: ApiRequest, context: Context) {
 		if (judge === undefined) return empty(404);
-		const { query, authorizer: rights } = request;
+		const { query, authorizer: permissions } = request;
 		const limit = numberOf(request, "limit") ?? problemsPerCodeMax;
 		const clockMs = numberOf(request, "clock");
 		const agent = readsOwnAgent.of(request, context);
 		const verdict = await judge({
 			endpoints: context.endpoints,
 			// Servers say that they have hidden something only to requests that have a token.
-			token: request.token || (rights === allowAll ? "" : anonymousToken.secretId),
-			rights,
-			mayReadAgent: agent === undefined || rights.allows(readsOwnAgent, agent),
+			token: request.token || (permissions === allowAll ? "" : anonymousToken.secretId),
+			permissions,
+			mayReadAgent: agent === undefined || permissions.allows(readsOwnAgent, agent),
 			datacenter: query.first("dc") ?? "",
 			clockAheadMs: clockMs === undefined ? undefined : context.clock.nowMs() - clockMs,
 			withRoutes: query.has("routes"),

@@ -1,5 +1,5 @@
 import type { Clock } from "../../../lib/env/index.ts";
-import type { RightsSource } from "../../security/policy/index.ts";
+import type { PermissionsSource } from "../../security/policy/index.ts";
 import type { RecordWrite } from "../handler/write-event.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { remoteOf, requestId, withoutSecrets } from "./request-log.ts";
@@ -12,12 +12,12 @@ const announcements = /^\/v1\/disco\/(?:announce|requests)(?:\?|$)/;
 export function auditOf(
 	exchange: Exchange,
 	token: string,
-	parts: { readonly audit: RecordWrite; readonly rights: RightsSource | undefined; readonly clock: Clock },
+	parts: { readonly audit: RecordWrite; readonly permissions: PermissionsSource | undefined; readonly clock: Clock },
 ): ((status: number) => void) | undefined {
 	const { method, url, headers } = exchange;
 	if (reads.has(method) || announcements.test(url)) return undefined;
 	// The write may delete its own token.
-	const author = accessorOf(token, parts.rights);
+	const author = accessorOf(token, parts.permissions);
 	const id = requestId(headers);
 	const request = {
 		...(id === undefined ? {} : { id }),
@@ -43,9 +43,9 @@ export function auditOf(
 }
 
 /** Returns the accessor ID of a token, or an empty text if it is unknown or no server can be asked. The status of the answer says which. */
-async function accessorOf(token: string, rights: RightsSource | undefined): Promise<string> {
+async function accessorOf(token: string, permissions: PermissionsSource | undefined): Promise<string> {
 	try {
-		return rights === undefined ? "" : (await rights.rightsOf(token)).accessorId;
+		return permissions === undefined ? "" : (await permissions.permissionsOf(token)).accessorId;
 	} catch {
 		// The request fails for the same reason, and must be recorded nevertheless.
 		return "";

@@ -3,7 +3,7 @@ import { assert, DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { type ParsedBody, parseBody } from "../../../lib/json/index.ts";
 import { withSource } from "../../../lib/node/index.ts";
 import type { EndSignal, WatchSet } from "../../endpoints/index.ts";
-import { type Authorizer, allowAll, type TokenRights } from "../../security/policy/index.ts";
+import { type Authorizer, allowAll, type TokenPermissions } from "../../security/policy/index.ts";
 import { authorize } from "../handler/authorize.ts";
 import { failureReply } from "../handler/failures.ts";
 import type { HttpConfig, HttpServerOptions } from "../handler/options.ts";
@@ -14,11 +14,11 @@ import type { Restrictions } from "../handler/restrictions.ts";
 import type { ApiRequest, Context, Method, Operation, ReadLimits, Route } from "../handler/route.ts";
 import { recordWatch } from "../handler/watched.ts";
 import { refuseNamespaces } from "../routes/enterprise.ts";
-import type { EncodedAnswers } from "../wire/encode-body.ts";
+import type { EncodedResponses } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { parseInTurn, smallBodyBytesMax } from "../wire/large-body.ts";
-import type { RecentAnswers } from "../wire/recent-answers.ts";
+import type { RecentResponses } from "../wire/recent-answers.ts";
 import { accepts, send } from "../wire/send.ts";
 import type { Turns } from "../wire/turns.ts";
 import { auditOf } from "./audit.ts";
@@ -32,11 +32,11 @@ export type RequestTimers = (route: Route, method: string) => (elapsedMs: number
 export interface Dispatcher {
 	readonly options: HttpServerOptions;
 	readonly context: Context;
-	readonly encoded: EncodedAnswers;
+	readonly encoded: EncodedResponses;
 	readonly open: OpenRequests;
 	/** Used for the answers of long polls. */
 	readonly turns: Turns;
-	readonly recent: RecentAnswers;
+	readonly recent: RecentResponses;
 	/**
 	 * Returns the headers of every answer: name, value, name, value and so on. Those for disco's tools say that this agent accepts announcements.
 	 */
@@ -73,9 +73,9 @@ export async function dispatch(
 	const startMs = context.clock.monotonicMs();
 	const query = parseQueryString(search);
 	let status = 500;
-	const { audit, rights, tokens } = dispatcher.options;
+	const { audit, permissions, tokens } = dispatcher.options;
 	const record =
-		audit && auditOf(exchange, tokenFor(exchange.headers, query, tokens), { audit, rights, clock: context.clock });
+		audit && auditOf(exchange, tokenFor(exchange.headers, query, tokens), { audit, permissions, clock: context.clock });
 	try {
 		const reply =
 			query === undefined
@@ -136,13 +136,13 @@ async function answerTo(
 		const asked = new Asked(incoming, { route, body, parsedBody, token, ownToken, caller, operation, dispatcher });
 		authorizeOperation(asked, operation, context);
 		const isStreamed = method === "GET" && query.has("stream");
-		if (isStreamed && options.cache?.hasLastingRights(token) !== true) exchange.repeatNot?.();
-		const answer = isStreamed
+		if (isStreamed && options.cache?.hasLastingPermissions(token) !== true) exchange.repeatNot?.();
+		const response = isStreamed
 			? await eventStream(asked, context, operation, dispatcher)
 			: await operation.handle(asked, context);
-		if (!isStreamed) dispatcher.recent.note(asked, answer);
+		if (!isStreamed) dispatcher.recent.note(asked, response);
 		if (open.isOpen(exchange)) await turns.next();
-		return answer;
+		return response;
 	} catch (error) {
 		const { reply: refusal, unexpected } = failureReply(error);
 		if (unexpected) {
@@ -154,7 +154,7 @@ async function answerTo(
 }
 
 /** The caller while ACLs are off. */
-const anyCaller: TokenRights = { accessorId: "", rights: allowAll };
+const anyCaller: TokenPermissions = { accessorId: "", permissions: allowAll };
 
 /**
  * Returns the rights of the request's token; undefined if the operation does not use them. Then unknown tokens are not refused here, and a
@@ -163,10 +163,10 @@ const anyCaller: TokenRights = { accessorId: "", rights: allowAll };
 function callerOf(
 	token: string,
 	{ permission }: Operation,
-	{ rights }: HttpServerOptions,
-): TokenRights | undefined | Promise<TokenRights> {
-	if (rights === undefined) return anyCaller;
-	return permission === "open" || permission === "guarded" ? undefined : rights.rightsOf(token);
+	{ permissions }: HttpServerOptions,
+): TokenPermissions | undefined | Promise<TokenPermissions> {
+	if (permissions === undefined) return anyCaller;
+	return permission === "open" || permission === "guarded" ? undefined : permissions.permissionsOf(token);
 }
 
 function authorizeOperation(request: ApiRequest, { permission }: Operation, context: Context): void {
@@ -183,7 +183,7 @@ class Asked implements ApiRequest {
 	readonly parsedBody: ParsedBody | undefined;
 	readonly token: string;
 	readonly ownToken: string;
-	#caller: TokenRights | undefined;
+	#caller: TokenPermissions | undefined;
 	readonly #route: Route;
 	readonly #operation: Operation;
 	readonly #dispatcher: Dispatcher;
@@ -197,7 +197,7 @@ class Asked implements ApiRequest {
 			readonly parsedBody: ParsedBody | undefined;
 			readonly token: string;
 			readonly ownToken: string;
-			readonly caller: TokenRights | undefined;
+			readonly caller: TokenPermissions | undefined;
 			readonly operation: Operation;
 			readonly dispatcher: Dispatcher;
 		},
@@ -215,7 +215,7 @@ class Asked implements ApiRequest {
 		this.#exchange = incoming.exchange;
 	}
 
-	get caller(): TokenRights {
+	get caller(): TokenPermissions {
 		// An operation that checks permissions without saying so must not be allowed by accident.
 		assert(this.#caller !== undefined, "the operation declares that it checks permissions");
 		return this.#caller;
@@ -234,12 +234,12 @@ class Asked implements ApiRequest {
 	get notes(): WatchSet | undefined {
 		const { notes } = this.#exchange;
 		if (notes === undefined) return undefined;
-		if (this.#dispatcher.options.cache?.hasLastingRights(this.token) !== true) this.#exchange.repeatNot?.();
+		if (this.#dispatcher.options.cache?.hasLastingPermissions(this.token) !== true) this.#exchange.repeatNot?.();
 		return notes;
 	}
 
 	get authorizer(): Authorizer {
-		return this.caller.rights;
+		return this.caller.permissions;
 	}
 
 	get url(): string {

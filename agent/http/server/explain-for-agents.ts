@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import type { Explain, ExplainQuestion } from "../../endpoints/index.ts";
-import { compileRights } from "../../security/policy/index.ts";
+import { compilePermissions } from "../../security/policy/index.ts";
 import type { HttpServerOptions } from "../handler/options.ts";
 import { noParameters } from "../handler/query-string.ts";
 import type { ApiRequest } from "../handler/route.ts";
@@ -32,7 +32,7 @@ function requestOf(
 	const body = new TextEncoder().encode(text);
 	if (body.length > bodyBytesMax) throw new DiscoError("HTTP_TOO_LARGE", tooLargeText(body.length, bodyBytesMax));
 	// The endpoints check the token.
-	const rights = compileRights([], "deny");
+	const permissions = compilePermissions([], "deny");
 	return {
 		item: "",
 		url: "/v1/acl/explain",
@@ -44,9 +44,9 @@ function requestOf(
 		connectionAddress: () => "",
 		token,
 		ownToken: token,
-		caller: { accessorId: "", rights },
+		caller: { accessorId: "", permissions },
 		checkAgain: async () => undefined,
-		authorizer: rights,
+		authorizer: permissions,
 		readLimits,
 		signal: () => signal,
 	};

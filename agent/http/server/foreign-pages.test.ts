@@ -98,8 +98,8 @@ describe("requests of other sites' pages", () => {
 		socket.write(
 			"PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nOrigin: http://site.example\r\nContent-Length: 0\r\n\r\n",
 		);
-		const [answer] = (await new Promise<[Buffer]>((resolve) => socket.once("data", (data) => resolve([data])))) ?? [];
-		expect(answer.toString()).toMatch(/^HTTP\/1\.1 403 .*http:\/\/site\.example.*http_config\.allowed_hosts/s);
+		const [response] = (await new Promise<[Buffer]>((resolve) => socket.once("data", (data) => resolve([data])))) ?? [];
+		expect(response.toString()).toMatch(/^HTTP\/1\.1 403 .*http:\/\/site\.example.*http_config\.allowed_hosts/s);
 		socket.destroy();
 	});
 });

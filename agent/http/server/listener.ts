@@ -13,7 +13,7 @@ import type { Context, Route } from "../handler/route.ts";
 import { createQuickRoutes } from "../quick/quick-routes.ts";
 import { routes } from "../routes/routes.ts";
 import { type Exchange, NodeExchange } from "../wire/exchange.ts";
-import { createRecentAnswers } from "../wire/recent-answers.ts";
+import { createRecentResponses } from "../wire/recent-answers.ts";
 import { sendBare } from "../wire/send.ts";
 import { createTurns } from "../wire/turns.ts";
 import { type Dispatcher, dispatch, type RequestTimers } from "./dispatch.ts";
@@ -27,7 +27,7 @@ const methods = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TR
 const cachedQuestionsMax = 10_000;
 
 /** Answers a request with a clean path. `search` is the text after the `?`. */
-type Answer = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
+type Response = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
 
 /**
  * Creates the Fastify application. It passes all requests to one handler, which applies the path rules and finds the route, because one
@@ -60,11 +60,11 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 		done();
 	});
 	const { allowUnprintable = false } = options.config;
-	const answers = answersOf(options, dispatcher);
+	const responses = answersOf(options, dispatcher);
 	const take = (request: IncomingMessage, response: ServerResponse): void => {
-		const answer: Answer = (path, search, exchange) =>
-			(answers.find(routedPath(exchange.url, path)) ?? answerUnknown)(path, search, exchange);
-		followPathRules(new NodeExchange(request, response), answer, allowUnprintable)?.catch((error: unknown) => {
+		const reply: Response = (path, search, exchange) =>
+			(responses.find(routedPath(exchange.url, path)) ?? answerUnknown)(path, search, exchange);
+		followPathRules(new NodeExchange(request, response), reply, allowUnprintable)?.catch((error: unknown) => {
 			logFailure(options, request.method ?? "", error);
 			response.destroy();
 		});
@@ -86,27 +86,27 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 }
 
 /** Returns what answers each path: the routes and their redirects. */
-function answersOf(options: HttpServerOptions, dispatcher: Dispatcher): PathTable<Answer> {
-	const answers = createPathTable<Answer>();
+function answersOf(options: HttpServerOptions, dispatcher: Dispatcher): PathTable<Response> {
+	const responses = createPathTable<Response>();
 	const table = routes(options);
 	const exact = new Set(table.map(({ path }) => path));
 	for (const route of table) {
-		answers.add(route.path, (path, search, exchange) =>
+		responses.add(route.path, (path, search, exchange) =>
 			dispatch({ route, item: path.slice(route.path.length) }, { exchange, path, search }, dispatcher),
 		);
 		// A prefix without its slash redirects to the prefix, as in Go's ServeMux. That of the UI is relative, like the redirect of `/` below.
 		const bare = route.path.slice(0, -1);
 		if (!route.path.endsWith("/") || bare === "" || exact.has(bare)) continue;
 		const isRelative = route.path === options.ui?.contentPath && !options.config.compat;
-		answers.add(bare, redirect(isRelative ? `.${route.path.slice(bare.lastIndexOf("/"))}` : route.path, 307));
+		responses.add(bare, redirect(isRelative ? `.${route.path.slice(bare.lastIndexOf("/"))}` : route.path, 307));
 	}
 	const uiPath = options.ui?.contentPath ?? "/";
 	// A relative redirect also works behind a reverse proxy that adds a prefix. It is for `/` alone, not for the paths below.
 	if (uiPath !== "/") {
 		const toUi = redirect(options.config.compat ? uiPath : uiPath.slice(1), 301);
-		answers.add("/", (path, search, exchange) => (path === "/" ? toUi : answerUnknown)(path, search, exchange));
+		responses.add("/", (path, search, exchange) => (path === "/" ? toUi : answerUnknown)(path, search, exchange));
 	}
-	return answers;
+	return responses;
 }
 
 /** Replaces Fastify's compilers for schemas, which take long to load. The routes have none, so this is never called. */
@@ -114,7 +114,7 @@ const noSchemas = (): never => {
 	throw new Error("the routes of the HTTP API have no schemas");
 };
 
-const answerUnknown: Answer = (path, _search, exchange) => sendBare(exchange, unknownPath(path));
+const answerUnknown: Response = (path, _search, exchange) => sendBare(exchange, unknownPath(path));
 
 /** Creates what routes need, for requests through node:http and on quick connections. */
 export function createDispatcher(
@@ -136,7 +136,7 @@ export function createDispatcher(
 		encoded: new Map(),
 		open,
 		turns: createTurns(),
-		recent: createRecentAnswers(),
+		recent: createRecentResponses(),
 		headers: (isForTools) => (isForTools ? [...present(), ...forTools] : present()),
 		timers: requestTimers(options),
 		restrictions: createRestrictions(options.config),
@@ -175,7 +175,7 @@ function logFailure({ logger }: HttpServerOptions, method: string, error: unknow
 }
 
 /** Refuses paths with unprintable characters, and redirects unclean paths to the clean ones, before a route's handler is called. */
-function followPathRules(exchange: Exchange, answer: Answer, allowUnprintable: boolean): Promise<void> | void {
+function followPathRules(exchange: Exchange, response: Response, allowUnprintable: boolean): Promise<void> | void {
 	const { url } = exchange;
 	const question = url.indexOf("?");
 	const search = question < 0 ? "" : url.slice(question + 1);
@@ -184,10 +184,10 @@ function followPathRules(exchange: Exchange, answer: Answer, allowUnprintable: b
 		return sendBare(exchange, verdict.why === "" ? empty(400) : plainText(400, verdict.why));
 	}
 	if (verdict.kind === "moved") return sendBare(exchange, moved(exchange, verdict.location, search, 307));
-	return answer(verdict.path, search, exchange);
+	return response(verdict.path, search, exchange);
 }
 
-function redirect(location: string, status: number): Answer {
+function redirect(location: string, status: number): Response {
 	return (_path, search, exchange) => sendBare(exchange, moved(exchange, location, search, status));
 }
 

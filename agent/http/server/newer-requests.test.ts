@@ -9,9 +9,9 @@ afterEach(closeAgents);
 function exchange(port: number, bytes: string | Buffer): Promise<string> {
 	return new Promise((resolve, reject) => {
 		const socket = connect(port, "127.0.0.1", () => socket.write(bytes));
-		let answer = "";
-		socket.on("data", (data) => (answer += data.toString()));
-		socket.on("close", () => resolve(answer));
+		let response = "";
+		socket.on("data", (data) => (response += data.toString()));
+		socket.on("close", () => resolve(response));
 		socket.on("error", reject);
 	});
 }
@@ -58,8 +58,8 @@ describe("names of parameters since Consul 1.16", () => {
 	it("sends ?datacenter= where ?dc= goes", async () => {
 		const { base } = await agent();
 		for (const name of ["dc", "datacenter"]) {
-			const answer = await put(`${base}/v1/kv/a?${name}=dc2`, "x");
-			expect([answer.status, await answer.text()]).toEqual([500, expect.stringContaining("No path to datacenter")]);
+			const response = await put(`${base}/v1/kv/a?${name}=dc2`, "x");
+			expect([response.status, await response.text()]).toEqual([500, expect.stringContaining("No path to datacenter")]);
 		}
 		expect((await fetch(`${base}/v1/kv/a`)).status).toBe(404);
 		expect(await list(`${base}/v1/catalog/nodes?datacenter=dc1`)).toHaveLength(1);
@@ -67,8 +67,8 @@ describe("names of parameters since Consul 1.16", () => {
 
 	it.each(["ns", "namespace", "partition", "ap"])("refuses ?%s=", async (name) => {
 		const { base } = await agent();
-		const answer = await put(`${base}/v1/kv/a?${name}=x`, "x");
-		expect([answer.status, await answer.text()]).toEqual([400, expect.stringContaining(`"${name}"`)]);
+		const response = await put(`${base}/v1/kv/a?${name}=x`, "x");
+		expect([response.status, await response.text()]).toEqual([400, expect.stringContaining(`"${name}"`)]);
 	});
 });
 
@@ -76,8 +76,11 @@ describe("limits", () => {
 	it("refuses reports to the agent above 512 KiB, and names the option", async () => {
 		const { base } = await agent();
 		const body = { Name: "web", Meta: { a: "x".repeat(600_000) } };
-		const answer = await put(`${base}/v1/agent/service/register`, body);
-		expect([answer.status, await answer.text()]).toEqual([413, expect.stringContaining("http_max_request_body_size")]);
+		const response = await put(`${base}/v1/agent/service/register`, body);
+		expect([response.status, await response.text()]).toEqual([
+			413,
+			expect.stringContaining("http_max_request_body_size"),
+		]);
 		const { base: larger } = await agent({ agentBodyBytesMax: 1_000_000 });
 		expect((await put(`${larger}/v1/agent/service/register`, body)).status).toBe(400);
 	});

@@ -2,7 +2,7 @@ import type { Server } from "node:http";
 import type { Socket } from "node:net";
 import { Server as TlsServer } from "node:tls";
 import type { Clock } from "../../../lib/env/index.ts";
-import type { QuickParts } from "../quick/quick-connection.ts";
+import type { QuickDependencies } from "../quick/quick-connection.ts";
 import { createQuickConnections, type QuickConnections, type QuickLimits } from "../quick/quick-connections.ts";
 
 /**
@@ -16,7 +16,7 @@ export function putQuickBefore(
 		repeat,
 		queue,
 		onGeneral,
-	}: Pick<QuickParts, "take" | "repeat" | "queue"> & {
+	}: Pick<QuickDependencies, "take" | "repeat" | "queue"> & {
 		/** Called before node:http gets a connection whose request has had its turn. */
 		readonly onGeneral?: (socket: Socket) => void;
 	},

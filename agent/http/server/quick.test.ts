@@ -276,8 +276,8 @@ describe("a quick connection", () => {
 		expect(JSON.parse(compressed)).toHaveLength(250);
 		expect(compressed.length).toBeGreaterThan(6_000_000);
 		for (const headers of ["", unusual]) {
-			const answer = await new Client(port).send(request(`GET ${path}`, headers)).answer();
-			expect(answer.endsWith(`\r\n\r\n${compressed}`)).toBe(true);
+			const response = await new Client(port).send(request(`GET ${path}`, headers)).answer();
+			expect(response.endsWith(`\r\n\r\n${compressed}`)).toBe(true);
 		}
 	});
 

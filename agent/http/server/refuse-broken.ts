@@ -1,10 +1,10 @@
 import type { Duplex } from "node:stream";
 import { errorCode } from "../../../lib/errors.ts";
 
-type Answer = readonly [status: string, text: (headerBytesMax: number) => string];
+type Response = readonly [status: string, text: (headerBytesMax: number) => string];
 
 /** Maps Node's error codes to the status line and to a text that says what to do. */
-const answers: Readonly<Record<string, Answer>> = {
+const responses: Readonly<Record<string, Response>> = {
 	HPE_HEADER_OVERFLOW: [
 		"431 Request Header Fields Too Large",
 		(max) =>
@@ -14,7 +14,7 @@ const answers: Readonly<Record<string, Answer>> = {
 	HPE_CHUNK_EXTENSIONS_OVERFLOW: ["413 Payload Too Large", () => "The extensions of a chunk are too large."],
 	ERR_HTTP_REQUEST_TIMEOUT: ["408 Request Timeout", () => "The request did not arrive in time."],
 };
-const notHttp: Answer = ["400 Bad Request", () => "This is not an HTTP request."];
+const notHttp: Response = ["400 Bad Request", () => "This is not an HTTP request."];
 
 /** Answers a request that node:http could not read, and closes its connection. */
 export function refuseBroken(error: Error, socket: Duplex, headerBytesMax: number): void {
@@ -27,7 +27,7 @@ export function refuseBroken(error: Error, socket: Duplex, headerBytesMax: numbe
 		socket.destroy();
 		return;
 	}
-	const [status, textOf] = (code !== undefined && Object.hasOwn(answers, code) && answers[code]) || notHttp;
+	const [status, textOf] = (code !== undefined && Object.hasOwn(responses, code) && responses[code]) || notHttp;
 	const text = textOf(headerBytesMax);
 	const head = ["Content-Type: text/plain; charset=utf-8", `Content-Length: ${text.length + 1}`, "Connection: close"];
 	socket.end(`HTTP/1.1 ${status}\r\n${head.join("\r\n")}\r\n\r\n${text}\n`, () => socket.destroy());

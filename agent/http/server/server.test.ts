@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it } from "vitest";
 import { createLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { noAgentTokens } from "../../local/index.ts";
-import type { RightsSource } from "../../security/policy/index.ts";
+import type { PermissionsSource } from "../../security/policy/index.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);
@@ -13,11 +13,11 @@ afterEach(closeAgents);
 function raw(port: number, text: string): Promise<string> {
 	return new Promise((resolve, reject) => {
 		const socket = connect(port, "127.0.0.1", () => socket.write(text));
-		let answer = "";
+		let response = "";
 		socket.on("data", (chunk) => {
-			answer += String(chunk);
+			response += String(chunk);
 		});
-		socket.on("end", () => resolve(answer)).on("error", reject);
+		socket.on("end", () => resolve(response)).on("error", reject);
 	});
 }
 
@@ -42,16 +42,16 @@ describe("paths and methods", () => {
 		["GET /v1/status/leader?a;b HTTP/1.1", "500", "Content-Length: 0"],
 	])("%s is %s %s", async (line, status, text) => {
 		const { port } = await agent();
-		const answer = await raw(port, `${line}\r\nHost: x\r\nConnection: close\r\n\r\n`);
-		expect(answer.split(" ")[1]).toBe(status);
-		expect(answer.toLowerCase()).toContain(text.toLowerCase());
+		const response = await raw(port, `${line}\r\nHost: x\r\nConnection: close\r\n\r\n`);
+		expect(response.split(" ")[1]).toBe(status);
+		expect(response.toLowerCase()).toContain(text.toLowerCase());
 	});
 
 	it("spells headers as the documentation does", async () => {
 		const { port } = await agent();
-		const answer = await raw(port, "GET /v1/catalog/nodes HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
-		expect(answer).toMatch(/^X-Consul-Index: \d+\r$/m);
-		expect(answer).toMatch(/^Content-Type: application\/json\r$/m);
+		const response = await raw(port, "GET /v1/catalog/nodes HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n");
+		expect(response).toMatch(/^X-Consul-Index: \d+\r$/m);
+		expect(response).toMatch(/^Content-Type: application\/json\r$/m);
 	});
 });
 
@@ -94,7 +94,7 @@ describe("permissions", () => {
 	it("are asked for on every route, the token from parameter, header or bearer", async () => {
 		const { base } = await agent(
 			{},
-			{ rights: { rightsOf: (token) => ({ accessorId: "a", rights: permissions(token) }) } },
+			{ permissions: { permissionsOf: (token) => ({ accessorId: "a", permissions: permissions(token) }) } },
 		);
 		expect((await put(`${base}/v1/kv/closed/a`, "1")).status).toBe(403);
 		expect((await put(`${base}/v1/kv/closed/a?token=root`, "1")).status).toBe(200);
@@ -108,10 +108,10 @@ describe("permissions", () => {
 	});
 
 	it("are checked as soon as access control is on", async () => {
-		let rights: RightsSource | undefined;
-		const { base } = await agent({}, { tokens: noAgentTokens, presentRights: () => rights });
+		let rights: PermissionsSource | undefined;
+		const { base } = await agent({}, { tokens: noAgentTokens, presentPermissions: () => rights });
 		expect((await fetch(`${base}/v1/agent/self`)).status).toBe(200);
-		rights = { rightsOf: (token) => ({ accessorId: "a", rights: permissions(token) }) };
+		rights = { permissionsOf: (token) => ({ accessorId: "a", permissions: permissions(token) }) };
 		expect((await fetch(`${base}/v1/agent/self`)).status).toBe(403);
 		expect((await fetch(`${base}/v1/agent/self?token=root`)).status).toBe(200);
 	});

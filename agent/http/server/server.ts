@@ -3,7 +3,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import type { Clock } from "../../../lib/env/index.ts";
 import { assert, DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { admitClients } from "../../../lib/node/admit-clients.ts";
-import type { SocketRights } from "../../../lib/node/index.ts";
+import type { SocketPermissions } from "../../../lib/node/index.ts";
 import { FairQueue } from "../../util/fair-queue/index.ts";
 import { createReadCache, type ReadCache, Versions } from "../cache/index.ts";
 import type { HttpListenAddress, HttpServer, HttpServerOptions, HttpTls } from "../handler/options.ts";
@@ -124,8 +124,8 @@ function noticingTokens(options: HttpServerOptions, changed: () => void): HttpSe
 		...options,
 		tokens: { ...tokens, replace },
 		// The rights change when a cluster becomes secure, so the present ones must not be copied.
-		get rights() {
-			return options.rights;
+		get permissions() {
+			return options.permissions;
 		},
 	};
 }
@@ -196,7 +196,7 @@ async function listen(server: Server, address: HttpListenAddress): Promise<HttpL
 		);
 	});
 	if ("path" in address) {
-		await setRights(address.path, address);
+		await setPermissions(address.path, address);
 		return address;
 	}
 	const taken = server.address();
@@ -204,7 +204,7 @@ async function listen(server: Server, address: HttpListenAddress): Promise<HttpL
 }
 
 /** Sets the owner and mode of a Unix socket. Fails with `SOCKET_RIGHTS_REFUSED`. */
-async function setRights(path: string, { mode, userId, groupId }: SocketRights): Promise<void> {
+async function setPermissions(path: string, { mode, userId, groupId }: SocketPermissions): Promise<void> {
 	try {
 		// The owner is set first, because changing it may clear bits of the mode.
 		if (userId !== undefined || groupId !== undefined) await chown(path, userId ?? -1, groupId ?? -1);

@@ -24,11 +24,11 @@ export class WaitForTurn {
 		this.#admitted.add(socket);
 	}
 
-	/** Calls `answer` when it is the request's turn, or refuses the request. */
-	enter(request: IncomingMessage, response: ServerResponse, answer: () => void): void {
+	/** Calls `reply` when it is the request's turn, or refuses the request. */
+	enter(request: IncomingMessage, response: ServerResponse, reply: () => void): void {
 		const { socket, method = "GET", url = "/", headers } = request;
 		if (this.#admitted.delete(socket) || this.#queue.isFree()) {
-			answer();
+			reply();
 			return;
 		}
 		const ranMs = this.#ranMs;
@@ -43,7 +43,7 @@ export class WaitForTurn {
 				ranMs.set(socket, nowMs);
 			},
 			run: () => {
-				if (!response.destroyed) answer();
+				if (!response.destroyed) reply();
 			},
 			refuse: () => {
 				const { status, headers: own } = refusalOf(method);

@@ -18,7 +18,7 @@ function counting(store: () => CacheOptions["store"], mayAnswer: () => boolean =
 		onLeadership(changed) {
 			leadershipChanged = changed;
 		},
-		hasLastingRights(token) {
+		hasLastingPermissions(token) {
 			made++;
 			return token !== "short";
 		},

@@ -36,9 +36,9 @@ export class RawClient {
 			const head = this.#received.toString("latin1", 0, Math.max(0, headEnd));
 			const size = headEnd + 4 + Number(/^content-length: (\d+)/im.exec(head)?.[1] ?? 0);
 			if (headEnd >= 0 && this.#received.length >= size) {
-				const answer = this.#received.toString("latin1", 0, size);
+				const response = this.#received.toString("latin1", 0, size);
 				this.#received = this.#received.subarray(size);
-				return answer.replace(/^Date: .{29}/m, "Date: then");
+				return response.replace(/^Date: .{29}/m, "Date: then");
 			}
 			if (this.#ended) return `ended: ${this.#received.toString("latin1")}`;
 			await new Promise<void>((resolve) => {

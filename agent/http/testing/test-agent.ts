@@ -6,9 +6,15 @@ import { type CommandResult, stateMachine } from "../../fsm/index.ts";
 import { createLocalAgent, memoryStore } from "../../local/index.ts";
 import { MemoryLog } from "../../raft/index.ts";
 import { createServerEndpoints } from "../../runtime/server-endpoints.ts";
-import { type GuardParts, guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
+import { type GuardDependencies, guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
 import { StateStore } from "../../state/index.ts";
-import { answerFilters, createHttpServer, type HttpConfig, type HttpServer, type HttpServerOptions } from "../index.ts";
+import {
+	createHttpServer,
+	type HttpConfig,
+	type HttpServer,
+	type HttpServerOptions,
+	responseFilters,
+} from "../index.ts";
 
 export interface TestAgent {
 	readonly base: string;
@@ -32,12 +38,12 @@ export const list = async (url: string) => (await (await fetch(url)).json()) as 
 /** Starts an agent without checks and DNS on a free port. */
 export async function agent(
 	config: Partial<HttpConfig> = {},
-	/** With `rights`, the endpoints check permissions, too. `presentRights` is for rights that change while the agent runs. */
+	/** With `permissions`, the endpoints check permissions, too. `presentPermissions` is for rights that change while the agent runs. */
 	{
-		presentRights,
+		presentPermissions,
 		...parts
 	}: Partial<HttpServerOptions> & {
-		readonly presentRights?: () => HttpServerOptions["rights"];
+		readonly presentPermissions?: () => HttpServerOptions["permissions"];
 	} = {},
 	/** The clock of the endpoints, for their waits, batches and delays. */
 	rpcClock: Clock = nodeClock,
@@ -54,10 +60,12 @@ export async function agent(
 		leaderAddress: () => "127.0.0.1:8300",
 		peerAddresses: () => ["127.0.0.1:8300"],
 	});
-	const { rights } = parts;
-	const guard = { datacenter: "dc1", state: store, filters: answerFilters, keyListPolicy: false };
+	const { permissions } = parts;
+	const guard = { datacenter: "dc1", state: store, filters: responseFilters, keyListPolicy: false };
 	const endpoints =
-		rights === undefined ? openToAll(own) : guardEndpoints(own, { ...guard, rights: rights as GuardParts["rights"] });
+		permissions === undefined
+			? openToAll(own)
+			: guardEndpoints(own, { ...guard, permissions: permissions as GuardDependencies["permissions"] });
 	const local = await createLocalAgent({
 		identity: { id: "", node: "n1", address: "127.0.0.1", datacenter: "dc1", taggedAddresses: {}, meta: {} },
 		own: { checks: [] },
@@ -92,11 +100,12 @@ export async function agent(
 			store,
 			mayAnswer: () => true,
 			onLeadership: () => {},
-			hasLastingRights: () => rights === undefined,
+			hasLastingPermissions: () => permissions === undefined,
 		},
 		...parts,
 	};
-	if (presentRights !== undefined) Object.defineProperty(options, "rights", { get: presentRights, enumerable: true });
+	if (presentPermissions !== undefined)
+		Object.defineProperty(options, "permissions", { get: presentPermissions, enumerable: true });
 	const server = createHttpServer(options);
 	opened.push(() => server.close());
 	const [address] = await server.start();

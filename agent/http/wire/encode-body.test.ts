@@ -21,13 +21,13 @@ it.each([false, true])(
 			charactersOfTurn[turn] = (charactersOfTurn[turn] ?? 0) + text.length;
 			return text;
 		};
-		const answer = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new Map(), nodeClock);
+		const response = await encodePieces({ open: "[", items, encode }, { pretty, gzip: false }, new Map(), nodeClock);
 		open = false;
-		const text = piecesOf(answer.content)
+		const text = piecesOf(response.content)
 			.map((piece) => Buffer.from(piece).toString())
 			.join("");
 		expect(text === `${JSON.stringify(items, null, pretty ? "    " : "")}${pretty ? "\n" : ""}`).toBe(true);
-		expect(answer.byteLength).toBe(text.length);
+		expect(response.byteLength).toBe(text.length);
 		expect(Math.max(...charactersOfTurn.filter((characters) => characters > 0))).toBeLessThan(3 * 1024 * 1024);
 	},
 );

@@ -40,11 +40,11 @@ export interface EncodedBody {
 	/** The parts of a long list, which keep those in memory that the next answer can repeat. */
 	readonly blocks?: readonly Block[] | undefined;
 	/** How the answer was last sent, so that the same bytes can be sent again. Only for answers that several clients may get. */
-	readonly sent?: SentAnswer;
+	readonly sent?: SentResponse;
 }
 
 /** The head of an answer, and all of its bytes if it is sent often. */
-export interface SentAnswer {
+export interface SentResponse {
 	head: string;
 	/** The rest of the head, which contains the time. */
 	end: string;
@@ -52,7 +52,7 @@ export interface SentAnswer {
 }
 
 /** Encoded answers by their variant, of which there are few, and by the object that they were made from. They are freed with that object. */
-export type EncodedAnswers = Map<string, WeakMap<object, EncodedBody | Promise<EncodedBody>>>;
+export type EncodedResponses = Map<string, WeakMap<object, EncodedBody | Promise<EncodedBody>>>;
 
 /**
  * Returns the bytes of a list or object. Large ones are encoded in slices, once for all clients that ask in the meantime. Others, and
@@ -61,7 +61,7 @@ export type EncodedAnswers = Map<string, WeakMap<object, EncodedBody | Promise<E
 export function encodePieces(
 	pieces: JsonPieces,
 	options: { readonly pretty: boolean; readonly gzip: boolean },
-	encoded: EncodedAnswers,
+	encoded: EncodedResponses,
 	clock: Clock,
 ): EncodedBody | Promise<EncodedBody> {
 	const { shared } = pieces;
@@ -78,13 +78,13 @@ export function encodePieces(
 	const cached = kept.get(source);
 	if (cached !== undefined) return cached;
 
-	const answer = made(pieces, options, clock);
-	if (!(answer instanceof Promise)) {
-		const body = forMany(answer);
+	const response = made(pieces, options, clock);
+	if (!(response instanceof Promise)) {
+		const body = forMany(response);
 		kept.set(source, body);
 		return body;
 	}
-	const later = answer.then(forMany);
+	const later = response.then(forMany);
 	kept.set(source, later);
 	later.then(
 		(body) => kept.set(source, body),

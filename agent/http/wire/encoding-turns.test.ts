@@ -6,13 +6,13 @@ async function encode(turns: EncodingTurns, names: readonly string[], slices: nu
 	let order = "";
 	let turn = 0;
 	const begun = names.map(async (name) => {
-		const answer = {};
+		const response = {};
 		for (let count = 0; count < slices; count++) {
-			await turns.next(answer, 10);
+			await turns.next(response, 10);
 			order += name;
 			if (++turn % 2 === 0) order += " ";
 		}
-		turns.end(answer);
+		turns.end(response);
 	});
 	await Promise.all(begun);
 	return order.trim();

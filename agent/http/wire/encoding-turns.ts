@@ -23,18 +23,18 @@ export class EncodingTurns {
 	}
 
 	/** Resolves when the answer may encode its next slice. `bytes` is the size of the former one. Call `end` when the answer is complete. */
-	next(answer: object, bytes: number): Promise<void> {
+	next(response: object, bytes: number): Promise<void> {
 		this.#bytes += bytes;
-		this.#sizes.set(answer, (this.#sizes.get(answer) ?? 0) + bytes);
+		this.#sizes.set(response, (this.#sizes.get(response) ?? 0) + bytes);
 		return new Promise((resolve) => {
-			this.#waiting.set(answer, resolve);
+			this.#waiting.set(response, resolve);
 			this.#schedule();
 		});
 	}
 
-	end(answer: object): void {
-		this.#bytes -= this.#sizes.get(answer) ?? 0;
-		this.#sizes.delete(answer);
+	end(response: object): void {
+		this.#bytes -= this.#sizes.get(response) ?? 0;
+		this.#sizes.delete(response);
 		this.#schedule();
 	}
 
@@ -49,10 +49,10 @@ export class EncodingTurns {
 		const isFull = this.#bytes >= this.#bytesMax;
 		const chosen = isFull ? [...this.#sizes.keys()].slice(0, 1) : [...this.#waiting.keys()].slice(0, slicesPerTurn);
 		let count = 0;
-		for (const answer of chosen) {
-			const resolve = this.#waiting.get(answer);
+		for (const response of chosen) {
+			const resolve = this.#waiting.get(response);
 			if (resolve === undefined) continue;
-			this.#waiting.delete(answer);
+			this.#waiting.delete(response);
 			resolve();
 			count++;
 		}

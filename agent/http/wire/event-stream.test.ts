@@ -19,10 +19,10 @@ function listen(
 	const controller = new AbortController();
 	const headers = options.lastEventId === undefined ? {} : { "Last-Event-ID": options.lastEventId };
 	const done = (async () => {
-		const answer = await fetch(url, { headers, signal: controller.signal });
-		expect(answer.headers.get("content-type")).toBe("text/event-stream");
+		const response = await fetch(url, { headers, signal: controller.signal });
+		expect(response.headers.get("content-type")).toBe("text/event-stream");
 		let text = "";
-		for await (const chunk of answer.body?.pipeThrough(new TextDecoderStream()) ?? []) {
+		for await (const chunk of response.body?.pipeThrough(new TextDecoderStream()) ?? []) {
 			text += chunk;
 			for (let end = text.indexOf("\n\n"); end >= 0; end = text.indexOf("\n\n")) {
 				const fields = new Map(
@@ -188,12 +188,12 @@ describe("event stream", () => {
 				fc.constantFrom(...questions),
 				fc.array(fc.record({ write, reconnects: fc.boolean() }), { minLength: 1, maxLength: 20 }),
 				async (question, steps) => {
-					const answers = new Map<string, unknown>();
+					const responses = new Map<string, unknown>();
 					const ask = async () => {
-						const answer = await fetch(base + question);
-						const text = await answer.text();
-						const index = answer.headers.get("x-consul-index") ?? "";
-						answers.set(index, text === "" ? [] : JSON.parse(text));
+						const response = await fetch(base + question);
+						const text = await response.text();
+						const index = response.headers.get("x-consul-index") ?? "";
+						responses.set(index, text === "" ? [] : JSON.parse(text));
 						return index;
 					};
 					const replica = new Replica();
@@ -235,10 +235,10 @@ describe("event stream", () => {
 					await client.done;
 					expect(states.length).toBeGreaterThan(0);
 					for (const [index, elements] of states) {
-						const answer = answers.get(index);
-						const isList = Array.isArray(answer) && !wholeAnswers.test(question);
+						const response = responses.get(index);
+						const isList = Array.isArray(response) && !wholeAnswers.test(question);
 						const shown = isList ? elements.map(([, value]) => value) : Object.fromEntries(elements);
-						expect(shown).toEqual(Array.isArray(answer) && !isList ? { ...answer } : (answer ?? {}));
+						expect(shown).toEqual(Array.isArray(response) && !isList ? { ...response } : (response ?? {}));
 					}
 				},
 			),
@@ -312,8 +312,8 @@ describe("event stream", () => {
 		["/v1/kv/k?stream&raw", "Cannot stream a raw value"],
 	])("refuses %s", async (path, text) => {
 		const { base } = await agent();
-		const answer = await fetch(base + path);
-		expect(answer.status).toBe(400);
-		expect(await answer.text()).toContain(text);
+		const response = await fetch(base + path);
+		expect(response.status).toBe(400);
+		expect(await response.text()).toContain(text);
 	});
 });

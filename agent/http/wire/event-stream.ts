@@ -6,9 +6,9 @@ import type { Query } from "../handler/query-string.ts";
 import { type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Operation } from "../handler/route.ts";
 import { deltaJson, type Elements, elementsOf, noElements, snapshotJson } from "./delta.ts";
-import { type EncodedAnswers, encodePieces, piecesOf } from "./encode-body.ts";
+import { type EncodedResponses, encodePieces, piecesOf } from "./encode-body.ts";
 import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
-import type { RecentAnswers } from "./recent-answers.ts";
+import type { RecentResponses } from "./recent-answers.ts";
 import type { Turns } from "./turns.ts";
 
 /** Maximum time of one wait. Then a comment is sent, which reveals dead connections. */
@@ -24,9 +24,9 @@ const longFrom = 1_000;
 const beatMs = 250;
 
 interface StreamParts {
-	readonly encoded: EncodedAnswers;
+	readonly encoded: EncodedResponses;
 	readonly turns: Turns;
-	readonly recent: RecentAnswers;
+	readonly recent: RecentResponses;
 }
 
 /**
@@ -44,7 +44,7 @@ export async function eventStream(
 	request: ApiRequest,
 	context: Context,
 	operation: Operation,
-	parts: StreamParts,
+	deps: StreamParts,
 ): Promise<Reply> {
 	if (request.query.has("raw")) throw badRequest("Cannot stream a raw value; remove ?raw");
 	const first = await ask(request, context, operation, "");
@@ -57,12 +57,12 @@ export async function eventStream(
 		signal: request.signal(),
 		delta: request.query.has("delta"),
 		before: (id) => {
-			const pieces = parts.recent.find(request, id);
+			const pieces = deps.recent.find(request, id);
 			return pieces && elementsOf(pieces);
 		},
 		isPaced: request.query.has("brief"),
 		context,
-		parts,
+		parts: deps,
 	});
 	return stream(events, "text/event-stream", { "Cache-Control": "no-store", "X-Accel-Buffering": "no" });
 }

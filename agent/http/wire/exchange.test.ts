@@ -21,12 +21,12 @@ it("keeps a stream without news open when idle connections are cut", async () =>
 	server.listen(0, "127.0.0.1");
 	await once(server, "listening");
 	const { port } = server.address() as AddressInfo;
-	const answer = await fetch(`http://127.0.0.1:${port}/`);
+	const response = await fetch(`http://127.0.0.1:${port}/`);
 	// This connection begins later and is cut, so the stream's time has passed, too.
 	const idle = connect(port, "127.0.0.1");
 	await once(idle, "close");
 	say("second");
-	expect(await answer.text()).toBe("first second");
+	expect(await response.text()).toBe("first second");
 	server.close();
 	server.closeAllConnections();
 });

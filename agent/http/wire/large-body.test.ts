@@ -25,13 +25,13 @@ it.each([
 	["disco/kv-import/", '[{"key": "a", "value": "not base64"}]'],
 ])("answers a large body for %s like the same small one: %s", async (path, text) => {
 	const { base } = await agent();
-	const answer = async (body: string) => {
+	const response = async (body: string) => {
 		const response = await put(`${base}/v1/${path}`, body);
 		return [response.status, await response.text()];
 	};
-	const small = await answer(text);
+	const small = await response(text);
 	expect(small[0]).toBe(text === "null" ? 200 : 400);
-	expect(await answer(padding + text)).toEqual(small);
+	expect(await response(padding + text)).toEqual(small);
 });
 
 it.each([
@@ -55,6 +55,6 @@ it("accepts a node with 3,000 checks and 5,000 tagged addresses", async () => {
 it("parses bodies that arrive together, also after invalid ones", async () => {
 	const { base } = await agent();
 	const bodies = Array.from({ length: 8 }, (_, at) => (at % 2 === 0 ? "x" : `{"Node": "n${at}", "Address": "a"}`));
-	const answers = await Promise.all(bodies.map((body) => put(`${base}/v1/catalog/register`, padding + body)));
-	expect(answers.map(({ status }) => status)).toEqual([400, 200, 400, 200, 400, 200, 400, 200]);
+	const responses = await Promise.all(bodies.map((body) => put(`${base}/v1/catalog/register`, padding + body)));
+	expect(responses.map(({ status }) => status)).toEqual([400, 200, 400, 200, 400, 200, 400, 200]);
 });

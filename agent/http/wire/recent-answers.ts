@@ -10,19 +10,19 @@ const answersMax = 64;
  * The latest answers with `?brief`, by question and index. Pages read such a list compressed, and then open its stream. If the list has changed
  * in between, the stream can begin with the difference instead of sending everything again.
  */
-export interface RecentAnswers {
+export interface RecentResponses {
 	note(request: ApiRequest, reply: Reply): void;
 	find(request: ApiRequest, index: string): JsonPieces | undefined;
 }
 
-export function createRecentAnswers(): RecentAnswers {
-	const answers = new BoundedMap<string, JsonPieces>({ entriesMax: answersMax });
+export function createRecentResponses(): RecentResponses {
+	const responses = new BoundedMap<string, JsonPieces>({ entriesMax: answersMax });
 	return {
 		note(request, { headers, body }) {
 			if (body.kind !== "json-pieces" || !request.query.has("brief")) return;
-			answers.set(keyOf(request, headers["X-Consul-Index"] ?? ""), body.pieces);
+			responses.set(keyOf(request, headers["X-Consul-Index"] ?? ""), body.pieces);
 		},
-		find: (request, index) => answers.peek(keyOf(request, index)),
+		find: (request, index) => responses.peek(keyOf(request, index)),
 	};
 }
 

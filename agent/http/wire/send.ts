@@ -1,8 +1,8 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { empty, type Reply } from "../handler/reply.ts";
 import {
-	type EncodedAnswers,
 	type EncodedBody,
+	type EncodedResponses,
 	encodedText,
 	encodePieces,
 	encodeValue,
@@ -16,7 +16,7 @@ interface SendOptions {
 	readonly pretty: boolean;
 	/** Whether the client accepts gzip. */
 	readonly gzip: boolean;
-	readonly encoded: EncodedAnswers;
+	readonly encoded: EncodedResponses;
 	readonly clock: Clock;
 	/** The headers of every answer of this server: name, value, name, value and so on. */
 	readonly headers: readonly string[];

@@ -2,7 +2,6 @@ import { isVoter, serverOf } from "./configuration.ts";
 import { becomeLeader } from "./leader.ts";
 import { isMajority } from "./rules.ts";
 import {
-	answer,
 	becomeFollower,
 	type CallContext,
 	configurationOf,
@@ -11,6 +10,7 @@ import {
 	leaveRole,
 	otherServers,
 	type RaftState,
+	reply,
 	response,
 	send,
 	startElectionTimer,
@@ -134,7 +134,7 @@ function voteResponse(state: RaftState, granted: boolean): Response {
 export function voteRequested(state: RaftState, request: VoteRequest, token: unknown): void {
 	const granted = grants(state, request);
 	if (granted) startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
-	answer(state, token, voteResponse(state, granted));
+	reply(state, token, voteResponse(state, granted));
 }
 
 function grants(state: RaftState, { from, term, last, leadershipTransfer }: VoteRequest): boolean {
@@ -163,7 +163,7 @@ export function preVoteRequested(state: RaftState, request: PreVoteRequest, toke
 		state.options.rules.upToDate(last, state.entries.last);
 	// Like in Consul, a granted pre-vote repeats the candidate's term, but this server does not adopt it.
 	const answered = voteResponse(state, granted);
-	answer(state, token, { ...answered, term: granted ? Math.max(term, state.term) : state.term });
+	reply(state, token, { ...answered, term: granted ? Math.max(term, state.term) : state.term });
 }
 
 /**

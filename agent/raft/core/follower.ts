@@ -1,13 +1,13 @@
 import { assert } from "../../../lib/errors.ts";
 import { checkCaughtUp } from "./catch-up.ts";
 import {
-	answer,
 	appendEntry,
 	becomeFollower,
 	commitThrough,
 	hardStateChanged,
 	isOnlyVoter,
 	type RaftState,
+	reply,
 	response,
 	startElectionTimer,
 	truncateFrom,
@@ -16,17 +16,17 @@ import type { AppendRequest, Peer, SnapshotMeta, SnapshotRequest } from "./types
 
 /** Handles AppendEntries (Raft figure 2). */
 export function appendRequested(state: RaftState, request: AppendRequest, token: unknown): void {
-	if (!heardFromLeader(state, request.term, request.from)) answer(state, token, response(state, false));
+	if (!heardFromLeader(state, request.term, request.from)) reply(state, token, response(state, false));
 	// A heartbeat does not depend on the log, so it is answered even while the disk is busy.
-	else if (isHeartbeat(request)) answer(state, token, response(state, true));
-	else if (!agreesAt(state, request)) answer(state, token, response(state, false, true));
+	else if (isHeartbeat(request)) reply(state, token, response(state, true));
+	else if (!agreesAt(state, request)) reply(state, token, response(state, false, true));
 	else {
 		const lastNewIndex = request.previous.index + request.entries.length;
 		store(state, request);
 		checkCaughtUp(state, request);
 		const { rules } = state.options;
 		commitThrough(state, rules.followerCommitIndex(request.commitIndex, lastNewIndex, state.entries.lastIndex));
-		answer(state, token, response(state, true), lastNewIndex);
+		reply(state, token, response(state, true), lastNewIndex);
 	}
 }
 
@@ -36,7 +36,7 @@ export function appendRequested(state: RaftState, request: AppendRequest, token:
  */
 export function snapshotRequested(state: RaftState, request: SnapshotRequest, token: unknown): void {
 	if (!heardFromLeader(state, request.term, request.from) || isForeign(state, request.snapshot))
-		answer(state, token, response(state, false));
+		reply(state, token, response(state, false));
 	else if (snapshotNeeded(state, request.snapshot)) state.outputs.push({ kind: "install", token, request });
 	else snapshotNotNeeded(state, request.snapshot, token);
 }
@@ -56,7 +56,7 @@ export function snapshotNeeded(state: RaftState, { index, term }: SnapshotMeta):
 
 export function snapshotNotNeeded(state: RaftState, { index }: SnapshotMeta, token: unknown): void {
 	commitThrough(state, index);
-	answer(state, token, response(state, true), Math.min(index, state.entries.lastIndex));
+	reply(state, token, response(state, true), Math.min(index, state.entries.lastIndex));
 }
 
 /** Called when the snapshot is durable and the state machine has restored it. */

@@ -47,21 +47,21 @@ function server(
 		},
 		0,
 	);
-	const answers: Response[] = [];
+	const replies: Response[] = [];
 	const act = () => {
 		for (let batch = raft.takeBatch(); batch !== undefined; batch = raft.takeBatch()) {
 			for (const output of [...raft.takeOutputs(), ...batch.outputs])
-				if (output.kind === "answer") answers.push(output.response);
+				if (output.kind === "answer") replies.push(output.response);
 			raft.batchStored(batch);
 		}
-		for (const output of raft.takeOutputs()) if (output.kind === "answer") answers.push(output.response);
+		for (const output of raft.takeOutputs()) if (output.kind === "answer") replies.push(output.response);
 	};
 	const ask = (request: Parameters<Raft["receive"]>[0]): Response => {
 		raft.receive(request, "token");
 		act();
-		const answer = answers.shift();
-		if (answer === undefined) throw new Error("no answer");
-		return answer;
+		const reply = replies.shift();
+		if (reply === undefined) throw new Error("no answer");
+		return reply;
 	};
 	const append = (term: number, previous: Position, entries: Entry[], commitIndex = 0, from = "b"): Response =>
 		ask({ kind: "append", term, from: peer(from), previous, entries, commitIndex } satisfies AppendRequest);

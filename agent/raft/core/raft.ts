@@ -27,7 +27,6 @@ import {
 	leaseDueMs,
 } from "./leader.ts";
 import {
-	answer,
 	appendEntry,
 	becomeFollower,
 	configurationIndexOf,
@@ -38,6 +37,7 @@ import {
 	type RaftOptions,
 	type RaftState,
 	type Restored,
+	reply,
 	response,
 	startFirstElectionTimer,
 } from "./state.ts";
@@ -230,7 +230,7 @@ export class Raft {
 		return true;
 	}
 
-	/** Handles a request from another server. An `answer` or `install` output with this token follows. */
+	/** Handles a request from another server. An `reply` or `install` output with this token follows. */
 	receive(request: Request, token: unknown): void {
 		const state = this.#state;
 		switch (request.kind) {
@@ -250,7 +250,7 @@ export class Raft {
 				// The election starts immediately and without a pre-vote. The requests say that it is a transfer, so that voters do not refuse them
 				// (thesis §3.10).
 				if (state.role === "follower") startElection(state, true);
-				answer(state, token, response(state, true));
+				reply(state, token, response(state, true));
 				return;
 		}
 	}
@@ -326,7 +326,7 @@ export class Raft {
 	/** Reports that the snapshot of an `install` output is durable and that the state machine has restored it. */
 	installed(token: unknown, { snapshot }: SnapshotRequest): void {
 		snapshotInstalled(this.#state, snapshot);
-		answer(this.#state, token, response(this.#state, true));
+		reply(this.#state, token, response(this.#state, true));
 	}
 
 	/** Returns false if the log already has everything in the snapshot of an `install` output. The request is answered then. */
@@ -338,7 +338,7 @@ export class Raft {
 
 	/** Reports that a snapshot did not arrive completely or cannot be read. */
 	installFailed(token: unknown): void {
-		answer(this.#state, token, response(this.#state, false));
+		reply(this.#state, token, response(this.#state, false));
 	}
 
 	/** Asks for a new snapshot, because the stored one cannot be sent to a follower. */

@@ -8,7 +8,7 @@ import { address, Cluster, type Node } from "./testing/cluster.ts";
  * Plays scenarios from text files. Lines with `>` are commands, and the lines after each command show what happens. `RAFT_SCENARIOS=write`
  * writes the files again; review the difference.
  */
-const folder = join(import.meta.dirname, "scenarios");
+const dir = join(import.meta.dirname, "scenarios");
 
 type Command = (cluster: Cluster, args: readonly string[]) => void;
 
@@ -127,8 +127,8 @@ function play(script: string): string {
 	return `${out.join("\n").trimEnd()}\n`;
 }
 
-it.each(readdirSync(folder))("%s", (name) => {
-	const path = join(folder, name);
+it.each(readdirSync(dir))("%s", (name) => {
+	const path = join(dir, name);
 	const script = readFileSync(path, "utf8");
 	const played = play(script);
 	if (process.env["RAFT_SCENARIOS"] === "write") writeFileSync(path, played);

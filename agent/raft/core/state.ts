@@ -277,7 +277,7 @@ export function send(
 }
 
 /** Answers a request. Waits until everything that the answer confirms is durable: term, vote and the entries through `promisesIndex`. */
-export function answer(state: RaftState, token: unknown, response: Response, promisesIndex = 0): void {
+export function reply(state: RaftState, token: unknown, response: Response, promisesIndex = 0): void {
 	const durable = state.hardStateDurable && state.entries.durableIndex >= promisesIndex;
 	(durable ? state.outputs : state.outputsAfterStore).push({ kind: "answer", token, response });
 }

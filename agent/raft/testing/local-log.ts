@@ -24,7 +24,7 @@ const batchBytesMax = 4 * 1024 * 1024;
 export interface LocalLogOptions<Result> {
 	readonly disk: Disk;
 	/** The log's own folder, usually `DATA_DIR/raft`. */
-	readonly folder: string;
+	readonly dir: string;
 	readonly random: Random;
 	readonly machine: StateMachine<Result>;
 	/** Takes a snapshot after this many entries (default 16,384) or bytes of entries (default 64 MiB), whichever comes first. */
@@ -87,7 +87,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			this.#started = true;
 		} catch (error) {
 			await this.#writer?.closeSegment();
-			throw error instanceof DiscoError ? error : logFailed(this.#options.folder, error);
+			throw error instanceof DiscoError ? error : logFailed(this.#options.dir, error);
 		}
 	}
 
@@ -177,15 +177,15 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 
 	/** Writes the new state as a snapshot. A later start prefers the snapshot to older segments, which a crash may leave behind. */
 	async #restore({ pieces, newestIndex, giveWay }: ForeignSnapshot): Promise<number> {
-		const { disk, folder, machine } = this.#options;
+		const { disk, dir, machine } = this.#options;
 		await this.#snapshotting;
 		await machine.restore(paced(pieces, giveWay));
 		const head = { index: Math.max(this.#lastIndex, newestIndex) + 1, term: this.#term };
-		const former = this.#snapshotIndex;
+		const previous = this.#snapshotIndex;
 		try {
 			this.#writer?.finishSegment();
-			await writeSnapshot(disk, snapshotPath(folder, head.index), head, pieces);
-			if (former > 0) await disk.remove(snapshotPath(folder, former));
+			await writeSnapshot(disk, snapshotPath(dir, head.index), head, pieces);
+			if (previous > 0) await disk.remove(snapshotPath(dir, previous));
 			await this.#writer?.removeThrough(head.index);
 		} catch (error) {
 			// The memory already has the new state, but the disk still has the old one.
@@ -238,7 +238,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	#fail(error: unknown, batch: readonly Pending<Result>[]): void {
-		const failure = logFailed(this.#options.folder, error);
+		const failure = logFailed(this.#options.dir, error);
 		this.#failure = failure;
 		this.#role = "failed";
 		for (const { reject } of [...batch, ...this.#pending.splice(0)]) reject(failure);
@@ -265,12 +265,12 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		head: { readonly index: number; readonly term: number },
 		pieces: Iterable<Uint8Array>,
 	): Promise<void> {
-		const { disk, folder } = this.#options;
-		const former = this.#snapshotIndex;
+		const { disk, dir } = this.#options;
+		const previous = this.#snapshotIndex;
 		try {
-			await writeSnapshot(disk, snapshotPath(folder, head.index), head, pieces);
+			await writeSnapshot(disk, snapshotPath(dir, head.index), head, pieces);
 			this.#snapshotIndex = head.index;
-			if (former > 0) await disk.remove(snapshotPath(folder, former));
+			if (previous > 0) await disk.remove(snapshotPath(dir, previous));
 			await this.#writer?.removeThrough(head.index);
 		} catch (error) {
 			this.#options.onSnapshotFailed?.(error);

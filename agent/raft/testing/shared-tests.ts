@@ -88,9 +88,9 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 	describe(name, () => {
 		it("applies in order and answers with index and result", async () => {
 			const log = await started(new Machine());
-			const answers = await Promise.all(["a", "b", "c"].map((command) => log.propose(bytes(command))));
-			expect(answers.map(({ result }) => result)).toEqual(["did a", "did b", "did c"]);
-			expect(answers.map(({ index }) => index)).toEqual([2, 3, 4]);
+			const replies = await Promise.all(["a", "b", "c"].map((command) => log.propose(bytes(command))));
+			expect(replies.map(({ result }) => result)).toEqual(["did a", "did b", "did c"]);
+			expect(replies.map(({ index }) => index)).toEqual([2, 3, 4]);
 			expect(await log.barrier()).toBe(4);
 			expect(log.state()).toMatchObject({
 				role: "leader",

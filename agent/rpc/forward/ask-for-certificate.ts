@@ -4,7 +4,7 @@ import { ConnectionStream } from "../wire/connection-stream.ts";
 import { methods } from "../wire/methods.ts";
 import { RpcStream } from "../wire/rpc-stream.ts";
 
-const answerMsMax = 10_000;
+const replyMsMax = 10_000;
 
 /** The first certificate of a client agent (`auto_encrypt`), and how to recognise servers. Certificates are PEM. */
 export interface FirstCertificate {
@@ -21,7 +21,7 @@ export async function askForCertificate(
 ): Promise<FirstCertificate> {
 	const stream = new RpcStream(new ConnectionStream(connection), createDeadlines(clock));
 	const argument = { CSR: request.csr, Datacenter: request.datacenter, Token: request.token };
-	const reply = await stream.call(methods.autoEncryptSign, argument, { timeoutMs: answerMsMax });
+	const reply = await stream.call(methods.autoEncryptSign, argument, { timeoutMs: replyMsMax });
 	const roots = (reply.ConnectCARoots.Roots ?? []).map(({ RootCert: root }) => root);
 	return {
 		certificate: reply.IssuedCert.CertPEM,

@@ -2,12 +2,12 @@ import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import { encodeInParts } from "../../../lib/msgpack/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import type { Answer, EndSignal, ReadOptions, WriteOptions } from "../../endpoints/index.ts";
+import type { EndSignal, ReadOptions, Result, WriteOptions } from "../../endpoints/index.ts";
 import type { QueryMeta, QueryOptions } from "../wire/common.ts";
 import { queryMeta } from "../wire/common.ts";
 import { readReply } from "../wire/message-parser.ts";
 import type { CalledMethod, Method, ServedCall, ServedMethod } from "../wire/rpc.ts";
-import type { AnswerCache } from "./answer-cache.ts";
+import type { ReplyCache } from "./answer-cache.ts";
 
 /** The wait of a blocking query that does not name one, and the longest wait. */
 const waitDefaultMs = 300_000;
@@ -34,7 +34,7 @@ export interface Caller {
 	 */
 	readonly datacenter: string;
 	/** The last answers to earlier requests; without it, none are cached. */
-	readonly cache?: AnswerCache;
+	readonly cache?: ReplyCache;
 	/** Returns `host:port` of the server that would be asked now. Fails with `NO_LEADER` or `SERVERS_UNKNOWN`. */
 	address(): string;
 	/** Fails with the server's error, or with `NO_LEADER`, `SERVERS_UNKNOWN`, `CALL_TIMEOUT`, `WAIT_ABORTED`, `CONNECTION_LOST`. */
@@ -62,10 +62,10 @@ export async function ask<Argument extends ReadArgument, Reply extends QueryMeta
 	caller: Caller,
 	method: Method<Argument, Reply>,
 	question: Question<Argument, Reply, Value>,
-): Promise<Answer<Value>> {
+): Promise<Result<Value>> {
 	const { options } = question;
-	const answer = await askOnce(caller, method, question);
-	if (options.consistency !== "stale" || !isTooOld(answer, options.maxStaleMs)) return answer;
+	const reply = await askOnce(caller, method, question);
+	if (options.consistency !== "stale" || !isTooOld(reply, options.maxStaleMs)) return reply;
 	// A blocking query has already waited.
 	return askOnce(caller, method, { ...question, options: { ...options, minIndex: 0, consistency: "default" } });
 }
@@ -76,16 +76,16 @@ export function withWait<Argument>(argument: Argument, waitMs: number): Argument
 }
 
 /** Returns whether the answering server had not heard from the leader for longer than allowed. */
-export function isTooOld(answer: unknown, maxStaleMs: number | undefined): boolean {
-	if (maxStaleMs === undefined || typeof answer !== "object" || answer === null) return false;
-	return "lastContactMs" in answer && Number(answer.lastContactMs) > maxStaleMs;
+export function isTooOld(reply: unknown, maxStaleMs: number | undefined): boolean {
+	if (maxStaleMs === undefined || typeof reply !== "object" || reply === null) return false;
+	return "lastContactMs" in reply && Number(reply.lastContactMs) > maxStaleMs;
 }
 
 async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
 	method: Method<Argument, Reply>,
 	asked: Question<Argument, Reply, Value>,
-): Promise<Answer<Value>> {
+): Promise<Result<Value>> {
 	const { fields, options, cacheKey } = asked;
 	const { cache } = caller;
 	if (cacheKey === undefined || cache === undefined)
@@ -94,7 +94,7 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 	const question = JSON.stringify([method.name, cacheKey, fields, options.token]);
 	// Servers leave short lists unfiltered, so all filters share a place for them.
 	const placeOf = ({ length }: Uint8Array) => (length > shortBytesMax ? question + (options.filter ?? "") : question);
-	function* decoded(encoded: Uint8Array): Steps<Answer<Value>> {
+	function* decoded(encoded: Uint8Array): Steps<Result<Value>> {
 		return yield* answerOf(asked, yield* readReply(method.reply, encoded));
 	}
 	const reply = { readEncoded: (encoded: Uint8Array) => cache.answerTo(placeOf(encoded), encoded, decoded) };
@@ -104,7 +104,7 @@ async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, V
 function* answerOf<Argument, Reply extends QueryMeta, Value>(
 	question: Question<Argument, Reply, Value>,
 	reply: Reply,
-): Steps<Answer<Value>> {
+): Steps<Result<Value>> {
 	return {
 		value: "take" in question ? question.take(reply) : yield* question.takeInSteps(reply),
 		index: Math.max(1, reply.Index),
@@ -159,18 +159,18 @@ function queryFields(options: ReadOptions, own: string): Partial<ReadArgument> {
 /** Returns a method that answers the requests of `ask`. */
 export function servedRead<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	method: Method<Argument, Reply>,
-	act: (argument: Argument, options: ReadOptions) => Promise<Answer<Value>>,
+	act: (argument: Argument, options: ReadOptions) => Promise<Result<Value>>,
 	fieldsOf: (value: Value) => Omit<Reply, keyof QueryMeta>,
 ): ServedMethod<Argument> {
 	const encodedLists = new WeakMap<object, EncodedList>();
 
 	/** The metadata and the other fields are the complete reply. */
-	const replyOf = (answer: Answer<Value>) => Object.assign(metaOf(answer), fieldsOf(answer.value)) as unknown as Reply;
+	const replyOf = (reply: Result<Value>) => Object.assign(metaOf(reply), fieldsOf(reply.value)) as unknown as Reply;
 	const partsOf = (reply: Reply) => inSlices(allParts(encodeInParts(method.reply, reply)), nodeClock);
 
 	/** Encodes an answer. A list that is the same object as before is not encoded again. */
-	function encodedList(answer: Answer<Value>, list: object): EncodedList["parts"] {
-		const { index, knownLeader, lastContactMs, filteredByAcls } = answer;
+	function encodedList(reply: Result<Value>, list: object): EncodedList["parts"] {
+		const { index, knownLeader, lastContactMs, filteredByAcls } = reply;
 		const cached = encodedLists.get(list);
 		if (
 			cached?.index === index &&
@@ -179,7 +179,7 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 			cached.filteredByAcls === filteredByAcls
 		)
 			return cached.parts;
-		const parts = partsOf(replyOf(answer));
+		const parts = partsOf(replyOf(reply));
 		encodedLists.set(list, { index, knownLeader, lastContactMs, filteredByAcls, parts });
 		if (parts instanceof Promise) parts.catch(() => encodedLists.delete(list));
 		return parts;
@@ -190,14 +190,14 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 		isRead: true,
 		argument: method.argument,
 		async answer(argument, call) {
-			const answer = await act(argument, readOptionsOf(argument, call));
-			const { value } = answer;
+			const response = await act(argument, readOptionsOf(argument, call));
+			const { value } = response;
 			if (!Array.isArray(value) && !(value instanceof Map)) {
-				const reply = replyOf(answer);
+				const reply = replyOf(response);
 				if (method.reply.long?.is(reply) === true) return partsOf(reply);
 				return (writer) => method.reply.write(writer, reply);
 			}
-			const parts = await encodedList(answer, value);
+			const parts = await encodedList(response, value);
 			const [only] = parts;
 			// The header and a short reply are sent together.
 			return only !== undefined && parts.length === 1 ? (writer) => writer.append(only) : parts;
@@ -231,7 +231,7 @@ export function metaOf({
 	knownLeader,
 	lastContactMs,
 	filteredByAcls,
-}: Omit<Answer<unknown>, "value">): QueryMeta {
+}: Omit<Result<unknown>, "value">): QueryMeta {
 	return {
 		...noMeta,
 		Index: index,

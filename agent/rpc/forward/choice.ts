@@ -3,7 +3,7 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { methods } from "../wire/methods.ts";
 import type { CalledMethod } from "../wire/rpc.ts";
-import { createAnswerCache } from "./answer-cache.ts";
+import { createReplyCache } from "./answer-cache.ts";
 import { type Caller, type CallKind, withWait } from "./caller.ts";
 import { createHold, isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
 import { createLeaderChoice } from "./leader-choice.ts";
@@ -27,7 +27,7 @@ export function timeoutMsOf(waitMs: number): number {
 	return waitMs === 0 ? callTimeoutMs : waitMs + waitMs / 16 + waitGraceMs;
 }
 
-export interface ChoosingParts {
+export interface ChoosingDependencies {
 	readonly datacenter: string;
 	readonly connections: Servers;
 	readonly clock: Clock;
@@ -51,10 +51,10 @@ export interface ChoosingCaller extends Caller {
  * Calls that only the leader can answer go to the leader itself while it is known and answers, because any other server would forward
  * them.
  */
-export function createChoosingCaller(parts: ChoosingParts): ChoosingCaller {
-	const { connections, clock, random, logger } = parts;
-	const hold = createHold(parts);
-	const leader = createLeaderChoice({ ...parts, servers: current });
+export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller {
+	const { connections, clock, random, logger } = deps;
+	const hold = createHold(deps);
+	const leader = createLeaderChoice({ ...deps, servers: current });
 	/** When the last warning about a server was logged, by address. */
 	const warnedMs = new Map<string, number>();
 	let order: readonly string[] = [];
@@ -66,7 +66,7 @@ export function createChoosingCaller(parts: ChoosingParts): ChoosingCaller {
 		const nowMs = clock.monotonicMs();
 		if (nowMs - orderedMs < serversAgeMsMax && order.length > 0) return order;
 		orderedMs = nowMs;
-		const known = parts.servers();
+		const known = deps.servers();
 		if (known.length === order.length && order.every((each) => known.includes(each))) return order;
 		const stayed = order.filter((each) => known.includes(each));
 		order = [
@@ -95,8 +95,8 @@ export function createChoosingCaller(parts: ChoosingParts): ChoosingCaller {
 	}
 
 	function nextRebalanceMs(): number {
-		const servers = Math.max(1, parts.servers().length);
-		const spreadMs = ((parts.memberCount?.() ?? 0) / servers / rebalancesPerSecond) * 1000;
+		const servers = Math.max(1, deps.servers().length);
+		const spreadMs = ((deps.memberCount?.() ?? 0) / servers / rebalancesPerSecond) * 1000;
 		return Math.max(rebalanceMsMin * (1 + random.next() / 2), spreadMs);
 	}
 
@@ -127,8 +127,8 @@ export function createChoosingCaller(parts: ChoosingParts): ChoosingCaller {
 	}
 
 	return {
-		datacenter: parts.datacenter,
-		cache: createAnswerCache(),
+		datacenter: deps.datacenter,
+		cache: createReplyCache(),
 		address: chosen,
 		call<Argument, Reply>(method: CalledMethod<Argument, Reply>, argument: Argument, kind: CallKind): Promise<Reply> {
 			const beganMs = clock.monotonicMs();

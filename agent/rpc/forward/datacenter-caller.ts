@@ -1,7 +1,7 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { createAnswerCache } from "./answer-cache.ts";
+import { createReplyCache } from "./answer-cache.ts";
 import { type Caller, withWait } from "./caller.ts";
 import { timeoutMsOf } from "./choice.ts";
 import { type DatacenterRouter, datacenterUnreachable } from "./datacenter-router.ts";
@@ -41,7 +41,7 @@ export function createDatacenterCaller(parts: {
 
 	return {
 		datacenter,
-		cache: createAnswerCache(),
+		cache: createReplyCache(),
 		address() {
 			const [address] = router.route(datacenter);
 			if (address === undefined) throw datacenterUnreachable(datacenter, "no server is known");
@@ -60,9 +60,9 @@ export function createDatacenterCaller(parts: {
 			let failure: unknown;
 			for (const address of router.route(datacenter)) {
 				try {
-					const answer = await (isRead ? repeated(() => ask(address)) : ask(address));
+					const reply = await (isRead ? repeated(() => ask(address)) : ask(address));
 					logged.delete(address);
-					return answer;
+					return reply;
 				} catch (error) {
 					// The server answered with an error, or the caller cancelled: do not try another server.
 					if (!isUnreachable(error)) throw error;

@@ -5,7 +5,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
-import { createAnswerCache } from "./answer-cache.ts";
+import { createReplyCache } from "./answer-cache.ts";
 import { clientOf, during, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
 
 const set = (key: string, value = "") => ({ operation: "set", key, value: bytes(value), flags: 0n }) as const;
@@ -209,7 +209,7 @@ describe("a client", () => {
 });
 
 /** Starts a leader and a follower. The follower has a state of its own, so that tests can tell which of them answered. */
-async function followerWorld() {
+async function followerDependencies() {
 	const leader = await startPair();
 	const { clock, network } = leader;
 	const view = { leads: false };
@@ -223,7 +223,7 @@ async function followerWorld() {
 
 describe("a follower", () => {
 	it("answers stale reads itself and brings everything else to the leader", async () => {
-		const { leader, clock, own, routed } = await followerWorld();
+		const { leader, clock, own, routed } = await followerDependencies();
 		await during(clock, routed.kv.write(set("a", "leader's"), write));
 		expect(own.store.kvGet("a").value).toBeUndefined();
 		expect(leader.store.kvGet("a").value).toBeDefined();
@@ -253,14 +253,14 @@ describe("a follower", () => {
 	});
 
 	it("that was elected meanwhile answers itself", async () => {
-		const { clock, own, routed, view } = await followerWorld();
+		const { clock, own, routed, view } = await followerDependencies();
 		view.leads = true;
 		await during(clock, routed.kv.write(set("a"), write));
 		expect(own.store.kvGet("a").value).toBeDefined();
 	});
 
 	it("asks the leader when it is further behind than the question allows", async () => {
-		const { leader, clock, own } = await followerWorld();
+		const { leader, clock, own } = await followerDependencies();
 		await during(clock, leader.endpoints.kv.write(set("a", "new"), write));
 		const behind = {
 			...own.endpoints,
@@ -350,7 +350,7 @@ describe("the same answer", () => {
 	});
 
 	it("is not kept beyond so many questions and bytes", () => {
-		const cache = createAnswerCache();
+		const cache = createReplyCache();
 		const bytesOf = (size: number, filled: number) => new Uint8Array(size).fill(filled);
 		function* make() {
 			yield;

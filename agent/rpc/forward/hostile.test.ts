@@ -25,7 +25,7 @@ const requests = vectors.requests.flatMap(({ name, note = "", hex }) => {
 		Buffer.concat([encode(requestHeader, { ServiceMethod, Seq: 1 }), bytesOf(hex)]),
 	);
 });
-const answers = vectors.responses.map(({ hex }) =>
+const replies = vectors.responses.map(({ hex }) =>
 	Buffer.concat([encode(responseHeader, { ServiceMethod: "X.Y", Seq: 1, Error: "" }), bytesOf(hex)]),
 );
 
@@ -161,7 +161,7 @@ describe("malformed bytes", () => {
 			const network: Network = {
 				bindDatagram: () => Promise.reject(noNetwork),
 				listen: () => Promise.reject(noNetwork),
-				connect: async () => connectionWith(session([pick(answers, random)], random, flags.ack), random).connection,
+				connect: async () => connectionWith(session([pick(replies, random)], random, flags.ack), random).connection,
 			};
 			const client = clientOf({ network, clock, servers: ["10.0.0.1:8300"] }, { holdTimeoutMs: 0 });
 			await pick(asked, random)(client).catch(() => undefined);

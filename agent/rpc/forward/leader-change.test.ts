@@ -7,22 +7,22 @@ import { clientOf, during, serve } from "./testing/server-pair.ts";
 
 const set = (value: string) => ({ operation: "set", key: "a", value: bytes(value), flags: 0n }) as const;
 const blocking = { ...read, minIndex: 1_000, maxWaitMs: 60_000 };
-const [former, next, asker] = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
+const [previous, next, asker] = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
 /** A wait of 60 s has ended by then, with its jitter and the pause before another attempt. */
 const limits = { limitMs: 66_000, stepMs: 100 };
 
 /** Starts two servers with the same state. `first` replaces methods of the one that leads first. */
 async function startTwo(first: (clock: FakeClock, kv: Endpoints["kv"]) => Partial<Endpoints["kv"]> = () => ({})) {
 	const clock = new FakeClock();
-	const view = { leader: former, silent: "" };
+	const view = { leader: previous, silent: "" };
 	const stream = (...ends: string[]) => (ends.includes(view.silent) ? undefined : 0);
 	const network = new FakeNetwork({ clock, weather: { datagram: () => [0], stream } });
 	const { endpoints } = await startServer({ fakeClock: clock });
 	const changed = { ...endpoints, kv: { ...endpoints.kv, ...first(clock, endpoints.kv) } };
-	await serve(changed, { network: network.host(former), clock, host: former, port: 8300 });
+	await serve(changed, { network: network.host(previous), clock, host: previous, port: 8300 });
 	await serve(endpoints, { network: network.host(next), clock, host: next, port: 8300 });
 	await during(clock, endpoints.kv.write(set("1"), write));
-	const parts = { network: network.host(asker), clock, servers: [`${former}:8300`] };
+	const parts = { network: network.host(asker), clock, servers: [`${previous}:8300`] };
 	const follower = clientOf(parts, { own: endpoints, leaderAddress: () => view.leader && `${view.leader}:8300` });
 	return { clock, view, endpoints, changed, parts, follower };
 }
@@ -60,20 +60,20 @@ it("a blocking query that was too stale does not wait again at the leader", asyn
 	});
 	const own = { ...endpoints, kv: { ...endpoints.kv, get } };
 	const { kv } = clientOf(parts, { own, leaderAddress: () => `${next}:8300` });
-	const answer = kv.get("a", { ...blocking, consistency: "stale", maxStaleMs: 500 });
-	expect(await during(clock, answer, limits)).toMatchObject({ lastContactMs: 0 });
+	const reply = kv.get("a", { ...blocking, consistency: "stale", maxStaleMs: 500 });
+	expect(await during(clock, reply, limits)).toMatchObject({ lastContactMs: 0 });
 });
 
 it("a follower's blocking query moves to the new leader when the former one has lost its power", async () => {
 	const { clock, view, endpoints, follower } = await startTwo();
 	const { index } = await during(clock, follower.kv.get("a", read));
-	const answer = follower.kv.get("a", { ...blocking, minIndex: index });
+	const reply = follower.kv.get("a", { ...blocking, minIndex: index });
 	await clock.advanceAsync(3_000);
-	Object.assign(view, { silent: former, leader: "" });
+	Object.assign(view, { silent: previous, leader: "" });
 	await clock.advanceAsync(3_000);
 	view.leader = next;
 	await during(clock, endpoints.kv.write(set("2"), write));
-	expect(await during(clock, answer, { limitMs: 2_000, stepMs: 10 })).toMatchObject({ value: { value: bytes("2") } });
+	expect(await during(clock, reply, { limitMs: 2_000, stepMs: 10 })).toMatchObject({ value: { value: bytes("2") } });
 });
 
 it("a write at the former leader is not given up with the blocking queries", async () => {

@@ -1,6 +1,6 @@
 import { afterAbout, type Clock, type Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { createAnswerCache } from "./answer-cache.ts";
+import { createReplyCache } from "./answer-cache.ts";
 import type { Caller } from "./caller.ts";
 import { timeoutMsOf } from "./choice.ts";
 import type { Servers } from "./servers.ts";
@@ -28,11 +28,11 @@ export function createLeaderCaller(parts: {
 	/** Runs while blocking queries wait. */
 	let timer: Timer | undefined;
 
-	function endWaitsAtFormerLeaders(): void {
+	function endWaitsAtPreviousLeaders(): void {
 		const address = parts.leaderAddress();
 		// A server that knows no leader may just have missed heartbeats.
 		if (address !== "") connections.endWaitsExcept(address);
-		timer = afterAbout(lookMs, clock, endWaitsAtFormerLeaders);
+		timer = afterAbout(lookMs, clock, endWaitsAtPreviousLeaders);
 	}
 
 	function leader(): string {
@@ -43,15 +43,15 @@ export function createLeaderCaller(parts: {
 
 	return {
 		datacenter: parts.datacenter,
-		cache: createAnswerCache(),
+		cache: createReplyCache(),
 		address: leader,
 		async call(method, argument, { waitMs, signal }) {
 			const options = { timeoutMs: timeoutMsOf(waitMs), signal, isWait: waitMs > 0 };
-			const answer = connections.call(leader(), method, argument, options);
-			if (!options.isWait) return answer;
-			if (waitCount++ === 0) timer = afterAbout(lookMs, clock, endWaitsAtFormerLeaders);
+			const reply = connections.call(leader(), method, argument, options);
+			if (!options.isWait) return reply;
+			if (waitCount++ === 0) timer = afterAbout(lookMs, clock, endWaitsAtPreviousLeaders);
 			try {
-				return await answer;
+				return await reply;
 			} finally {
 				if (--waitCount === 0) timer?.cancel();
 			}

@@ -3,7 +3,7 @@ import type { Endpoints } from "../../endpoints/index.ts";
 import type { Caller } from "./caller.ts";
 import { aclClient } from "./families/acl-client.ts";
 import { agentsClient } from "./families/agents.ts";
-import { authorityClient } from "./families/authority.ts";
+import { caClient } from "./families/authority.ts";
 import { catalogClient } from "./families/catalog.ts";
 import { consumersClient } from "./families/consumers.ts";
 import { coordinateClient } from "./families/coordinate.ts";
@@ -37,7 +37,7 @@ export function remoteEndpoints(
 		coordinate: coordinateClient(caller),
 		operator: operatorClient(caller),
 		internal: internalClient(caller),
-		authority: authorityClient(caller),
+		authority: caClient(caller),
 		agents: agentsClient(caller),
 		timeline: timelineClient(caller),
 		consumers: consumersClient(caller),

@@ -12,7 +12,7 @@ import type { TxnOperation } from "../../state/index.ts";
 import { isTooOld } from "./caller.ts";
 import { type Hold, mayTryAgain, restOfWait } from "./hold.ts";
 
-export interface RouteParts<Own extends Endpoints> {
+export interface RouteDependencies<Own extends Endpoints> {
 	/** This server's endpoints. Methods that only the leader may answer fail there with `NO_LEADER`. */
 	readonly own: Own;
 	readonly leader: Endpoints;
@@ -26,10 +26,10 @@ export interface RouteParts<Own extends Endpoints> {
  * Returns the endpoints of a server in a cluster. The leader and stale reads use this server's own methods, everything else asks the
  * leader. Because the leader may change at any moment, a call that finds none is repeated for a while.
  */
-export function routeToLeader<Own extends Endpoints>(parts: RouteParts<Own>): Own {
-	return wrapMethods(parts.own, (method, kind, find) => {
-		const remote = find(parts.leader);
-		return remote === undefined ? method : routeMethod(method, remote, kind, parts);
+export function routeToLeader<Own extends Endpoints>(deps: RouteDependencies<Own>): Own {
+	return wrapMethods(deps.own, (method, kind, find) => {
+		const remote = find(deps.leader);
+		return remote === undefined ? method : routeMethod(method, remote, kind, deps);
 	});
 }
 
@@ -39,15 +39,15 @@ function routeMethod(
 	own: AnyMethod,
 	leader: AnyMethod,
 	kind: MethodKind,
-	{ leads, hold, clock }: Pick<RouteParts<Endpoints>, "leads" | "hold" | "clock">,
+	{ leads, hold, clock }: Pick<RouteDependencies<Endpoints>, "leads" | "hold" | "clock">,
 ): AnyMethod {
 	async function attempt(parameters: unknown[], options: Partial<ReadOptions>): Promise<unknown> {
 		if (leads()) return own(...parameters);
 		if (options.consistency !== "stale") return leader(...parameters);
 		let { minIndex } = options;
 		try {
-			const answer = await own(...parameters);
-			if (!isTooOld(answer, options.maxStaleMs)) return answer;
+			const reply = await own(...parameters);
+			if (!isTooOld(reply, options.maxStaleMs)) return reply;
 			// The query has already waited.
 			minIndex = 0;
 		} catch (error) {

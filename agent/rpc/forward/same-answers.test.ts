@@ -239,8 +239,8 @@ function bareResult(result: TxnResult) {
 }
 
 /** Removes the times of creation, because Consul's message has no such field. Only the list of locks sends them. */
-function bareSessions(answer: Awaited<ReturnType<Both["session"]["list"]>>) {
-	return { ...answer, value: answer.value.map(({ createdMs: _, ...session }) => session) };
+function bareSessions(reply: Awaited<ReturnType<Both["session"]["list"]>>) {
+	return { ...reply, value: reply.value.map(({ createdMs: _, ...session }) => session) };
 }
 
 const operations: readonly TxnOperation[] = [
@@ -269,12 +269,12 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	services: (to) => to.catalog.services(read),
 	"services by meta": (to) => to.catalog.services({ ...read, nodeMeta: { k: "" } }),
 	"service instances": async (to) => {
-		const answer = await to.catalog.service("a", read);
-		return { ...answer, value: bare(answer.value) };
+		const reply = await to.catalog.service("a", read);
+		return { ...reply, value: bare(reply.value) };
 	},
 	"tagged instances": async (to) => {
-		const answer = await to.catalog.service("web-1", { ...read, tags: ["v1", "v2"], consistency: "stale" });
-		return { ...answer, value: bare(answer.value) };
+		const reply = await to.catalog.service("web-1", { ...read, tags: ["v1", "v2"], consistency: "stale" });
+		return { ...reply, value: bare(reply.value) };
 	},
 	node: (to) => to.catalog.node("n1", { ...read, consistency: "consistent" }),
 	"unknown node": (to) => to.catalog.node("nope", read),
@@ -285,8 +285,8 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	"all checks": (to) => to.health.state("any", read),
 	"critical checks": (to) => to.health.state("critical", { ...read, nodeMeta: { k: "" } }),
 	"by address": async (to) => {
-		const answer = await to.health.byAddress?.("10.1.0.1", read);
-		return { ...answer, value: bare(answer?.value ?? []) };
+		const reply = await to.health.byAddress?.("10.1.0.1", read);
+		return { ...reply, value: bare(reply?.value ?? []) };
 	},
 	"changes of services": (to) => to.internal.serviceChanges(0, read),
 	"summaries of services": (to) => to.internal.serviceSummaries(read),
@@ -296,9 +296,9 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 	"keys below": (to) => to.kv.list("a", read),
 	names: (to) => to.kv.keys("", "/", read),
 	history: async (to) => {
-		const answer = await to.kv.history("a", read);
+		const reply = await to.kv.history("a", read);
 		// Only the state's own pruning reads `replacedAt`, so it is not sent.
-		return { ...answer, value: answer.value.map(({ replacedAt: _, ...revision }) => revision) };
+		return { ...reply, value: reply.value.map(({ replacedAt: _, ...revision }) => revision) };
 	},
 	"a page of keys": (to) => to.kv.page({ ...allKeys, limit: 1 }, read),
 	"found keys": (to) => to.kv.page({ ...allKeys, search: "a", inValues: true }, read),
@@ -321,8 +321,8 @@ const questions: Readonly<Record<string, (to: Both) => Promise<unknown>>> = {
 		operations.map((operation, at) => [
 			`transaction ${at}`,
 			async (to: Both) => {
-				const answer = await to.txn.run([operation], { ...read, consistency: "default" });
-				return { ...answer, results: answer.results.map(bareResult) };
+				const reply = await to.txn.run([operation], { ...read, consistency: "default" });
+				return { ...reply, results: reply.results.map(bareResult) };
 			},
 		]),
 	),
@@ -339,17 +339,17 @@ async function outcomeOf(asked: Promise<unknown>): Promise<unknown> {
 
 /** Returns the answers to all requests. */
 async function allOf(to: Both): Promise<Record<string, unknown>> {
-	const answers = Object.entries(questions).map(async ([asked, ask]) => [asked, await outcomeOf(ask(to))] as const);
-	return Object.fromEntries(await Promise.all(answers));
+	const replies = Object.entries(questions).map(async ([asked, ask]) => [asked, await outcomeOf(ask(to))] as const);
+	return Object.fromEntries(await Promise.all(replies));
 }
 
 /** Returns the answer in a form in which equal bytes are equal, whatever type holds them. */
-function plain(answer: unknown): unknown {
-	if (answer instanceof Uint8Array) return Buffer.from(answer).toString("hex");
-	if (answer instanceof Map) return plain([...answer].sort());
-	if (Array.isArray(answer)) return answer.map(plain);
-	if (typeof answer !== "object" || answer === null) return answer;
-	return Object.entries(answer)
+function plain(reply: unknown): unknown {
+	if (reply instanceof Uint8Array) return Buffer.from(reply).toString("hex");
+	if (reply instanceof Map) return plain([...reply].sort());
+	if (Array.isArray(reply)) return reply.map(plain);
+	if (typeof reply !== "object" || reply === null) return reply;
+	return Object.entries(reply)
 		.map(([field, each]) => [field, plain(each)])
 		.sort();
 }

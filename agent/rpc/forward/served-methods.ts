@@ -1,9 +1,9 @@
-import type { AnswerFilters, Explain, GuardedEndpoints } from "../../endpoints/index.ts";
+import type { Explain, GuardedEndpoints, ResultFilters } from "../../endpoints/index.ts";
 import type { LogState } from "../../raft/index.ts";
 import type { ServedMethod } from "../wire/rpc.ts";
 import { aclServed } from "./families/acl-served.ts";
 import { agentsServed } from "./families/agents.ts";
-import { type AutoEncryptSettings, authorityServed } from "./families/authority.ts";
+import { type AutoEncryptSettings, caServed } from "./families/authority.ts";
 import { catalogServed } from "./families/catalog.ts";
 import { consumersServed } from "./families/consumers.ts";
 import { coordinateServed } from "./families/coordinate.ts";
@@ -28,7 +28,7 @@ export interface ServedOptions {
 	/** This server's datacenter. */
 	readonly datacenter: string;
 	/** Filters lists for Consul's clients, which leave that to the server. Without it, nothing is filtered. */
-	readonly filters?: AnswerFilters;
+	readonly filters?: ResultFilters;
 	/** Spreads a user event of another agent in the named datacenter. It has to check the event's token. */
 	readonly fireEvent?: FireEvent | undefined;
 	/** Returns the state of this server's log. */
@@ -71,7 +71,7 @@ export function createServedMethods(
 		...consumersServed(endpoints),
 		...refusedMethods,
 		// These replace the refusals of methods that are off.
-		...authorityServed(endpoints, options),
+		...caServed(endpoints, options),
 		...aclServed(endpoints, options),
 		...explainServed(options.explain),
 	];

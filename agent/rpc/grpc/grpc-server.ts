@@ -76,8 +76,8 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	server.addService(
 		{ PeeringList: peering("PeeringList"), PeeringRead: peering("PeeringRead") },
 		{
-			PeeringList: (_: unknown, answer: (error: null, reply: Uint8Array) => void) => answer(null, noPeers),
-			PeeringRead: (_: unknown, answer: (error: null, reply: Uint8Array) => void) => answer(null, noPeer),
+			PeeringList: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, noPeers),
+			PeeringRead: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, noPeer),
 		},
 	);
 	const connections = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());

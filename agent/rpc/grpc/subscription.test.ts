@@ -225,10 +225,10 @@ describe("any changes", () => {
 				const { store, endpoints } = server;
 				const eager = new PulledSubscriber(server.subscriptions, {});
 				const slow = new PulledSubscriber(server.subscriptions, {});
-				const answers = new Map<number, View>();
+				const replies = new Map<number, View>();
 				const note = () => {
 					const { index, value } = withoutPause(store.serviceInstances("web"));
-					answers.set(index, viewOf(value));
+					replies.set(index, viewOf(value));
 				};
 				note();
 				for (const each of steps) {
@@ -242,7 +242,7 @@ describe("any changes", () => {
 				await takeAll(eager, server);
 				await takeAll(slow, server);
 				for (const { told, view } of [eager, slow]) {
-					for (const { index, view: then } of told) expect(then).toEqual(answers.get(index));
+					for (const { index, view: then } of told) expect(then).toEqual(replies.get(index));
 					expect(told.map(({ index }) => index)).toEqual(told.map(({ index }) => index).sort((a, b) => a - b));
 					expect(view).toEqual(viewOf(withoutPause(store.serviceInstances("web")).value));
 				}

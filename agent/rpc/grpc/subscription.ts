@@ -1,6 +1,6 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
-import type { Answer, EndSignal, HealthEndpoints, ReadOptions } from "../../endpoints/index.ts";
+import type { EndSignal, HealthEndpoints, ReadOptions, Result } from "../../endpoints/index.ts";
 import type { InstanceRecord } from "../../state/index.ts";
 import { HealthEvents } from "./changes.ts";
 import { configEntryTopics, encodeEvent, type SubscribeRequest, topics } from "./messages.ts";
@@ -24,7 +24,7 @@ export interface Subscriptions {
 export function createSubscriptions({ health }: { readonly health: Pick<HealthEndpoints, "service"> }): Subscriptions {
 	const events = new HealthEvents();
 
-	async function* snapshot({ value, index }: Answer<readonly InstanceRecord[]>): AsyncGenerator<Uint8Array> {
+	async function* snapshot({ value, index }: Result<readonly InstanceRecord[]>): AsyncGenerator<Uint8Array> {
 		for (let number = 0; ; number++) {
 			const part = events.snapshotPart(value, index, number);
 			if (part === undefined) break;
@@ -44,8 +44,8 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 		// Disco supports neither the mesh nor peers, so these lists are always empty.
 		const isEmpty = request.topic === topics.serviceHealthConnect || request.peerName !== "";
 		const read = async (wait: Pick<ReadOptions, "minIndex" | "maxWaitMs">) => {
-			const answer = await health.service(key, { ...options, ...wait });
-			return isEmpty ? { ...answer, value: none } : answer;
+			const reply = await health.service(key, { ...options, ...wait });
+			return isEmpty ? { ...reply, value: none } : reply;
 		};
 		let last = await read({ minIndex: 0, maxWaitMs: waitMs });
 		if (request.index !== last.index) {

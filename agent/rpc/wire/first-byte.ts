@@ -138,7 +138,7 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 			write: (bytes) => connection.write(bytes),
 			close: () => connection.close(),
 		};
-		await answer({ ...options, sessions }, admitted, first, rest);
+		await reply({ ...options, sessions }, admitted, first, rest);
 	} catch (error) {
 		// With any other error, the peer left before it said what it wanted, which is not worth reporting.
 		if (error instanceof DiscoError && refusals.has(error.code)) options.onRefused?.(accepted.remote, error);
@@ -165,7 +165,7 @@ async function* limited(chunks: AsyncIterable<Uint8Array>, bytesMax: number): As
 	}
 }
 
-async function answer(
+async function reply(
 	{ sessions, methods, queue, onRaft, onSnapshot, onGrpc }: ServerPortOptions & { readonly sessions: ServedSessions },
 	{ raftRefusal }: AdmittedConnection,
 	first: number | undefined,

@@ -111,7 +111,7 @@ export class RpcStream implements Waiting {
 	#proceed(): void {
 		const call = this.#call;
 		try {
-			if (call !== undefined) this.#readAnswer(call);
+			if (call !== undefined) this.#readReply(call);
 			// No call is in progress, and the stream has ended, so no further call is possible.
 			else if (this.isUsable && this.#stream.ending !== undefined) void this.close();
 		} catch (error) {
@@ -119,7 +119,7 @@ export class RpcStream implements Waiting {
 		}
 	}
 
-	#readAnswer(call: Call): void {
+	#readReply(call: Call): void {
 		if (call.body === undefined) {
 			const header = this.#reader.read(call.parseHeader);
 			if (header === undefined) return;

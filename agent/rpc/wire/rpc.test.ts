@@ -216,9 +216,9 @@ describe("the server port", () => {
 			encode(requestHeader, { ServiceMethod: "Status.Leader", Seq }),
 			encode(methods.leader.argument, { ...query, Datacenter: `dc${Seq}` }),
 		]);
-		const answers: Uint8Array[] = [];
+		const replies: Uint8Array[] = [];
 		const reading = (async () => {
-			for await (const chunk of connection.incoming) answers.push(chunk);
+			for await (const chunk of connection.incoming) replies.push(chunk);
 		})();
 		for (const byte of Buffer.concat([Uint8Array.of(0), ...calls.flat()])) {
 			await during(connection.write(Uint8Array.of(byte)));
@@ -228,7 +228,7 @@ describe("the server port", () => {
 			encode(responseHeader, { ServiceMethod: "Status.Leader", Seq, Error: "" }),
 			encode(methods.leader.reply, `dc${Seq}:8300`),
 		]);
-		expect(Buffer.concat(answers)).toEqual(Buffer.concat(wanted));
+		expect(Buffer.concat(replies)).toEqual(Buffer.concat(wanted));
 		await connection.close();
 		await clock.advanceAsync(100);
 		await reading;

@@ -37,7 +37,7 @@ export class YamuxSession {
 	#pingTimer: Timer | undefined;
 	#pings = 0;
 	#retirement: { readonly value: number; readonly resolve: () => void } | undefined;
-	readonly #expectsAnswers: boolean;
+	readonly #expectsReplies: boolean;
 	/** Runs after something was sent, until something has arrived after it. */
 	#silence: Timer | undefined;
 	#heard = false;
@@ -58,7 +58,7 @@ export class YamuxSession {
 		this.#onStream = options.onStream ?? ((stream) => void stream.close());
 		this.#onEnd = options.onEnd ?? (() => undefined);
 		this.#nextId = options.side === "client" ? 1 : 2;
-		this.#expectsAnswers = options.side === "client";
+		this.#expectsReplies = options.side === "client";
 		this.#schedulePing();
 		void this.#run();
 	}
@@ -124,7 +124,7 @@ export class YamuxSession {
 	 */
 	#send(header: FrameHeader, body?: Uint8Array): void {
 		if (this.#ended !== undefined) return;
-		if (this.#expectsAnswers && body !== undefined) this.#expectAnswer();
+		if (this.#expectsReplies && body !== undefined) this.#expectReply();
 		this.#outbox.push(encodeFrame(header));
 		if (body !== undefined) this.#outbox.push(body);
 		if (!this.#isWriting) this.#flushTimer ??= this.#clock.after(0, () => void this.#flush());
@@ -224,7 +224,7 @@ export class YamuxSession {
 		this.#onStream(stream);
 	}
 
-	#expectAnswer(): void {
+	#expectReply(): void {
 		this.#sentSinceHeard = true;
 		if (this.#silence === undefined) this.#watchSilence();
 	}

@@ -6,15 +6,15 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { openAuditFile } from "./audit-file.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "disco-audit-"));
+	dir = mkdtempSync(join(tmpdir(), "disco-audit-"));
 });
-afterEach(() => rmSync(folder, { recursive: true }));
+afterEach(() => rmSync(dir, { recursive: true }));
 
 const parts = { clock: nodeClock, logger: silentLogger };
 const config = (more: object = {}) => ({
-	path: join(folder, "audit.json"),
+	path: join(dir, "audit.json"),
 	mode: 0o600,
 	sizeBytesMax: 0,
 	ageMsMax: 60_000,
@@ -31,14 +31,14 @@ it("keeps all lines in their order, and starts a new file at the size limit", as
 		file.write(line);
 		await file.close();
 	}
-	const [oldest = "", newer = "", newest, ...more] = readdirSync(folder).toSorted();
+	const [oldest = "", newer = "", newest, ...more] = readdirSync(dir).toSorted();
 	expect([newest, more]).toEqual(["audit.json", []]);
-	const texts = [oldest, newer, "audit.json"].map((name) => readFileSync(join(folder, name), "utf8"));
+	const texts = [oldest, newer, "audit.json"].map((name) => readFileSync(join(dir, name), "utf8"));
 	expect(texts).toEqual(["b\n", "c\n", "d\n"]);
 });
 
 it("keeps the lines while the file cannot be written", async () => {
-	const blocked = join(folder, "blocked");
+	const blocked = join(dir, "blocked");
 	writeFileSync(blocked, "");
 	const errors: string[] = [];
 	const logger = { ...silentLogger, error: (text: string) => void errors.push(text) };
@@ -47,7 +47,7 @@ it("keeps the lines while the file cannot be written", async () => {
 	await expect.poll(() => errors).toHaveLength(1);
 	rmSync(blocked);
 	file.write("b\n");
-	await expect.poll(() => readdirSync(folder)).toEqual(["blocked"]);
+	await expect.poll(() => readdirSync(dir)).toEqual(["blocked"]);
 	await expect.poll(() => readFileSync(join(blocked, "audit.json"), "utf8"), { timeout: 5_000 }).toBe("a\nb\n");
 	expect(errors[0]).toMatch(/^failed to write the audit log .*; its lines wait$/);
 	await file.close();
@@ -58,6 +58,6 @@ it("counts lines that are lost while the last ones are written", async () => {
 	file.write(`${"a".repeat(8 * 1024 * 1024 - 1)}\n`);
 	file.write("b\n");
 	await file.close();
-	const [, last = ""] = readFileSync(join(folder, "audit.json"), "utf8").split("\n");
+	const [, last = ""] = readFileSync(join(dir, "audit.json"), "utf8").split("\n");
 	expect(JSON.parse(last)).toMatchObject({ event_type: "lost", payload: { count: 1 } });
 });

@@ -25,7 +25,7 @@ export function openAuditFile(
 	{ clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): AuditFile {
 	const { path, mode } = config;
-	const folder = dirname(path);
+	const dir = dirname(path);
 	const ending = extname(path) || ".json";
 	const stem = basename(path, extname(path));
 	let waiting: string[] = [];
@@ -40,18 +40,18 @@ export function openAuditFile(
 		if (file === undefined || file.size === 0) return;
 		const isOld = file.birthtimeMs > 0 && clock.nowMs() - file.birthtimeMs >= config.ageMsMax;
 		if (!isOld && (config.sizeBytesMax === 0 || file.size < config.sizeBytesMax)) return;
-		const names = new Set(await readdir(folder));
+		const names = new Set(await readdir(dir));
 		const nowMs = clock.nowMs();
 		// The name must sort after those of the same millisecond, also if the first of them has been removed.
 		const newest = oldFileNames([...names], stem, ending).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
 		let count = 0;
 		while (oldFileName(stem, ending, nowMs, count) <= newest) count++;
 		const name = oldFileName(stem, ending, nowMs, count);
-		await rename(path, join(folder, name));
+		await rename(path, join(dir, name));
 		if (config.filesMax === 0) return;
 		const old = oldFileNames([...names, name], stem, ending);
 		const surplus = Math.max(0, old.length - Math.max(0, config.filesMax));
-		for (const each of old.slice(0, surplus)) await unlink(join(folder, each));
+		for (const each of old.slice(0, surplus)) await unlink(join(dir, each));
 	}
 
 	async function writeWaiting(): Promise<void> {
@@ -61,7 +61,7 @@ export function openAuditFile(
 			const lost = lostCount;
 			waiting = [];
 			try {
-				if (hasFailed) await mkdir(folder, { recursive: true, mode: 0o700 });
+				if (hasFailed) await mkdir(dir, { recursive: true, mode: 0o700 });
 				await rotate();
 				await appendFile(path, lines.join("") + (lost === 0 ? "" : lostLine(clock, lost)), { mode });
 				waitingBytes -= bytes;

@@ -4,7 +4,7 @@ import type { BackupConfig } from "../../config/index.ts";
 import { stateMachine } from "../../fsm/index.ts";
 import type { AgentMemberRecord } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
-import { backupFolder } from "../../snapshot/index.ts";
+import { backupDir } from "../../snapshot/index.ts";
 import type { AgentContext } from "../agent-context.ts";
 import type { StateEngine } from "../state-engine.ts";
 import { scheduleBackups } from "./schedule.ts";
@@ -23,7 +23,7 @@ export function startBackups(
 	},
 ): void {
 	const { store, log, leadership } = parts.engine;
-	const folderOf = ({ folder }: BackupConfig) => backupFolder(folder, `${config.datacenter}-${config.nodeName}`);
+	const dirOf = ({ dir }: BackupConfig) => backupDir(dir, `${config.datacenter}-${config.nodeName}`);
 	const startMs = clock.nowMs();
 	let own: BackupState | undefined;
 	const elsewhereMs = () =>
@@ -36,12 +36,12 @@ export function startBackups(
 			config: () => active.current().config.backup,
 			leads: () => leadership?.leads() !== false,
 			elsewhereMs,
-			list: (settings) => folderOf(settings).list(),
+			list: (settings) => dirOf(settings).list(),
 			async save(settings) {
 				await store.settled();
 				const { appliedIndex, term } = log.state();
 				const head = { index: Math.max(1, appliedIndex), term, nowMs: clock.nowMs() };
-				return folderOf(settings).add({ head, state: stateMachine(store).snapshot() }, settings.retain);
+				return dirOf(settings).add({ head, state: stateMachine(store).snapshot() }, settings.retain);
 			},
 			send({ path }, command) {
 				const environment = { ...(process.env as Record<string, string>), DISCO_BACKUP_FILE: path };

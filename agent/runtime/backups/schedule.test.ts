@@ -20,7 +20,7 @@ function start() {
 		state: undefined as BackupState | undefined,
 	};
 	scheduleBackups({
-		config: () => (world.isOn ? { folder: "", intervalMs: 10 * minuteMs, retain: 3, command: "send" } : undefined),
+		config: () => (world.isOn ? { dir: "", intervalMs: 10 * minuteMs, retain: 3, command: "send" } : undefined),
 		leads: () => world.leads,
 		elsewhereMs: () => world.elsewhereMs,
 		list: async () => world.files,

@@ -10,7 +10,7 @@ const lookMs = 5_000;
 /** A failed step is repeated after this time, or after the interval if that is shorter. */
 const retryMs = 60_000;
 
-export interface ScheduleParts {
+export interface ScheduleDependencies {
 	/** Returns the active settings; undefined while backups are off. */
 	readonly config: () => BackupConfig | undefined;
 	readonly leads: () => boolean;
@@ -30,8 +30,8 @@ export interface ScheduleParts {
  * Saves a backup whenever this server leads and the newest one of all servers is older than the interval, so that neither restarts nor elections
  * add or skip backups. Returns a function that stops this.
  */
-export function scheduleBackups(parts: ScheduleParts): () => void {
-	const { leads, clock, logger } = parts;
+export function scheduleBackups(deps: ScheduleDependencies): () => void {
+	const { leads, clock, logger } = deps;
 	let newestMs = 0;
 	let failed: BackupState["failed"] = "";
 	/** The backup that the command has not sent yet. */
@@ -43,23 +43,23 @@ export function scheduleBackups(parts: ScheduleParts): () => void {
 		const nowMs = clock.nowMs();
 		const newestOf = (times: readonly number[]) => Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
 		// The folder is read each time, because a backup that was deleted must not count. If it cannot be read, saving fails with the reason.
-		newestMs = newestOf((await parts.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
+		newestMs = newestOf((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
 		if (!leads()) {
 			[failed, unsent, notBeforeMs] = ["", undefined, 0];
 			return;
 		}
-		const isDue = nowMs - newestOf([newestMs, ...parts.elsewhereMs()]) >= config.intervalMs;
+		const isDue = nowMs - newestOf([newestMs, ...deps.elsewhereMs()]) >= config.intervalMs;
 		if (clock.monotonicMs() < notBeforeMs) return;
 		let step: BackupState["failed"] = "save";
 		try {
 			if (isDue) {
-				unsent = await parts.save(config);
+				unsent = await deps.save(config);
 				newestMs = unsent.timeMs;
 				logger.info("saved a backup", { file: unsent.path });
 				publish();
 			}
 			step = "command";
-			if (unsent !== undefined && config.command !== "") await parts.send(unsent, config.command);
+			if (unsent !== undefined && config.command !== "") await deps.send(unsent, config.command);
 			[failed, unsent] = ["", undefined];
 		} catch (error) {
 			failed = step;
@@ -70,12 +70,12 @@ export function scheduleBackups(parts: ScheduleParts): () => void {
 	}
 
 	function publish(): void {
-		const config = parts.config();
-		if (!isStopped) parts.onState(config && { intervalMs: config.intervalMs, newestMs, failed });
+		const config = deps.config();
+		if (!isStopped) deps.onState(config && { intervalMs: config.intervalMs, newestMs, failed });
 	}
 
 	async function run(): Promise<void> {
-		const config = parts.config();
+		const config = deps.config();
 		if (config !== undefined) await look(config);
 		publish();
 		if (!isStopped) timer = clock.after(lookMs, () => void run());

@@ -33,13 +33,13 @@ export function guardMemory(store: StateStore, memory: Memory, logger: Logger): 
 }
 
 /** Fails with `MEMORY_FULL` if a snapshot in the log's folder cannot even be read into the memory. */
-export function requireRoomForSnapshots(folder: string, memory: Memory): void {
-	if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true) return;
-	const newest = readdirSync(folder)
+export function requireRoomForSnapshots(dir: string, memory: Memory): void {
+	if (statSync(dir, { throwIfNoEntry: false })?.isDirectory() !== true) return;
+	const newest = readdirSync(dir)
 		.filter((name) => /^snapshot-\d+$/.test(name))
 		.sort((a, b) => a.localeCompare(b, "en", { numeric: true }))
 		.at(-1);
-	const sizeBytes = newest === undefined ? 0 : statSync(join(folder, newest)).size;
+	const sizeBytes = newest === undefined ? 0 : statSync(join(dir, newest)).size;
 	if (sizeBytes > 0 && sizeBytes + nodeBytes > memory.totalBytes)
 		throw new DiscoError("MEMORY_FULL", totalAdvice(memory, 5 * sizeBytes));
 }

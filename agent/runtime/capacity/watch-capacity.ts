@@ -37,7 +37,7 @@ interface Engine {
 	readonly etcd?: EtcdEngine;
 }
 
-interface CapacityParts {
+interface CapacityDependencies {
 	readonly config: RuntimeConfig;
 	readonly engine: Engine;
 	readonly members: () => readonly AgentMemberRecord[];
@@ -47,8 +47,8 @@ interface CapacityParts {
 }
 
 /** Follows the quota and the disk. Every server has the whole state, so the smallest quota among the living servers counts. */
-export function watchCapacity(parts: CapacityParts): Capacity {
-	const { config, engine, members, metrics, clock, logger } = parts;
+export function watchCapacity(deps: CapacityDependencies): Capacity {
+	const { config, engine, members, metrics, clock, logger } = deps;
 	const { store, log } = engine;
 	const ownBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(ownMemory());
 	let quotaBytes = ownBytes;
@@ -96,7 +96,7 @@ export function watchCapacity(parts: CapacityParts): Capacity {
 		timer = clock.after(untilBeatMs(intervalMs, clock), () => void measure());
 	}
 	async function measure(): Promise<void> {
-		if (engine.raft !== undefined) freeBytes = await freeBytesOf(config.dataFolder);
+		if (engine.raft !== undefined) freeBytes = await freeBytesOf(config.dataDir);
 		if (!isClosed) look();
 	}
 	void measure();
@@ -136,8 +136,8 @@ function faultOf({ log, raft, etcd }: Engine, freeBytes: number): ServerFault | 
 }
 
 /** Returns NaN if the file system does not tell. The log reports a folder that is gone. */
-function freeBytesOf(folder: string): Promise<number> {
-	return statfs(folder).then(
+function freeBytesOf(dir: string): Promise<number> {
+	return statfs(dir).then(
 		({ bavail, bsize, blocks }) => (blocks === 0 ? Number.NaN : bavail * bsize),
 		() => Number.NaN,
 	);

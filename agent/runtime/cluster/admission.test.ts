@@ -39,9 +39,9 @@ function world(
 		lastIndex: () => 100,
 		peersOf: async (address: string) => {
 			asked.push(address);
-			const answer = peers[address];
-			if (answer === undefined) throw new Error("nobody there");
-			return answer;
+			const response = peers[address];
+			if (response === undefined) throw new Error("nobody there");
+			return response;
 		},
 		clock,
 		logger,

@@ -40,7 +40,7 @@ export function admission(parts: {
 	readonly logger: Logger;
 }): Admission {
 	const { own, peersOf, peerIdsOf, appliedIndexOf, lastIndex, isRemoved = () => false, clock, logger } = parts;
-	const answers = new Map<string, { readonly address: string; readonly may: boolean; readonly askedMs: number }>();
+	const responses = new Map<string, { readonly address: string; readonly may: boolean; readonly askedMs: number }>();
 	const named = new Set<string>();
 
 	async function ask({ id, name, address, engine }: ServerMember): Promise<void> {
@@ -48,13 +48,13 @@ export function admission(parts: {
 			return refuse(id, name, "it is a Consul server, which cannot read disco's log and snapshots");
 		if (engine !== "raft") return refuse(id, name, `it keeps its log in ${engine} (engine), and this cluster in Raft`);
 		if (isRemoved(id)) return refuse(id, name, "it was removed from the cluster");
-		const known = answers.get(id);
+		const known = responses.get(id);
 		const askedMs = clock.monotonicMs();
 		if (known?.address === address && askedMs - known.askedMs < askAgainMs) return;
 		try {
 			const peers = await peersOf(address);
 			const may = peers.length === 0 || ((await isOurs(address, peers)) && !(await isAhead(address)));
-			answers.set(id, { address, may, askedMs });
+			responses.set(id, { address, may, askedMs });
 			if (!may)
 				refuse(
 					id,
@@ -62,7 +62,7 @@ export function admission(parts: {
 					"it has the data of another cluster. Either it or this server was started with an empty data directory and -bootstrap. Keep both data directories: disco doctor says how to find the right one",
 				);
 		} catch (error) {
-			answers.delete(id);
+			responses.delete(id);
 			logger.debug("a server that joined the pool does not answer yet", { server: name, error: errorMessage(error) });
 		}
 	}
@@ -95,13 +95,13 @@ export function admission(parts: {
 	return {
 		async ask(strangers) {
 			const ids = new Set(strangers.map(({ id }) => id));
-			for (const id of answers.keys()) if (!ids.has(id)) answers.delete(id);
+			for (const id of responses.keys()) if (!ids.has(id)) responses.delete(id);
 			for (const id of named) if (!ids.has(id)) named.delete(id);
 			await Promise.all(strangers.map(ask));
 		},
 		mayJoin: ({ id, address }) => {
-			const answer = answers.get(id);
-			return answer?.may === true && answer.address === address && !isRemoved(id);
+			const response = responses.get(id);
+			return response?.may === true && response.address === address && !isRemoved(id);
 		},
 	};
 }

@@ -14,7 +14,7 @@ import { raftDuties } from "./raft-duties.ts";
 import type { RaftEngine } from "./raft-engine.ts";
 import { raftServerPool } from "./raft-server-pool.ts";
 import type { ServerMember } from "./server-member.ts";
-import type { ReplicatedParts, ServerRole } from "./server-role.ts";
+import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportCopiedServers, serversById } from "./servers-by-id.ts";
 import { untilLed } from "./until-led.ts";
 
@@ -27,7 +27,7 @@ const locatedMs = 1_000;
 /** A server that joins a cluster normally becomes part of it within this time. */
 const joinedWithinMs = 10_000;
 
-type Parts = ReplicatedParts<RaftEngine>;
+type Dependencies = ReplicatedDependencies<RaftEngine>;
 
 /** The servers as Raft and gossip know them. */
 interface RaftView {
@@ -44,12 +44,12 @@ interface Forming {
 }
 
 /** The role of a server that replicates its log with other servers. It may also be the only one. */
-export function amongOthers(parts: Parts): ServerRole {
-	const { config, self, engine, servers, clock, logger } = parts;
+export function amongOthers(deps: Dependencies): ServerRole {
+	const { config, self, engine, servers, clock, logger } = deps;
 	const { log, store, leadership } = engine;
 	const configured: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
 	const autopilot = () => store.autopilot().value ?? configured;
-	const view = raftView(parts);
+	const view = raftView(deps);
 	const { isRunning, configuredServers, members } = view;
 	const voters = () => configuredServers().filter(({ voter }) => voter);
 	const pool = raftServerPool({
@@ -72,7 +72,7 @@ export function amongOthers(parts: Parts): ServerRole {
 	return {
 		leadership,
 		serverPool: pool,
-		duties: dutiesOf(parts, view, { pool, configured, autopilot }),
+		duties: dutiesOf(deps, view, { pool, configured, autopilot }),
 		keeps: () => true,
 		leaderAddress: () => (isRunning() ? (log.cluster().leader?.address ?? "") : ""),
 		peerAddresses: () => configuredServers().map(({ address }) => address),
@@ -80,8 +80,8 @@ export function amongOthers(parts: Parts): ServerRole {
 		standsAlone: () => isRunning() && voters().every(({ id }) => id === self.id) && voters().length > 0,
 		begin() {
 			engine.locateServers(locator.locate);
-			engine.refuseCalls((peer) => refusal(parts, view, peer));
-			forming = formCluster(parts, view);
+			engine.refuseCalls((peer) => refusal(deps, view, peer));
+			forming = formCluster(deps, view);
 		},
 		joinTried: () => forming?.joinTried(),
 		look() {
@@ -106,7 +106,7 @@ export function amongOthers(parts: Parts): ServerRole {
 	};
 }
 
-function raftView({ engine: { log }, servers }: Parts): RaftView {
+function raftView({ engine: { log }, servers }: Dependencies): RaftView {
 	const isRunning = () => !["stopped", "failed"].includes(log.state().role);
 	const configuredServers = () => (isRunning() ? log.cluster().configuration.servers : []);
 	const members = () => serversById(servers(), (id) => configuredServers().find((each) => each.id === id)?.address);
@@ -114,7 +114,7 @@ function raftView({ engine: { log }, servers }: Parts): RaftView {
 }
 
 function dutiesOf(
-	parts: Parts,
+	deps: Dependencies,
 	{ configuredServers, members }: RaftView,
 	{
 		pool,
@@ -126,15 +126,15 @@ function dutiesOf(
 		readonly autopilot: () => AutopilotContent;
 	},
 ) {
-	const { self, clock, logger } = parts;
-	const { log, store } = parts.engine;
+	const { self, clock, logger } = deps;
+	const { log, store } = deps.engine;
 	return raftDuties({
 		selfId: self.id,
 		log,
 		pool,
 		admission: admission({
 			own: configuredServers,
-			...serverQuestions(parts),
+			...serverQuestions(deps),
 			lastIndex: () => log.state().lastIndex,
 			isRemoved: (id) => store.enrollment.admission(id)?.isRemoved === true,
 			clock,
@@ -143,11 +143,11 @@ function dutiesOf(
 		members,
 		autopilot,
 		writeAutopilot: async () => {
-			if (store.autopilot().value === undefined) await parts.writeAutopilot(configured);
+			if (store.autopilot().value === undefined) await deps.writeAutopilot(configured);
 		},
-		forget: parts.forget,
-		lost: parts.lost,
-		keepsServers: keepsFailedServers(parts.config),
+		forget: deps.forget,
+		lost: deps.lost,
+		keepsServers: keepsFailedServers(deps.config),
 		clock,
 		logger,
 	});
@@ -158,7 +158,7 @@ function dutiesOf(
  * because this server would treat its entries as disco's.
  */
 function refusal(
-	{ engine: { log }, servers }: Parts,
+	{ engine: { log }, servers }: Dependencies,
 	{ members }: RaftView,
 	{ id, address }: Peer,
 ): string | undefined {
@@ -171,10 +171,10 @@ function refusal(
 }
 
 /** Begins a cluster as `bootstrap` or `bootstrap_expect` say, or waits until one adds this server. */
-function formCluster(parts: Parts, { isRunning }: RaftView): Forming {
-	const { config, self, servers, clock, logger } = parts;
-	const { log } = parts.engine;
-	const { peersOf } = serverQuestions(parts);
+function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
+	const { config, self, servers, clock, logger } = deps;
+	const { log } = deps.engine;
+	const { peersOf } = serverQuestions(deps);
 	const hasLog = () => log.state().lastIndex > 0;
 	let expected: ExpectedServers | undefined;
 	let first: FirstServer | undefined;
@@ -220,7 +220,7 @@ function formCluster(parts: Parts, { isRunning }: RaftView): Forming {
 	};
 }
 
-function serverLocator(members: RaftView["members"], clock: Parts["clock"]) {
+function serverLocator(members: RaftView["members"], clock: Dependencies["clock"]) {
 	/** The servers that `locate` uses until the pool changes. A pool can have thousands of members, and Raft makes thousands of calls a second. */
 	let located: { readonly members: ReadonlyMap<string, ServerMember>; readonly untilMs: number } | undefined;
 
@@ -240,7 +240,7 @@ function serverLocator(members: RaftView["members"], clock: Parts["clock"]) {
 	};
 }
 
-function serverQuestions({ config, network, clock }: Parts) {
+function serverQuestions({ config, network, clock }: Dependencies) {
 	async function peersOf(address: string): Promise<readonly string[]> {
 		const argument = { Datacenter: config.datacenter, AllowStale: true };
 		const question = { method: methods.peers, argument, timeoutMs: peersTimeoutMs };
@@ -263,9 +263,9 @@ function serverQuestions({ config, network, clock }: Parts) {
 }
 
 /** Returns the answer of another server, or undefined if it has an older version that does not know the method. */
-async function ifKnown<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
+async function ifKnown<Response>(response: Promise<Response>): Promise<Response | undefined> {
 	try {
-		return await answer;
+		return await response;
 	} catch (error) {
 		if (errorMessage(error).startsWith("rpc: can't find")) return undefined;
 		throw error;

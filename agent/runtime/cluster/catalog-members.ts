@@ -65,9 +65,9 @@ export function catalogMembers(parts: {
 		const known = checks.find(({ checkId }) => checkId === check.checkId);
 		const hasService = service === undefined || present?.services.some((each) => isSameService(each, service)) === true;
 		const id = tags["id"] ?? "";
-		const formerId = present?.node.id.toLowerCase() ?? "";
-		const isReplaced = ![id.toLowerCase(), ""].includes(formerId) && id !== "" && check.status === "passing";
-		if (isReplaced && present !== undefined && !isAlive(formerId)) await retire(present.node);
+		const previousId = present?.node.id.toLowerCase() ?? "";
+		const isReplaced = ![id.toLowerCase(), ""].includes(previousId) && id !== "" && check.status === "passing";
+		if (isReplaced && present !== undefined && !isAlive(previousId)) await retire(present.node);
 		else if (present?.node.address === address && known?.status === check.status && hasService) return;
 		// Ignore failures of nodes that are not in the catalog.
 		if (present === undefined && check.status !== "passing") return;

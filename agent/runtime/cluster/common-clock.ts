@@ -45,7 +45,7 @@ export function commonClock(parts: {
 	/** Since when this server has waited for the first answer: since its start, or since its clock jumped. */
 	let waitsSinceMs = clock.monotonicMs();
 	/** The others' times by address, and when they answered. Kept for a while after a server is lost. */
-	let answers = new Map<string, Answer>();
+	let responses = new Map<string, Response>();
 	let range = anyTime;
 	/** The own time at the last comparison, relative to the monotonic clock. */
 	let comparedMs: number | undefined;
@@ -73,7 +73,7 @@ export function commonClock(parts: {
 	function forget(): void {
 		comparedMs = undefined;
 		waitsSinceMs = clock.monotonicMs();
-		answers = new Map();
+		responses = new Map();
 		range = anyTime;
 		timer?.cancel();
 		if (!isAsking) timer = clock.after(0, () => void compare());
@@ -83,7 +83,7 @@ export function commonClock(parts: {
 		const askedMs = clock.monotonicMs();
 		const timeMs = await timeOf(address).catch(() => undefined);
 		const atMs = clock.monotonicMs();
-		if (timeMs !== undefined) answers.set(address, { atMs, offsetMs: timeMs - (askedMs + atMs) / 2 });
+		if (timeMs !== undefined) responses.set(address, { atMs, offsetMs: timeMs - (askedMs + atMs) / 2 });
 	}
 
 	async function compare(): Promise<void> {
@@ -93,14 +93,14 @@ export function commonClock(parts: {
 		isAsking = false;
 		if (isClosed) return;
 		const sinceMs = clock.monotonicMs() - keptMs;
-		for (const [address, { atMs }] of answers) if (atMs < sinceMs) answers.delete(address);
-		if (answers.size > 0) {
-			range = agreedRange([...answers.values()].map(({ offsetMs }) => offsetMs));
+		for (const [address, { atMs }] of responses) if (atMs < sinceMs) responses.delete(address);
+		if (responses.size > 0) {
+			range = agreedRange([...responses.values()].map(({ offsetMs }) => offsetMs));
 			comparedMs = ownMs;
 			report();
 		}
 		// Servers of older versions never answer.
-		const isEarly = answers.size === 0 && clock.monotonicMs() - waitsSinceMs < waitMsMax;
+		const isEarly = responses.size === 0 && clock.monotonicMs() - waitsSinceMs < waitMsMax;
 		timer = clock.after(isEarly ? retryMs : compareMs, () => void compare());
 	}
 
@@ -137,7 +137,7 @@ export function commonClock(parts: {
 	};
 }
 
-interface Answer {
+interface Response {
 	readonly atMs: number;
 	/** The server's time relative to this server's monotonic clock. */
 	readonly offsetMs: number;

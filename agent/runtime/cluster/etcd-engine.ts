@@ -2,7 +2,7 @@ import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { readTextFileSync } from "../../../lib/node/index.ts";
-import { clientAuthorities, readTlsFiles } from "../../../lib/tls/index.ts";
+import { clientCaCerts, readTlsFiles } from "../../../lib/tls/index.ts";
 import type { ClusterConfig, EtcdEngineConfig } from "../../config/index.ts";
 import type { Leadership } from "../../endpoints/index.ts";
 import type { EtcdClientOptions, EtcdLog } from "../../etcd/index.ts";
@@ -83,7 +83,7 @@ function accessOf({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tl
 					tls: () => {
 						const { ca, cert, key } = readTlsFiles(tls);
 						return {
-							ca: clientAuthorities(ca).join("\n"),
+							ca: clientCaCerts(ca).join("\n"),
 							...(cert === undefined || key === undefined ? {} : { cert, key }),
 							...(tls.serverName === "" ? {} : { serverName: tls.serverName }),
 						};

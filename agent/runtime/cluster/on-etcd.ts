@@ -8,7 +8,7 @@ import { etcdServerPool, type ServerReport } from "./etcd-server-pool.ts";
 import { reportForeignServers } from "./foreign-servers.ts";
 import { countLeaderChanges } from "./leader-changes.ts";
 import type { RaftDuties } from "./leader-duties.ts";
-import type { ReplicatedParts, ServerRole } from "./server-role.ts";
+import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportUnknownLeader } from "./unknown-leader.ts";
 import { untilLed } from "./until-led.ts";
 
@@ -16,8 +16,8 @@ import { untilLed } from "./until-led.ts";
 const reportTimeoutMs = 1_000;
 
 /** The role of a server whose log is in etcd, where the servers elect their leader. */
-export function onEtcd(parts: ReplicatedParts<EtcdEngine>): ServerRole {
-	const { config, self, engine, servers, clock, network, logger } = parts;
+export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
+	const { config, self, engine, servers, clock, network, logger } = deps;
 	const { log, store, leadership } = engine;
 	const configured: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
 	const limits = () => store.autopilot().value ?? configured;
@@ -75,21 +75,21 @@ export function onEtcd(parts: ReplicatedParts<EtcdEngine>): ServerRole {
 		if (!limits().cleanupDeadServers || othersAlive().length === 0) return;
 		for (const { id, name, address, status } of ours()) {
 			if (status !== "failed") continue;
-			await parts.lost.remember({ id, name, address });
+			await deps.lost.remember({ id, name, address });
 			logger.info("autopilot: remove", { server: name, why: "it failed" });
-			await parts.forget(name);
+			await deps.forget(name);
 		}
 	}
 
 	const duties: RaftDuties = {
 		led: () => reports.clear(),
 		async begin() {
-			if (store.autopilot().value === undefined) await parts.writeAutopilot(configured);
+			if (store.autopilot().value === undefined) await deps.writeAutopilot(configured);
 		},
 		left: () => undefined,
 		async look() {
 			await gatherReports();
-			await parts.lost.forgetReturned(ours().filter(({ status }) => status === "alive"));
+			await deps.lost.forgetReturned(ours().filter(({ status }) => status === "alive"));
 		},
 		cleanUp: forgetFailed,
 	};

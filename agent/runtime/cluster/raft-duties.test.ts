@@ -5,7 +5,7 @@ import type { ConfigurationChange, Server } from "../../raft/index.ts";
 import { raftDuties } from "./raft-duties.ts";
 import { type ServerMember, serverMember } from "./server-member.ts";
 
-type Parts = Parameters<typeof raftDuties>[0];
+type Dependencies = Parameters<typeof raftDuties>[0];
 
 const record = (number: number) => ({
 	...({ name: `s${number}`, address: `10.0.0.${number}`, port: 8301, status: "alive" } as const),
@@ -22,11 +22,11 @@ function leaderOf(voters: readonly number[], members: readonly Parameters<typeof
 			changeConfiguration: async ({ id }: ConfigurationChange) => {
 				servers = servers.filter((server) => server.id !== id);
 			},
-		} as unknown as Parts["log"],
-		pool: { health: () => [] } as unknown as Parts["pool"],
-		admission: { ask: async () => undefined, mayJoin: () => true } as unknown as Parts["admission"],
+		} as unknown as Dependencies["log"],
+		pool: { health: () => [] } as unknown as Dependencies["pool"],
+		admission: { ask: async () => undefined, mayJoin: () => true } as unknown as Dependencies["admission"],
 		members: () => pool,
-		autopilot: () => ({ cleanupDeadServers: true }) as ReturnType<Parts["autopilot"]>,
+		autopilot: () => ({ cleanupDeadServers: true }) as ReturnType<Dependencies["autopilot"]>,
 		writeAutopilot: async () => undefined,
 		keepsServers: true,
 		forget: async () => expect.unreachable("its node would leave the catalog"),

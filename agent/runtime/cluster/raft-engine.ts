@@ -51,7 +51,7 @@ export function raftEngine(parts: {
 	readonly self: Peer;
 	readonly config: ClusterConfig;
 	/** The folder of the log, which no other code uses. */
-	readonly folder: string;
+	readonly dir: string;
 	/** Limits the entries that are collected before a snapshot, and those that are kept after it. Absent: the log's own defaults. */
 	readonly logBytes?: number;
 	readonly clock: Clock;
@@ -66,7 +66,7 @@ export function raftEngine(parts: {
 	/** Returns the SHA-256 of a token's secret. */
 	readonly hashSecret: (secret: string) => string;
 }): RaftEngine {
-	const { self, config, folder, clock, random, disk, network, logger } = parts;
+	const { self, config, dir, clock, random, disk, network, logger } = parts;
 	const store = new StateStore({ wakeSlices: parts.wakeSlices, hashSecret: parts.hashSecret });
 	let addressOf = ({ address }: Peer) => address;
 	const transport = new StreamTransport({ network, clock, addressOf: (server) => addressOf(server) });
@@ -81,7 +81,7 @@ export function raftEngine(parts: {
 		self,
 		clock,
 		disk,
-		folder,
+		dir,
 		random,
 		machine: stateMachine(store),
 		transport,
@@ -100,9 +100,9 @@ export function raftEngine(parts: {
 		onDiskFull: (isFull) => {
 			if (isFull)
 				logger.error("no space left on the disk; this server accepts writes again as soon as there is space", {
-					folder,
+					dir,
 				});
-			else logger.info("there is space on the disk again", { folder });
+			else logger.info("there is space on the disk again", { dir });
 		},
 		onRepaired: (text) => logger.error(text),
 		onSnapshotFailed: (error) => logger.warn("failed to take a snapshot", { error: errorMessage(error) }),

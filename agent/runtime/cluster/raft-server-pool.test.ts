@@ -7,15 +7,15 @@ import { raftServerPool } from "./raft-server-pool.ts";
 it("counts the stable time of a server from now when the clock was set back", () => {
 	let nowMs = 5_000_000;
 	const server = { id: "1", address: "10.0.0.1:8300", voter: true };
-	type Parts = Parameters<typeof raftServerPool>[0];
+	type Dependencies = Parameters<typeof raftServerPool>[0];
 	const pool = raftServerPool({
 		log: {
 			state: () => ({ term: 1 }),
 			termAt: () => 1,
 			cluster: () => ({ commitIndex: 5, configuration: { servers: [server] }, leader: server, followers: [] }),
-		} as unknown as Parts["log"],
-		members: () => new Map([["1", { status: "alive" }]]) as unknown as ReturnType<Parts["members"]>,
-		limits: () => ({ lastContactThresholdMs: 200, maxTrailingLogs: 250 }) as ReturnType<Parts["limits"]>,
+		} as unknown as Dependencies["log"],
+		members: () => new Map([["1", { status: "alive" }]]) as unknown as ReturnType<Dependencies["members"]>,
+		limits: () => ({ lastContactThresholdMs: 200, maxTrailingLogs: 250 }) as ReturnType<Dependencies["limits"]>,
 		heartbeatPauseMs: 200,
 		clock: { nowMs: () => nowMs, monotonicMs: () => 0 } as unknown as Clock,
 	});
@@ -34,7 +34,7 @@ it("removes a server whose addition is not committed yet", async () => {
 		self,
 		clock,
 		disk: new FakeDisk(),
-		folder: "raft",
+		dir: "raft",
 		random: fakeRandom(1),
 		machine: { apply: () => undefined, snapshot: () => [], restore: async () => undefined },
 		transport: { call: () => Promise.reject(new Error("down")) },

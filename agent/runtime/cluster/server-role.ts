@@ -35,7 +35,7 @@ export interface ServerRole {
 }
 
 /** The parts of a server whose log is replicated by `Engine`. */
-export interface ReplicatedParts<Engine> {
+export interface ReplicatedDependencies<Engine> {
 	readonly config: RuntimeConfig;
 	readonly self: Peer;
 	readonly engine: Engine;

@@ -4,7 +4,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
 import type { AclConfig, DownPolicy } from "../../config/index.ts";
 import type { AclExpandedToken } from "../../endpoints/index.ts";
-import { type ClientRightsOptions, createClientRights } from "./client-rights.ts";
+import { type ClientPermissionsOptions, createClientPermissions } from "./client-rights.ts";
 import { withRecoveryToken } from "./recovery-token.ts";
 
 const ttlMs = 30_000;
@@ -18,7 +18,7 @@ interface Server {
 	expiresMs?: number;
 }
 
-function answer(secret: string, rules: string, expiresMs?: number): AclExpandedToken {
+function response(secret: string, rules: string, expiresMs?: number): AclExpandedToken {
 	const grants = { serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 	return {
 		token: { accessorId: `accessor-${secret}`, policies: [], roles: [], ...grants, ...(expiresMs && { expiresMs }) },
@@ -32,7 +32,7 @@ function answer(secret: string, rules: string, expiresMs?: number): AclExpandedT
 function setUp(
 	downPolicy: DownPolicy,
 	given: Partial<AclConfig> = {},
-	copies: Pick<ClientRightsOptions, "copiedGrants"> = {},
+	copies: Pick<ClientPermissionsOptions, "copiedGrants"> = {},
 ) {
 	const clock = new FakeClock();
 	const lines: string[] = [];
@@ -45,7 +45,7 @@ function setUp(
 		roleTtlMs: ttlMs,
 		...given,
 	};
-	const rights = createClientRights({
+	const permissions = createClientPermissions({
 		...copies,
 		config: config as AclConfig,
 		datacenter: "dc1",
@@ -53,7 +53,7 @@ function setUp(
 			server.calls++;
 			if (server.error !== undefined) throw server.error;
 			const rules = server.tokens.get(secret);
-			return rules === undefined ? undefined : answer(secret, rules, server.expiresMs);
+			return rules === undefined ? undefined : response(secret, rules, server.expiresMs);
 		},
 		clock,
 		logger: createLogger({ level: "trace", clock, write: (line) => lines.push(line) }),
@@ -61,13 +61,13 @@ function setUp(
 	/** Returns what the token may do with the keys `a` and `b`, or the error. */
 	const ask = async (secret = "s") => {
 		try {
-			const found = await rights.rightsOf(secret);
-			return ["a", "b"].filter((key) => found.rights.allows({ resource: "key", access: "read" }, key)).join();
+			const found = await permissions.permissionsOf(secret);
+			return ["a", "b"].filter((key) => found.permissions.allows({ resource: "key", access: "read" }, key)).join();
 		} catch (error) {
 			return errorMessage(error);
 		}
 	};
-	return { clock, server, rights, ask, lines };
+	return { clock, server, permissions, ask, lines };
 }
 
 const down = new DiscoError("NO_LEADER", "no leader", { retryable: true });
@@ -158,10 +158,10 @@ describe("without a server", () => {
 	});
 
 	it("the recovery token still manages this agent, and only this agent", async () => {
-		const { rights, server } = setUp("deny");
+		const { permissions, server } = setUp("deny");
 		server.error = down;
-		const source = withRecoveryToken(rights, { isRecovery: (secret) => secret === "r" }, "n1");
-		const { accessorId, rights: found } = await source.rightsOf("r");
+		const source = withRecoveryToken(permissions, { isRecovery: (secret) => secret === "r" }, "n1");
+		const { accessorId, permissions: found } = await source.permissionsOf("r");
 		expect(accessorId).toBe("agent-recovery:n1");
 		expect(found.allows({ resource: "agent", access: "write" }, "n1")).toBe(true);
 		expect(found.allows({ resource: "agent", access: "write" }, "n2")).toBe(false);

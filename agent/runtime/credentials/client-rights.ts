@@ -6,16 +6,16 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { sha256 } from "../../../lib/node/index.ts";
 import type { AclConfig } from "../../config/index.ts";
 import type { AclExpandedToken } from "../../endpoints/index.ts";
-import type { RightsElsewhere } from "../../security/authorization/index.ts";
+import type { PermissionsElsewhere } from "../../security/authorization/index.ts";
 import {
 	allowAll,
 	type Granted,
-	RightsCache,
-	type RightsSource,
-	type TokenRights,
+	PermissionsCache,
+	type PermissionsSource,
+	type TokenPermissions,
 } from "../../security/policy/index.ts";
 
-export interface ClientRightsOptions {
+export interface ClientPermissionsOptions {
 	readonly config: AclConfig;
 	readonly datacenter: string;
 	/** Asks a server for the token with this secret. An empty secret stands for the anonymous token. */
@@ -24,7 +24,7 @@ export interface ClientRightsOptions {
 	 * Returns what the token grants according to this server's copies of policies and roles; undefined if one of them is not copied yet. A
 	 * client agent has no copies, and uses those in the answer.
 	 */
-	readonly copiedGrants?: (answer: AclExpandedToken) => Granted | undefined;
+	readonly copiedGrants?: (response: AclExpandedToken) => Granted | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
@@ -44,7 +44,7 @@ const refusals: ReadonlySet<string> = new Set(["ACL_NOT_FOUND", "ACL_ROOT_DENIED
 /** For this long, the answer stays the same if no server has confirmed it. */
 const unconfirmedMs = 1_000;
 
-interface CachedRights extends RightsElsewhere {
+interface CachedPermissions extends PermissionsElsewhere {
 	readonly answer: AclExpandedToken;
 	readonly askedMs: number;
 	readonly ttlMs: number;
@@ -56,77 +56,77 @@ interface CachedRights extends RightsElsewhere {
  * Returns the rights of tokens at a client agent. It asks a server and caches the answer for the shortest of `token_ttl`, `policy_ttl` and
  * `role_ttl` that concerns the token. While no server answers, `down_policy` decides.
  */
-export function createClientRights(options: ClientRightsOptions): AskedRights {
-	return new ClientRights(options);
+export function createClientPermissions(options: ClientPermissionsOptions): AskedPermissions {
+	return new ClientPermissions(options);
 }
 
-export interface AskedRights extends RightsSource {
-	rightsOf(secret: string): MaybeLater<RightsElsewhere>;
+export interface AskedPermissions extends PermissionsSource {
+	permissionsOf(secret: string): MaybeLater<PermissionsElsewhere>;
 }
 
-class ClientRights implements AskedRights {
-	readonly #options: ClientRightsOptions;
-	readonly #compiled: RightsCache;
-	readonly #down: TokenRights;
+class ClientPermissions implements AskedPermissions {
+	readonly #options: ClientPermissionsOptions;
+	readonly #compiled: PermissionsCache;
+	readonly #down: TokenPermissions;
 	/** By the hash of the secret. */
-	readonly #cache = new BoundedMap<string, CachedRights>({ entriesMax: tokensMax });
-	readonly #asking = new Map<string, Promise<RightsElsewhere>>();
+	readonly #cache = new BoundedMap<string, CachedPermissions>({ entriesMax: tokensMax });
+	readonly #asking = new Map<string, Promise<PermissionsElsewhere>>();
 	#offUntilMs = 0;
 
-	constructor(options: ClientRightsOptions) {
+	constructor(options: ClientPermissionsOptions) {
 		const { datacenter, config } = options;
 		const { defaultPolicy, downPolicy } = config;
 		this.#options = options;
-		this.#compiled = new RightsCache({ datacenter, defaultPolicy, countMax: tokensMax });
+		this.#compiled = new PermissionsCache({ datacenter, defaultPolicy, countMax: tokensMax });
 		const isStatic = downPolicy === "allow" || downPolicy === "deny";
-		const whenDown = new RightsCache({
+		const whenDown = new PermissionsCache({
 			datacenter,
 			defaultPolicy: isStatic ? downPolicy : defaultPolicy,
 			countMax: 1,
 		});
-		this.#down = { accessorId: unknownAccessorId, rights: whenDown.rightsOf(nothing) };
+		this.#down = { accessorId: unknownAccessorId, permissions: whenDown.permissionsOf(nothing) };
 	}
 
-	rightsOf(secret: string): MaybeLater<RightsElsewhere> {
+	permissionsOf(secret: string): MaybeLater<PermissionsElsewhere> {
 		const { clock, config } = this.#options;
 		const nowMs = clock.monotonicMs();
-		if (nowMs < this.#offUntilMs) return this.#unconfirmed({ accessorId: "", rights: allowAll });
+		if (nowMs < this.#offUntilMs) return this.#unconfirmed({ accessorId: "", permissions: allowAll });
 		const key = sha256(secret);
 		const cached = this.#cache.peek(key);
 		if (cached === undefined) return this.#ask(secret, key);
 		if (cached.expiresMs <= clock.nowMs()) throw tokenNotFound();
 		if (nowMs - cached.askedMs < cached.ttlMs) {
 			const present = this.#withCopies(cached);
-			if (present instanceof Promise) return present.then(() => this.rightsOf(secret));
+			if (present instanceof Promise) return present.then(() => this.permissionsOf(secret));
 			if (present !== undefined) return this.#keep(key, present);
 		}
-		const answer = this.#ask(secret, key);
-		if (config.downPolicy !== "async-cache") return answer;
+		const response = this.#ask(secret, key);
+		if (config.downPolicy !== "async-cache") return response;
 		// The next request gets the new rights, or learns that the token does not exist any more.
-		answer.catch(() => undefined);
+		response.catch(() => undefined);
 		return this.#unconfirmed(cached);
 	}
 
 	/** Requests that arrive while a server is being asked share its answer. */
-	#ask(secret: string, key: string): Promise<RightsElsewhere> {
+	#ask(secret: string, key: string): Promise<PermissionsElsewhere> {
 		const asking = this.#asking.get(key) ?? this.#askServer(secret, key).finally(() => this.#asking.delete(key));
 		this.#asking.set(key, asking);
 		return asking;
 	}
 
-	async #askServer(secret: string, key: string): Promise<RightsElsewhere> {
+	async #askServer(secret: string, key: string): Promise<PermissionsElsewhere> {
 		let found: AclExpandedToken | undefined;
 		try {
 			found = await this.#options.readToken(secret);
 			if (found === undefined) throw tokenNotFound();
 		} catch (error) {
-			return this.#withoutAnswer(error, key);
+			return this.#withoutResponse(error, key);
 		}
 		return this.#keep(key, await this.#compile(found));
 	}
 
 	/** Decides about a token that a server has refused or could not be asked about. */
-	#withoutAnswer(error: unknown, key: string): RightsElsewhere {
+	#withoutResponse(error: unknown, key: string): PermissionsElsewhere {
 		const { clock, logger, copiedGrants } = this.#options;
 		if (refusals.has(errorCode(error) ?? "")) {
 			this.#cache.delete(key);
@@ -136,14 +136,14 @@ class ClientRights implements AskedRights {
 		if (errorCode(error) === "ACL_OFF" && copiedGrants === undefined) {
 			if (this.#offUntilMs === 0) logger.warn("ACLs are off on the servers, so this agent allows every request");
 			this.#offUntilMs = clock.monotonicMs() + offMs;
-			return this.#unconfirmed({ accessorId: "", rights: allowAll });
+			return this.#unconfirmed({ accessorId: "", permissions: allowAll });
 		}
 		logger.error("failed to ask a server about a token; acl.down_policy decides", { error: errorMessage(error) });
 		return this.#withoutServer(key, this.#cache.peek(key));
 	}
 
 	/** Extends the time for which rights are cached, or decides without them. */
-	#withoutServer(key: string, cached: CachedRights | undefined): RightsElsewhere {
+	#withoutServer(key: string, cached: CachedPermissions | undefined): PermissionsElsewhere {
 		const { clock, config } = this.#options;
 		const { downPolicy } = config;
 		if (cached !== undefined && (downPolicy === "extend-cache" || downPolicy === "async-cache")) {
@@ -154,24 +154,28 @@ class ClientRights implements AskedRights {
 		return this.#unconfirmed(this.#down);
 	}
 
-	#unconfirmed({ accessorId, rights, expiresMs = Number.POSITIVE_INFINITY }: TokenRights & Partial<CachedRights>) {
-		return { accessorId, rights, untilMs: Math.min(expiresMs, this.#options.clock.nowMs() + unconfirmedMs) };
+	#unconfirmed({
+		accessorId,
+		permissions,
+		expiresMs = Number.POSITIVE_INFINITY,
+	}: TokenPermissions & Partial<CachedPermissions>) {
+		return { accessorId, permissions, untilMs: Math.min(expiresMs, this.#options.clock.nowMs() + unconfirmedMs) };
 	}
 
 	/**
 	 * Returns the rights with the present copies of policies and roles; undefined if a server has to be asked again. While large policies are compiled,
 	 * it returns a promise, and the caller has to ask again afterwards.
 	 */
-	#withCopies(cached: CachedRights): CachedRights | undefined | Promise<unknown> {
+	#withCopies(cached: CachedPermissions): CachedPermissions | undefined | Promise<unknown> {
 		const { copiedGrants } = this.#options;
 		if (copiedGrants === undefined) return cached;
 		const granted = copiedGrants(cached.answer);
 		if (granted === undefined) return undefined;
-		const rights = inSlices(this.#compiled.rightsInSteps(granted), this.#options.clock);
-		return rights instanceof Promise ? rights : { ...cached, rights };
+		const permissions = inSlices(this.#compiled.permissionsInSteps(granted), this.#options.clock);
+		return permissions instanceof Promise ? permissions : { ...cached, permissions };
 	}
 
-	async #compile(answer: AclExpandedToken): Promise<CachedRights> {
+	async #compile(answer: AclExpandedToken): Promise<CachedPermissions> {
 		const { token, policies, roles } = answer;
 		const { clock, config, copiedGrants } = this.#options;
 		const { tokenTtlMs, policyTtlMs, roleTtlMs } = config;
@@ -195,7 +199,10 @@ class ClientRights implements AskedRights {
 		return {
 			accessorId: token.accessorId,
 			askedMs: clock.monotonicMs(),
-			rights: await inSlices(this.#compiled.rightsInSteps(copiedGrants?.(answer) ?? granted), this.#options.clock),
+			permissions: await inSlices(
+				this.#compiled.permissionsInSteps(copiedGrants?.(answer) ?? granted),
+				this.#options.clock,
+			),
 			answer,
 			ttlMs: lifeMs,
 			expiresMs,
@@ -203,7 +210,7 @@ class ClientRights implements AskedRights {
 		};
 	}
 
-	#keep(key: string, cached: CachedRights): CachedRights {
+	#keep(key: string, cached: CachedPermissions): CachedPermissions {
 		this.#cache.set(key, cached);
 		return cached;
 	}

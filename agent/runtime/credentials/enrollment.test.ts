@@ -1,6 +1,6 @@
 import { X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
-import { createAuthority, createKeyPair, signAuthority, signCertificate } from "../../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCa, signCertificate } from "../../../lib/x509/index.ts";
 import { StateStore } from "../../state/index.ts";
 import { refuseRemoved } from "./enrollment.ts";
 
@@ -15,21 +15,21 @@ function shown(own: string, ...others: readonly string[]): X509Certificate {
 }
 
 it("refuses what a revoked authority has signed, also through the authority of another datacenter", () => {
-	const [former, present] = ["former", "present"].map((commonName) => createAuthority({ commonName }, validity));
-	if (former === undefined || present === undefined) throw new Error("both exist");
-	const leafOf = (authority: typeof former) =>
-		signCertificate(authority, { ...validity, publicKey: createKeyPair().publicKey, subject: { commonName: "agent" } });
+	const [previous, present] = ["former", "present"].map((commonName) => createCa({ commonName }, validity));
+	if (previous === undefined || present === undefined) throw new Error("both exist");
+	const leafOf = (ca: typeof previous) =>
+		signCertificate(ca, { ...validity, publicKey: createKeyPair().publicKey, subject: { commonName: "agent" } });
 	const keys = createKeyPair();
 	const request = { publicKey: keys.publicKey, commonName: "disco dc2", permittedDomains: ["dc2.consul"], nowMs };
-	const elsewhere = { certificate: signAuthority(former, request), privateKey: keys.privateKey };
+	const elsewhere = { certificate: signCa(previous, request), privateKey: keys.privateKey };
 
 	const store = new StateStore({ wakeSlices: () => {}, hashSecret: String });
 	const refusalOf = refuseRemoved(store);
-	const ofFormer = shown(leafOf(former), former.certificate);
-	const ofElsewhere = shown(leafOf(elsewhere), elsewhere.certificate, former.certificate);
+	const ofPrevious = shown(leafOf(previous), previous.certificate);
+	const ofElsewhere = shown(leafOf(elsewhere), elsewhere.certificate, previous.certificate);
 	// Agents still send the former authority, because they trusted both when they connected.
-	const ofPresent = shown(leafOf(present), present.certificate, former.certificate);
-	const all = [ofFormer, ofElsewhere, ofPresent];
+	const ofPresent = shown(leafOf(present), present.certificate, previous.certificate);
+	const all = [ofPrevious, ofElsewhere, ofPresent];
 	expect(all.map(refusalOf)).toEqual([undefined, undefined, undefined]);
 	const signer = { certificate: present.certificate, chain: [], sealedKey: "", sealKeys: {} };
 	const content = { authorities: [present.certificate], signer, domain: "consul", revoked: ["CN=former"] };

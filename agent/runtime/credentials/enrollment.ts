@@ -40,11 +40,11 @@ export function enrollmentSettings(
 		readonly enrollmentOf: (datacenter: string) => EnrollmentEndpoints;
 	},
 ): EnrollmentSettings | undefined {
-	const { identity, gossip, dataFolder } = config;
+	const { identity, gossip, dataDir } = config;
 	if (identity?.authorityKey === undefined) return undefined;
 	return {
 		// The file changes when the authority is replaced.
-		signerAccess: () => signerAccess(readIdentity(dataFolder) ?? identity),
+		signerAccess: () => signerAccess(readIdentity(dataDir) ?? identity),
 		routesKey: identity.routesKey,
 		incarnation: identity.incarnation,
 		servers: parts.servers,
@@ -88,10 +88,10 @@ function poolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgen
 }
 
 /** Returns the seal key of the key that signs certificates at the moment; undefined in other clusters. */
-export function currentSealKey({ identity, dataFolder }: RuntimeConfig, store: StateStore): string | undefined {
+export function currentSealKey({ identity, dataDir }: RuntimeConfig, store: StateStore): string | undefined {
 	const signer = store.enrollment.get().value?.signer;
 	if (identity?.authorityKey === undefined || signer === undefined) return identity?.authorityKey?.sealKey;
-	return sealKeyOf(signer, signerAccess(readIdentity(dataFolder) ?? identity));
+	return sealKeyOf(signer, signerAccess(readIdentity(dataDir) ?? identity));
 }
 
 function enrollmentElsewhere(
@@ -110,8 +110,8 @@ function enrollmentElsewhere(
 				datacenter: { ...primary, ...known },
 				token,
 				enrollment: () => parts.enrollmentOf(primary.datacenter),
-				renew: (authority, authorities) =>
-					askToRenew({ authorities, datacenter: primary.datacenter, domain }, known.servers, authority, token),
+				renew: (ca, authorities) =>
+					askToRenew({ authorities, datacenter: primary.datacenter, domain }, known.servers, ca, token),
 			};
 		},
 	};

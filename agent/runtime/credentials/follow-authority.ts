@@ -8,7 +8,7 @@ const graceMs = 3_600_000;
  * Calls `accept` with the authority of a datacenter that was set up without `disco cluster init`, now and when it is created. Once the cluster has an
  * authority for its agents, that one counts instead, because every snapshot contains the key of the other one.
  */
-export function followAuthority(
+export function followCa(
 	{ store, clock }: { readonly store: StateStore; readonly clock: Clock },
 	accept: (certificates: readonly string[]) => void,
 ): () => void {

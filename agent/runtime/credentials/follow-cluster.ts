@@ -3,9 +3,9 @@ import { type Clock, pause, type Random } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { publicKeyOf } from "../../../lib/x509/index.ts";
-import type { EnrollmentEndpoints, FollowAnswer, FollowReport } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints, FollowReport, FollowResult } from "../../endpoints/index.ts";
 import {
-	authorityId,
+	caId,
 	changeIdentity,
 	type Identity,
 	readIdentity,
@@ -34,7 +34,7 @@ export interface Following {
  * what this agent uses.
  */
 export function followCluster(
-	dataFolder: string,
+	dataDir: string,
 	parts: {
 		readonly enrollment: () => EnrollmentEndpoints | undefined;
 		/** Returns the agent's own token. */
@@ -44,7 +44,7 @@ export function followCluster(
 		/** Returns what else to report. Servers that report agents without TLS do so again soon. */
 		readonly report: () => Pick<FollowReport, "stage" | "plainPeers">;
 		/** Called with each answer, after its authorities are in use. */
-		readonly onFollowed: (answer: FollowAnswer) => Promise<void> | void;
+		readonly onFollowed: (response: FollowResult) => Promise<void> | void;
 		/** Called after some failures in a row, with the reason of the last one. */
 		readonly onLost: (why: string) => void;
 		readonly clock: Clock;
@@ -59,28 +59,28 @@ export function followCluster(
 	let asking = new AbortController();
 	let index = 0;
 	/** The authorities that connections use. They can differ from those in the file if a reload has failed. */
-	let trusted = readIdentity(dataFolder)?.authorities ?? [];
+	let trusted = readIdentity(dataDir)?.authorities ?? [];
 
 	async function once(): Promise<void> {
 		asking = new AbortController();
 		const { signal } = asking;
-		const identity = readIdentity(dataFolder);
+		const identity = readIdentity(dataDir);
 		const endpoints = enrollment();
 		if (identity === undefined || endpoints === undefined) return;
 		const report = { ...reportOf(identity, trusted), ...parts.report() };
 		const maxWaitMs = report.plainPeers === undefined ? waitMsMax : plainWaitMsMax;
 		const options = { datacenter: "", token: token(), consistency: "default", maxWaitMs, signal } as const;
-		const answer = await endpoints.follow(report, { ...options, minIndex: index });
-		const { authorities } = answer.value;
+		const response = await endpoints.follow(report, { ...options, minIndex: index });
+		const { authorities } = response.value;
 		if (authorities.join() !== trusted.join()) {
-			await changeIdentity(dataFolder, (present) => ({ ...present, authorities }));
+			await changeIdentity(dataDir, (present) => ({ ...present, authorities }));
 			await onChanged();
 			trusted = authorities;
 			logger.info("the authorities of the cluster have changed", { authorities: authorities.length });
 		}
-		await onFollowed(answer.value);
+		await onFollowed(response.value);
 		// A restored snapshot can have a smaller index. Only now, so that a failed step is repeated.
-		index = answer.index < index ? 0 : answer.index;
+		index = response.index < index ? 0 : response.index;
 	}
 
 	async function run(): Promise<void> {
@@ -119,7 +119,7 @@ function reportOf(identity: Identity, trusted: readonly string[]): FollowReport 
 	return {
 		nodeId: identity.nodeId,
 		node: identity.node,
-		trusts: [...trusted.map(authorityId), routesKeyAbility],
+		trusts: [...trusted.map(caId), routesKeyAbility],
 		signerId: signerIdOf(identity),
 		publicKey: publicKeyOf(identity.privateKey),
 	};

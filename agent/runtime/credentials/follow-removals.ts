@@ -3,7 +3,7 @@ import { nodeDisk } from "../../../lib/node/index.ts";
 import { callServer, methods } from "../../rpc/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { LanPool } from "../pool/index.ts";
-import type { ServerParts } from "../server-parts.ts";
+import type { ServerDependencies } from "../server-parts.ts";
 import { refuseRemoved } from "./enrollment.ts";
 import { openRemovedElsewhere, removedIds, removedTag, removedTagOf } from "./removed-elsewhere.ts";
 
@@ -13,14 +13,14 @@ const askMsMax = 5_000;
  * Makes the server port refuse agents that this datacenter or another one has removed, and closes their connections. Returns a function to call
  * when the gossip pool is open.
  */
-export async function followRemovals(parts: ServerParts, store: StateStore): Promise<(pool: LanPool) => void> {
-	const { config, rpcTls, clock, opened } = parts;
-	const isSecure = () => parts.active.current().config.identity !== undefined;
+export async function followRemovals(deps: ServerDependencies, store: StateStore): Promise<(pool: LanPool) => void> {
+	const { config, rpcTls, clock, opened } = deps;
+	const isSecure = () => deps.active.current().config.identity !== undefined;
 	const elsewhere = await openRemovedElsewhere({
-		path: config.dataFolder === "" ? undefined : join(config.dataFolder, "cluster", "removed-elsewhere.json"),
+		path: config.dataDir === "" ? undefined : join(config.dataDir, "cluster", "removed-elsewhere.json"),
 		datacenter: config.datacenter,
 		primaryDatacenter: config.primaryDatacenter,
-		members: () => (isSecure() ? (parts.pool()?.wan?.members() ?? []) : []),
+		members: () => (isSecure() ? (deps.pool()?.wan?.members() ?? []) : []),
 		ask: async (datacenter, address) => {
 			const question = { method: methods.removedAgents, timeoutMs: askMsMax };
 			return (await callServer({ network: rpcTls.networkTo(datacenter), clock }, address, question)) ?? [];
@@ -28,12 +28,12 @@ export async function followRemovals(parts: ServerParts, store: StateStore): Pro
 		onChanged: () => closeRefused(),
 		disk: nodeDisk,
 		clock,
-		logger: parts.logger.named("agent.server"),
+		logger: deps.logger.named("agent.server"),
 	});
 	opened.push(elsewhere.close);
 	const refuseOwn = refuseRemoved(store);
 	const closeRefused = rpcTls.judge((certificate) => refuseOwn(certificate) ?? elsewhere.refusalOf(certificate));
-	const announce = () => parts.pool()?.setTag(removedTag, removedTagOf(removedIds(store)));
+	const announce = () => deps.pool()?.setTag(removedTag, removedTagOf(removedIds(store)));
 	const changed = () => {
 		closeRefused();
 		announce();

@@ -6,7 +6,7 @@ import { publicKeyOf } from "../../../lib/x509/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclTokenInput, Leadership } from "../../endpoints/index.ts";
 import { deleteTokens, nodeGrants, toolTokenInput, trustDomainOf } from "../../security/enrollment/index.ts";
-import { authorityId, type Identity, ownSigner, tools } from "../../security/identity/index.ts";
+import { caId, type Identity, ownSigner, tools } from "../../security/identity/index.ts";
 import { globalManagement } from "../../security/policy/index.ts";
 import type { EnrollmentChange, StateStore } from "../../state/index.ts";
 
@@ -141,10 +141,10 @@ function firstAdmission(identity: Identity, accessorIds: readonly string[], nowM
 		kind: "server" as const,
 		tokenId: "",
 		accessorIds,
-		keyHash: authorityId(identity.certificate),
+		keyHash: caId(identity.certificate),
 		admittedMs: nowMs,
 		expiresMs: Date.parse(certificate.validTo),
-		signerId: authorityId(ownSigner(identity)?.certificate ?? ""),
+		signerId: caId(ownSigner(identity)?.certificate ?? ""),
 		publicKey: publicKeyOf(identity.certificate),
 		isRemoved: false,
 	};

@@ -1,13 +1,13 @@
 import type { RuntimeConfig } from "../../config/index.ts";
-import { authorityKeyOf, changeIdentity, signerAccess } from "../../security/identity/index.ts";
+import { caKeyOf, changeIdentity, signerAccess } from "../../security/identity/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { RpcTls } from "../rpc-tls.ts";
 import { followCluster } from "./follow-cluster.ts";
 import { renewCertificate } from "./renew-certificate.ts";
 import { followStage } from "./stages/follow-stage.ts";
 
-type RenewalParts = Parameters<typeof renewCertificate>[1];
-type FollowParts = Parameters<typeof followCluster>[1];
+type RenewalDependencies = Parameters<typeof renewCertificate>[1];
+type FollowDependencies = Parameters<typeof followCluster>[1];
 
 /**
  * Keeps the identity file of an agent up to date: its certificate, the authorities that it trusts, and on a server the key that signs
@@ -15,8 +15,8 @@ type FollowParts = Parameters<typeof followCluster>[1];
  */
 export function keepIdentity(
 	config: RuntimeConfig,
-	parts: Omit<RenewalParts, "onRenewed" | "isFounded"> &
-		Pick<FollowParts, "enrollment" | "token"> & {
+	deps: Omit<RenewalDependencies, "onRenewed" | "isFounded"> &
+		Pick<FollowDependencies, "enrollment" | "token"> & {
 			/** Only on servers. */
 			readonly store: StateStore | undefined;
 			/** Makes the agent use the changed identity. */
@@ -25,33 +25,33 @@ export function keepIdentity(
 		},
 ): () => void {
 	if (config.identity === undefined) return () => {};
-	const { store, onChanged } = parts;
-	const { dataFolder } = config;
+	const { store, onChanged } = deps;
+	const { dataDir } = config;
 	const current = () => store?.enrollment.get().value;
 
 	/** Stores the key that signs certificates, so that a server can renew its own one when no other server answers. */
-	async function keepAuthorityKey(): Promise<void> {
+	async function keepCaKey(): Promise<void> {
 		const signer = current()?.signer;
 		if (signer === undefined) return;
-		await changeIdentity(dataFolder, (identity) =>
+		await changeIdentity(dataDir, (identity) =>
 			identity.authorityKey === undefined || identity.authorityKey.sealed === signer.sealedKey
 				? identity
-				: { ...identity, authorityKey: authorityKeyOf(signer, signerAccess(identity)) },
+				: { ...identity, authorityKey: caKeyOf(signer, signerAccess(identity)) },
 		);
 	}
 
 	const renewal = renewCertificate(config, {
-		...parts,
+		...deps,
 		isFounded: () => current() !== undefined,
 		onRenewed: async () => {
-			await keepAuthorityKey();
+			await keepCaKey();
 			await onChanged();
 			following.reportAgain();
 		},
 	});
-	const stages = followStage(config.identity, { ...parts, dataFolder });
-	const following = followCluster(dataFolder, {
-		...parts,
+	const stages = followStage(config.identity, { ...deps, dataDir });
+	const following = followCluster(dataDir, {
+		...deps,
 		report: stages.report,
 		onLost: (why) => {
 			// An agent that was killed while it renewed its certificate may have one whose authority was removed meanwhile. Otherwise, only another
@@ -61,7 +61,7 @@ export function keepIdentity(
 		onFollowed: async ({ signerId, spreadMs, stage, routesKeyId }) => {
 			renewal.signedBy(signerId, spreadMs);
 			renewal.routesKeyIs(routesKeyId, spreadMs);
-			await keepAuthorityKey();
+			await keepCaKey();
 			await stages.enter(stage);
 		},
 	});

@@ -9,7 +9,7 @@ export function keepIncarnation({ config, active, clock, logger, opened }: Agent
 		// Only agents with an identity can belong to a restored cluster.
 		members: () => (active.current().config.identity === undefined ? [] : pool.members()),
 		async keep(allegiance) {
-			await changeIdentity(config.dataFolder, (identity) => ({ ...identity, ...allegiance }));
+			await changeIdentity(config.dataDir, (identity) => ({ ...identity, ...allegiance }));
 			if (allegiance.incarnation !== 0) pool.setTag(incarnationTag, String(allegiance.incarnation));
 		},
 		clock,

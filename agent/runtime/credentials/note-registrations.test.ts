@@ -1,14 +1,17 @@
 import { expect, it } from "vitest";
 import type { LocalAgent } from "../../local/index.ts";
-import { compileRights, observer, parsePolicy, UseLog } from "../../security/policy/index.ts";
+import { compilePermissions, observer, parsePolicy, UseLog } from "../../security/policy/index.ts";
 import { noteRegistrations } from "./note-registrations.ts";
 
 it("notes registrations that their tokens may not write", async () => {
 	const uses = new UseLog();
 	const observe = observer(uses, true);
 	const rules = new Map([["web-token", 'service "web" { policy = "write" }']]);
-	const rightsOf = (secret: string) =>
-		observe({ accessorId: secret, rights: compileRights([parsePolicy(rules.get(secret) ?? "", "")], "deny") });
+	const permissionsOf = (secret: string) =>
+		observe({
+			accessorId: secret,
+			permissions: compilePermissions([parsePolicy(rules.get(secret) ?? "", "")], "deny"),
+		});
 	const service = (name: string, token: string, source = "api") => ({ content: { service: name }, token, source });
 	const check = (serviceId: string) => ({ current: { serviceId }, token: "", source: "api" });
 	const local = {
@@ -21,7 +24,7 @@ it("notes registrations that their tokens may not write", async () => {
 		checks: () => new Map([["disk", check("")]]),
 	} as unknown as LocalAgent;
 	const tokens = { forRequests: () => "anonymous", forFileRegistrations: () => "files" };
-	await noteRegistrations(local, { rights: { rightsOf }, tokens, nodeName: "n1" });
+	await noteRegistrations(local, { permissions: { permissionsOf }, tokens, nodeName: "n1" });
 	expect(uses.list()).toMatchObject([
 		{
 			accessorId: "anonymous",

@@ -1,5 +1,5 @@
 import type { AgentTokens, LocalAgent, LocalCheck, LocalService } from "../../local/index.ts";
-import type { Permission, RightsSource } from "../../security/policy/index.ts";
+import type { Permission, PermissionsSource } from "../../security/policy/index.ts";
 
 /**
  * Asks whether the tokens of this agent's registrations may write them. The answers do not matter: the rights note what has no rule.
@@ -8,12 +8,12 @@ import type { Permission, RightsSource } from "../../security/policy/index.ts";
 export async function noteRegistrations(
 	local: Pick<LocalAgent, "services" | "checks">,
 	parts: {
-		readonly rights: RightsSource;
+		readonly permissions: PermissionsSource;
 		readonly tokens: Pick<AgentTokens, "forRequests" | "forFileRegistrations">;
 		readonly nodeName: string;
 	},
 ): Promise<void> {
-	const { rights, tokens, nodeName } = parts;
+	const { permissions, tokens, nodeName } = parts;
 	const names = new Map<string, Map<string, Permission>>();
 	function add({ token, source }: LocalService | LocalCheck, resource: "service" | "node", name: string): void {
 		const secret = token || (source === "file" ? tokens.forFileRegistrations() : tokens.forRequests());
@@ -27,7 +27,7 @@ export async function noteRegistrations(
 		else add(check, "service", service.content.service);
 	}
 	for (const [secret, needed] of names) {
-		const { rights: found } = await rights.rightsOf(secret);
+		const { permissions: found } = await permissions.permissionsOf(secret);
 		for (const [key, permission] of needed) found.allows(permission, key.slice(key.indexOf(" ") + 1));
 	}
 }

@@ -3,10 +3,10 @@ import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { RuntimeConfig } from "../../config/index.ts";
 import type { AclEndpoints, AclExpandedToken } from "../../endpoints/index.ts";
-import type { RightsElsewhere } from "../../security/authorization/index.ts";
+import type { PermissionsElsewhere } from "../../security/authorization/index.ts";
 import type { Granted } from "../../security/policy/index.ts";
 import type { AclTables } from "../../state/index.ts";
-import { createClientRights } from "./client-rights.ts";
+import { createClientPermissions } from "./client-rights.ts";
 
 const fromThisServer = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 
@@ -14,7 +14,7 @@ const fromThisServer = { datacenter: "", consistency: "stale", minIndex: 0, maxW
  * Returns the rights of global tokens for a server that does not copy them from the primary datacenter. `acl` reads them there. The policies
  * and roles are this server's copies, so that their changes count as soon as they are copied.
  */
-export function primaryRights({
+export function primaryPermissions({
 	config,
 	acl,
 	tables,
@@ -25,15 +25,15 @@ export function primaryRights({
 	readonly tables: () => AclTables;
 	readonly clock: Clock;
 	readonly logger: Logger;
-}): (secret: string) => MaybeLater<RightsElsewhere> {
-	const source = createClientRights({
+}): (secret: string) => MaybeLater<PermissionsElsewhere> {
+	const source = createClientPermissions({
 		...parts,
 		config: config.acl,
 		datacenter: config.datacenter,
 		readToken: async (token) => (await acl.expandedToken(undefined, { ...fromThisServer, token })).value,
-		copiedGrants: (answer) => copiedGrants(tables(), answer),
+		copiedGrants: (response) => copiedGrants(tables(), response),
 	});
-	return (secret) => source.rightsOf(secret);
+	return (secret) => source.permissionsOf(secret);
 }
 
 function copiedGrants(tables: AclTables, { token, policies }: AclExpandedToken): Granted | undefined {

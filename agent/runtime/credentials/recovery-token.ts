@@ -1,6 +1,11 @@
 import type { AgentTokens } from "../../local/index.ts";
-import type { ServerRights } from "../../security/authorization/index.ts";
-import { compileRights, type Policy, type RightsSource, type TokenRights } from "../../security/policy/index.ts";
+import type { ServerPermissions } from "../../security/authorization/index.ts";
+import {
+	compilePermissions,
+	type PermissionsSource,
+	type Policy,
+	type TokenPermissions,
+} from "../../security/policy/index.ts";
 
 type RecoveryToken = Pick<AgentTokens, "isRecovery">;
 
@@ -8,24 +13,32 @@ type RecoveryToken = Pick<AgentTokens, "isRecovery">;
  * Accepts the agent's recovery token in addition to the tokens of the cluster. It may manage this agent and see the nodes, also while no
  * server can be reached.
  */
-export function withRecoveryToken(source: RightsSource, tokens: RecoveryToken, nodeName: string): RightsSource {
-	const recovery = recoveryRights(nodeName);
-	return { rightsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.rightsOf(secret)) };
+export function withRecoveryToken(
+	source: PermissionsSource,
+	tokens: RecoveryToken,
+	nodeName: string,
+): PermissionsSource {
+	const recovery = recoveryPermissions(nodeName);
+	return { permissionsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.permissionsOf(secret)) };
 }
 
 /** Works like `withRecoveryToken` for the rights that a server finds in its state. */
-export function withServerRecoveryToken(source: ServerRights, tokens: RecoveryToken, nodeName: string): ServerRights {
-	const recovery = { ...recoveryRights(nodeName), expiresMs: Number.POSITIVE_INFINITY, generation: 0 };
+export function withServerRecoveryToken(
+	source: ServerPermissions,
+	tokens: RecoveryToken,
+	nodeName: string,
+): ServerPermissions {
+	const recovery = { ...recoveryPermissions(nodeName), expiresMs: Number.POSITIVE_INFINITY, generation: 0 };
 	return {
 		countsOnly: source.countsOnly === true,
-		rightsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.rightsOf(secret)),
+		permissionsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.permissionsOf(secret)),
 		isCurrent: (found) => found === recovery || source.isCurrent(found),
 		whenChanged: (secret, found, onChange) =>
 			found === recovery ? () => undefined : source.whenChanged(secret, found, onChange),
 	};
 }
 
-function recoveryRights(nodeName: string): TokenRights {
+function recoveryPermissions(nodeName: string): TokenPermissions {
 	const origin = { policy: "agent recovery", line: 1 };
 	const policy: Policy = {
 		name: origin.policy,
@@ -35,5 +48,5 @@ function recoveryRights(nodeName: string): TokenRights {
 		],
 		warnings: [],
 	};
-	return { accessorId: `agent-recovery:${nodeName}`, rights: compileRights([policy], "deny") };
+	return { accessorId: `agent-recovery:${nodeName}`, permissions: compilePermissions([policy], "deny") };
 }

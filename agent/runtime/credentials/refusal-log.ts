@@ -19,14 +19,14 @@ export function refusalLog(clock: Clock, logger: Logger): (from: string, why: st
 		const why = given.slice(0, whyLengthMax);
 		const key = `${from} ${why}`;
 		const nowMs = clock.monotonicMs();
-		const former = logged.peek(key);
-		if (former !== undefined && nowMs - former.loggedMs < quietMs) {
-			former.repeated++;
+		const previous = logged.peek(key);
+		if (previous !== undefined && nowMs - previous.loggedMs < quietMs) {
+			previous.repeated++;
 			return;
 		}
 		if (!rate.allows("all", linesPerSecondMax)) return;
 		logged.set(key, { loggedMs: nowMs, repeated: 0 });
-		const repeated = former?.repeated ?? 0;
+		const repeated = previous?.repeated ?? 0;
 		logger.warn("did not admit an agent", { from, why, ...(repeated === 0 ? {} : { "more-before": repeated }) });
 	};
 }

@@ -7,9 +7,9 @@ import { idOf } from "../../security/enrollment/testing/secure-cluster.ts";
 import { certificateOf, createSigner } from "../../security/identity/index.ts";
 import { openRemovedElsewhere, removedTag, removedTagOf } from "./removed-elsewhere.ts";
 
-function certificate(number: number, datacenter: string, authority = "disco dc1"): X509Certificate {
+function certificate(number: number, datacenter: string, ca = "disco dc1"): X509Certificate {
 	const nowMs = Date.now();
-	const signer = createSigner(authority, { nowMs, servers: {} });
+	const signer = createSigner(ca, { nowMs, servers: {} });
 	const agent = {
 		node: "n",
 		nodeId: idOf(number),

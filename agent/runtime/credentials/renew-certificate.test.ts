@@ -17,11 +17,11 @@ import {
 import { renewCertificate } from "./renew-certificate.ts";
 
 const dayMs = 86_400_000;
-let folder: string;
+let dir: string;
 beforeEach(async () => {
-	folder = await mkdtemp(join(tmpdir(), "disco-renew-"));
+	dir = await mkdtemp(join(tmpdir(), "disco-renew-"));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 /** Writes the identity of a cluster's first server. */
 async function storedIdentity(nowMs: number): Promise<Identity> {
@@ -51,12 +51,12 @@ async function storedIdentity(nowMs: number): Promise<Identity> {
 		authorityKey: { sealed: signer.sealedKey, sealKey },
 		founding: { managementToken: "m" },
 	};
-	await writeIdentity(folder, identity);
+	await writeIdentity(dir, identity);
 	return identity;
 }
 
 function renew(identity: Identity, clock: FakeClock, reached: readonly string[]) {
-	const config = { identity, dataFolder: folder, advertiseAddress: "127.0.0.1", ports: { server: 1 } };
+	const config = { identity, dataDir: dir, advertiseAddress: "127.0.0.1", ports: { server: 1 } };
 	const onRenewed = vi.fn(async () => undefined);
 	const { stop } = renewCertificate(config as unknown as RuntimeConfig, {
 		servers: () => reached,
@@ -79,7 +79,7 @@ it("lets a server sign its own certificate if no other one answers", async () =>
 	await clock.advanceAsync(0);
 	await expect.poll(() => onRenewed.mock.calls.length).toBe(1);
 	stop();
-	const { certificate = "" } = readIdentity(folder) ?? {};
+	const { certificate = "" } = readIdentity(dir) ?? {};
 	expect(Date.parse(new X509Certificate(certificate).validTo)).toBeGreaterThan(clock.nowMs() + 80 * dayMs);
 });
 
@@ -88,8 +88,8 @@ it("stores the present servers, and forgets the management token after the first
 	const { onRenewed, stop } = renew(await storedIdentity(clock.nowMs()), clock, ["10.0.0.2:8300"]);
 	const isStored = async () => {
 		await clock.advanceAsync(60_000);
-		expect(readIdentity(folder)).toMatchObject({ servers: ["10.0.0.2:8300"], join: ["10.0.0.2:8301"] });
-		expect(readIdentity(folder)?.founding).toBeUndefined();
+		expect(readIdentity(dir)).toMatchObject({ servers: ["10.0.0.2:8300"], join: ["10.0.0.2:8301"] });
+		expect(readIdentity(dir)?.founding).toBeUndefined();
 	};
 	await vi.waitFor(isStored, { timeout: 30_000 });
 	stop();

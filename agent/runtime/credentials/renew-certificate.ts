@@ -48,7 +48,7 @@ export interface Renewal {
  * finds no server by gossip also gets the current gossip key in this way, because the key may have been replaced while the agent was off.
  */
 export function renewCertificate(
-	{ identity: given, dataFolder, advertiseAddress, ports }: RuntimeConfig,
+	{ identity: given, dataDir, advertiseAddress, ports }: RuntimeConfig,
 	parts: {
 		/** Returns `host:port` of the server ports of all other servers that gossip reaches. */
 		readonly servers: () => readonly string[];
@@ -84,7 +84,7 @@ export function renewCertificate(
 	/** Returns whether the agent is connected to the other servers, as far as it knows any. */
 	async function check(): Promise<boolean> {
 		// `disco cluster init` changes the file, too.
-		const identity = readIdentity(dataFolder);
+		const identity = readIdentity(dataDir);
 		if (identity === undefined) return true;
 		const reached = servers();
 		const isCutOff = (isLost || reached.length === 0) && identity.servers.length > 0;
@@ -102,7 +102,7 @@ export function renewCertificate(
 	async function renew(identity: Identity, addresses: readonly string[], isCutOff: boolean): Promise<void> {
 		const change = await renewedParts(identity, addresses, { nowMs: clock.nowMs(), advertiseAddress });
 		const renewed = { ...identity, ...change };
-		await changeIdentity(dataFolder, (present) => ({ ...present, ...change }));
+		await changeIdentity(dataDir, (present) => ({ ...present, ...change }));
 		await onRenewed();
 		logger.info("renewed the certificate", { expires: new X509Certificate(renewed.certificate).validTo });
 		if (isCutOff) await rejoin(renewed.gossipKey, renewed.join);
@@ -117,7 +117,7 @@ export function renewCertificate(
 		const isSame = reached.length === 0 || reached.toSorted().join() === identity.servers.toSorted().join();
 		if (isSame && !isDone) return;
 		const present = isSame ? {} : { servers: reached, join: join() };
-		await changeIdentity(dataFolder, ({ founding, ...others }) => ({
+		await changeIdentity(dataDir, ({ founding, ...others }) => ({
 			...others,
 			...(founding === undefined || isDone ? {} : { founding }),
 			...present,

@@ -5,8 +5,8 @@ import type { EnrollmentEndpoints } from "../../endpoints/index.ts";
 import {
 	addressProof,
 	decodeJoinRequest,
-	type JoinAnswer,
 	type JoinRequest,
+	type JoinResponse,
 	requestBytesMax,
 } from "../../security/identity/index.ts";
 import { ClientRates } from "../../util/client-rates.ts";
@@ -33,7 +33,7 @@ export function serveJoin(parts: {
 	const rates = new ClientRates(clock);
 	const logRefusal = refusalLog(clock, parts.logger);
 
-	async function answer(request: JoinRequest, value: Uint8Array, from: string): Promise<JoinAnswer> {
+	async function response(request: JoinRequest, value: Uint8Array, from: string): Promise<JoinResponse> {
 		const endpoints = enrollment();
 		const key = sealKey();
 		if (endpoints === undefined || key === undefined)
@@ -45,7 +45,7 @@ export function serveJoin(parts: {
 
 	return async (connection, binding) => {
 		const timer = clock.after(requestMsMax, () => void connection.close());
-		let reply: JoinAnswer;
+		let reply: JoinResponse;
 		try {
 			const line = await firstLine(connection);
 			timer.cancel();
@@ -56,7 +56,7 @@ export function serveJoin(parts: {
 					"JOIN_LIMITED",
 					"too many agents ask to join from this address; try again in some seconds",
 				);
-			reply = await answer(decodeJoinRequest(line), binding, connection.remote.host);
+			reply = await response(decodeJoinRequest(line), binding, connection.remote.host);
 		} catch (error) {
 			timer.cancel();
 			const why = errorMessage(error);

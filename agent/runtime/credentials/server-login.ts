@@ -22,9 +22,9 @@ export async function serverLogin(
 	server: RunningServer | undefined,
 ): Promise<string> {
 	const acl = server?.endpoints.acl;
-	if (server === undefined || acl === undefined || config.dataFolder === "")
+	if (server === undefined || acl === undefined || config.dataDir === "")
 		throw denied("this agent is not a server of a secure cluster");
-	await unlink(loginProofPath(config.dataFolder, proof)).catch((error: unknown) => {
+	await unlink(loginProofPath(config.dataDir, proof)).catch((error: unknown) => {
 		throw errorCode(error) === "ENOENT" ? denied("the proof is not in this server's data directory") : error;
 	});
 

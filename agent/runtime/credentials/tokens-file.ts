@@ -18,8 +18,8 @@ const fileName = "acl-tokens.json";
 /** Name of the recovery token in files of Consul before 1.11. */
 const olderRecoveryName = "agent_master";
 
-export function openTokensFile(dataFolder: string, disk: Disk): TokensFile {
-	const path = join(dataFolder, fileName);
+export function openTokensFile(dataDir: string, disk: Disk): TokensFile {
+	const path = join(dataDir, fileName);
 	return {
 		async read() {
 			const content = await disk.read(path);

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/index.ts";
 import { type Logger, silentLogger } from "../../../lib/log/index.ts";
-import { createAuthority, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
 import { certificateProblems, renewalOfFiles, watchCertificates } from "./watch-certificates.ts";
 
 const dayMs = 86_400_000;
@@ -15,9 +15,9 @@ function certificate({
 	authorityDays = 3650,
 }: Record<"days" | "ageDays", number> & { authorityDays?: number }) {
 	const beganMs = nowMs - ageDays * dayMs;
-	const authority = createAuthority({ commonName: "ca" }, { days: authorityDays, nowMs: beganMs });
-	const pem = signCertificate(authority, { publicKey, subject: { commonName: "s1" }, days, nowMs: beganMs });
-	return { source: "s1.pem", pem, authorities: [authority.certificate], renewal: renewalOfFiles };
+	const ca = createCa({ commonName: "ca" }, { days: authorityDays, nowMs: beganMs });
+	const pem = signCertificate(ca, { publicKey, subject: { commonName: "s1" }, days, nowMs: beganMs });
+	return { source: "s1.pem", pem, authorities: [ca.certificate], renewal: renewalOfFiles };
 }
 
 it.each([

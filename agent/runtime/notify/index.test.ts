@@ -30,20 +30,20 @@ const datacenter = {
 } as unknown as OwnDatacenter;
 
 it("the next agent sends a message that no receiver has accepted, and no other one", async () => {
-	const dataFolder = mkdtempSync(join(tmpdir(), "disco-notify-"));
+	const dataDir = mkdtempSync(join(tmpdir(), "disco-notify-"));
 	const failures = new Map<string, string>();
 	const received: string[] = [];
-	const receiver = createServer((request, answer) => {
+	const receiver = createServer((request, response) => {
 		const status = request.url === "/away" ? 503 : 200;
 		void text(request).then((body) => {
 			received.push(`${status} ${body}`);
-			answer.writeHead(status).end();
+			response.writeHead(status).end();
 		});
 	});
 	await once(receiver.listen(0, "127.0.0.1"), "listening");
 	onTestFinished(() => {
 		receiver.close();
-		rmSync(dataFolder, { recursive: true });
+		rmSync(dataDir, { recursive: true });
 	});
 
 	/** Runs an agent with these problems until a condition is met. */
@@ -51,7 +51,7 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 		const notify = parseReceivers(`ntfy+http://127.0.0.1:${(receiver.address() as AddressInfo).port}/${topic}`);
 		const clock = new FakeClock();
 		const opened: AgentContext["opened"] = [];
-		const context = { config: { notify, nodeName: "m1", dataFolder }, clock, logger: silentLogger, opened };
+		const context = { config: { notify, nodeName: "m1", dataDir }, clock, logger: silentLogger, opened };
 		const verdict = { Status: "failure", Headline: "", Unchecked: [], Problems, Counts: {} } as const;
 		await startNotifying(context as unknown as AgentContext, datacenter, async () => verdict, failures);
 		await expect.poll(() => clock.advanceAsync(5_000).then(isDone), { interval: 5, timeout: 20_000 }).toBe(true);
@@ -64,7 +64,7 @@ it("the next agent sends a message that no receiver has accepted, and no other o
 	// A claim would keep the other servers from reporting the problem.
 	expect(tags.filter((tag) => !/^failing$|\.\.$/.test(tag))).toEqual([]);
 
-	await run("back", [down], () => existsSync(join(dataFolder, "notified.json")));
+	await run("back", [down], () => existsSync(join(dataDir, "notified.json")));
 	expect(failures.size).toBe(0);
 	expect(tags.at(-1)).toMatch(/^.{4}\..{4}\.$/);
 

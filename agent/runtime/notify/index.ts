@@ -55,7 +55,7 @@ export async function startNotifying(
 			.sort()
 			.join(),
 	);
-	const file = await openReportedFile(config.dataFolder, logger);
+	const file = await openReportedFile(config.dataDir, logger);
 	const tracker = new Tracker(node, file.stored);
 	const deployments = new FailedDeployments(context, datacenter);
 	let saved = Promise.resolve();
@@ -83,7 +83,7 @@ export async function startNotifying(
 	async function look(): Promise<void> {
 		const verdict = await judge({
 			...readerOf(context, datacenter),
-			rights: allowAll,
+			permissions: allowAll,
 			mayReadAgent: true,
 			datacenter: "",
 			withRoutes: true,
@@ -125,9 +125,9 @@ export async function startNotifying(
 }
 
 /** The leader reads its own state. Other agents use the token with which `disco status` works on their machine, or the agent's token. */
-function readerOf({ active, tokens }: AgentContext, { server, endpoints, rights }: OwnDatacenter) {
+function readerOf({ active, tokens }: AgentContext, { server, endpoints, permissions }: OwnDatacenter) {
 	if (server !== undefined && (server.engine.leadership?.leads() !== false || server.cluster.leaderAddress() === ""))
 		return { endpoints: server.unguarded(), token: "" };
 	const token = active.current().config.identity?.tokens.dns || tokens.forAgent() || anonymousToken.secretId;
-	return { endpoints, token: rights === undefined ? "" : token };
+	return { endpoints, token: permissions === undefined ? "" : token };
 }

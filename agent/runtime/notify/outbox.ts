@@ -11,7 +11,7 @@ const refillMs = 420_000;
 /** ntfy sends no `Retry-After`, and allows another request after this time. Slack allows one a second. */
 const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
 
-interface Parts {
+interface Dependencies {
 	readonly name: string;
 	readonly send: (content: Omit<Message, "Node">) => Promise<SendFailure | undefined>;
 	/** Called when the receiver has accepted or refused all changes. */
@@ -29,7 +29,7 @@ export function createOutbox({
 	clock,
 	logger,
 	signal,
-}: Parts): (changes: readonly Change[]) => void {
+}: Dependencies): (changes: readonly Change[]) => void {
 	let waiting: readonly Change[] = [];
 	let leftOut = 0;
 	let isSending = false;

@@ -11,9 +11,9 @@ interface ReportedFile {
 }
 
 /** Keeps the reported problems across restarts. Errors are only logged, because a failed disk must still be reported. */
-export async function openReportedFile(dataFolder: string, logger: Pick<Logger, "warn">): Promise<ReportedFile> {
-	if (dataFolder === "") return { stored: [], save: async () => {} };
-	const path = join(dataFolder, "notified.json");
+export async function openReportedFile(dataDir: string, logger: Pick<Logger, "warn">): Promise<ReportedFile> {
+	if (dataDir === "") return { stored: [], save: async () => {} };
+	const path = join(dataDir, "notified.json");
 	const warn = (verb: string, error: unknown) =>
 		logger.warn(`failed to ${verb} ${path}, so messages may be repeated: ${errorMessage(error)}`);
 	let last: readonly Reported[] = [];

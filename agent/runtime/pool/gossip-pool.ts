@@ -27,10 +27,10 @@ import { openKeyring } from "./keyring-file.ts";
 const keyBytes = 32;
 
 /** The parts that every gossip pool needs. */
-export interface PoolSurroundings {
+export interface PoolDependencies {
 	readonly config: RuntimeConfig;
 	/** Folder for keys and known members. Empty if nothing should be stored. */
-	readonly dataFolder: string;
+	readonly dataDir: string;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly network: Network;
@@ -99,15 +99,15 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 }
 
 /** Opens the pool's sockets. Errors: `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`, `KEYRING_FILE_INVALID`. */
-export async function openGossipPool(parts: PoolSurroundings, kind: PoolKind): Promise<GossipPool> {
-	const { config, dataFolder, clock, random, network, disk, logger } = parts;
+export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Promise<GossipPool> {
+	const { config, dataDir, clock, random, network, disk, logger } = deps;
 	const { self, fileName: name } = kind;
 	const keysOf = (gossip: GossipConfig, isKeyOfUser: boolean) =>
-		openKeyring(gossip, { dataFolder, name, isKeyOfUser }, disk, logger);
+		openKeyring(gossip, { dataDir, name, isKeyOfUser }, disk, logger);
 	let { keyring, save } = await keysOf(config.gossip, config.gossip.key !== config.identity?.gossipKey);
 	const keepKeys = async () => {
 		await save();
-		if (keyring !== undefined && name === "local") await parts.onKey?.(Buffer.from(keyring.primary).toString("base64"));
+		if (keyring !== undefined && name === "local") await deps.onKey?.(Buffer.from(keyring.primary).toString("base64"));
 	};
 	let { verifyIncoming, verifyOutgoing } = config.gossip;
 	const framing: Framing = {
@@ -125,11 +125,11 @@ export async function openGossipPool(parts: PoolSurroundings, kind: PoolKind): P
 		compress: true,
 	};
 	let snapshot: PoolSnapshot | undefined;
-	if (dataFolder !== "") {
-		await disk.makeFolder(join(dataFolder, "serf"));
+	if (dataDir !== "") {
+		await disk.makeDir(join(dataDir, "serf"));
 		snapshot = await openSnapshot({
 			disk,
-			path: join(dataFolder, "serf", `${name}.snapshot`),
+			path: join(dataDir, "serf", `${name}.snapshot`),
 			rejoinAfterLeave: config.gossip.rejoinAfterLeave,
 			clock,
 			clocks: () => serf.clocks,
@@ -167,7 +167,7 @@ export async function openGossipPool(parts: PoolSurroundings, kind: PoolKind): P
 			kind.onEvent(event);
 		},
 		saveKeys: keepKeys,
-		fetchKey: parts.fetchKey,
+		fetchKey: deps.fetchKey,
 		onNameConflict: kind.onNameConflict,
 		refuse: kind.refuse,
 	});

@@ -9,7 +9,7 @@ const path = "/data/serf/local.keyring";
 
 async function open(disk: FakeDisk, given: string) {
 	const config = { key: given, keepsKeyring: true } as unknown as GossipConfig;
-	return openKeyring(config, { dataFolder: "/data", name: "local" }, disk, silentLogger);
+	return openKeyring(config, { dataDir: "/data", name: "local" }, disk, silentLogger);
 }
 
 describe.each([

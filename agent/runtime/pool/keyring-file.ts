@@ -20,11 +20,11 @@ export interface KeptKeyring {
 export async function openKeyring(
 	config: GossipConfig,
 	{
-		dataFolder,
+		dataDir,
 		name,
 		isKeyOfUser = true,
 	}: {
-		readonly dataFolder: string;
+		readonly dataDir: string;
 		readonly name: string;
 		/** False if the key is that of the identity file, which may be older than those of the pool. */
 		readonly isKeyOfUser?: boolean;
@@ -32,7 +32,7 @@ export async function openKeyring(
 	disk: Disk,
 	logger: Logger,
 ): Promise<KeptKeyring> {
-	const file = dataFolder === "" || !config.keepsKeyring ? undefined : join(dataFolder, "serf", `${name}.keyring`);
+	const file = dataDir === "" || !config.keepsKeyring ? undefined : join(dataDir, "serf", `${name}.keyring`);
 	const given = config.key === "" ? undefined : new Uint8Array(Buffer.from(config.key, "base64"));
 	const kept =
 		file === undefined ? undefined : await readKeyring(file, disk, { isKeyGiven: given !== undefined, logger });
@@ -40,7 +40,7 @@ export async function openKeyring(
 	const save = async () => {
 		if (file === undefined || keyring === undefined) return;
 		const keys = keyring.keys.map((key) => Buffer.from(key).toString("base64"));
-		await disk.makeFolder(join(dataFolder, "serf"));
+		await disk.makeDir(join(dataDir, "serf"));
 		await disk.writeAtomic(file, new TextEncoder().encode(JSON.stringify(keys)), 0o600);
 	};
 	if (isKeyOfUser && kept !== undefined && given !== undefined && !kept.has(given))

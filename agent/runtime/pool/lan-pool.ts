@@ -11,7 +11,7 @@ import {
 	memberRecord,
 	openGossipPool,
 	outsideOf,
-	type PoolSurroundings,
+	type PoolDependencies,
 	swimSettings,
 } from "./gossip-pool.ts";
 import { type JoinFailure, joinFailure } from "./join-failure.ts";
@@ -27,7 +27,7 @@ const actionsQueryMs = 500;
 /** Limits how many of this agent's own user events are remembered, so that they are ignored when gossip delivers them here. */
 const ownEventsMax = 256;
 
-export interface LanPoolParts extends PoolSurroundings {
+export interface LanPoolDependencies extends PoolDependencies {
 	/** This agent as a member of the pool. */
 	readonly self: AgentMemberRecord;
 	readonly wanLogger: Logger;
@@ -91,8 +91,8 @@ export interface LanPool extends MemberPool {
 }
 
 /** Opens the pool's sockets. Errors: `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`, `KEYRING_FILE_INVALID`. */
-export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
-	const { config, self, logger } = parts;
+export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
+	const { config, self, logger } = deps;
 	const isOutside = outsideOf(config.gossip.allowedNetworks, "serf_lan_allowed_cidrs");
 	const ownEvents = new BoundedMap<string, true>({ entriesMax: ownEventsMax });
 	let wan: RunningWanPool | undefined;
@@ -100,7 +100,7 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 	const serversChanged = () => {
 		for (const listener of serverListeners) listener();
 	};
-	const pool = await openGossipPool(parts, {
+	const pool = await openGossipPool(deps, {
 		self,
 		bindHost: config.gossip.bindAddress,
 		fileName: "local",
@@ -110,37 +110,37 @@ export async function openLanPool(parts: LanPoolParts): Promise<LanPool> {
 		resolvesNameConflicts: !config.server,
 		refuse: (node) => isOutside(node) ?? refusal(node, config, self),
 		onEvent,
-		onNameConflict: parts.onNameConflict,
+		onNameConflict: deps.onNameConflict,
 	});
 	const { serf } = pool;
 	try {
 		const onWanChange = () => {
-			parts.onWanChange();
+			deps.onWanChange();
 			serversChanged();
 		};
-		const wanParts = { ...parts, onWanChange, logger: parts.wanLogger, lanMembers: () => pool.members() };
-		if (parts.joinsWan) wan = await openWanPool(wanParts);
+		const wanParts = { ...deps, onWanChange, logger: deps.wanLogger, lanMembers: () => pool.members() };
+		if (deps.joinsWan) wan = await openWanPool(wanParts);
 	} catch (error) {
 		// With `-dev` this is not an error, because users try out several agents on one address.
 		if (!config.dev || errorCode(error) !== "ADDRESS_IN_USE") {
 			await pool.close();
 			throw error;
 		}
-		parts.wanLogger.debug(`this agent joins no other datacenters: ${errorMessage(error)}`);
+		deps.wanLogger.debug(`this agent joins no other datacenters: ${errorMessage(error)}`);
 	}
 
 	function onEvent(event: SerfEvent): void {
 		if ("member" in event) {
 			const record = memberRecord(event.member);
-			if (event.kind === "reap") parts.onMember({ ...record, status: "left" }, record.status === "failed");
-			else parts.onMember(record);
+			if (event.kind === "reap") deps.onMember({ ...record, status: "left" }, record.status === "failed");
+			else deps.onMember(record);
 			wan?.lanChanged();
 			if (record.tags["role"] === "consul") serversChanged();
 		} else if (event.kind === "user") {
 			const decoded = decodeUserEvent(event.name, event.payload, event.lamportTime);
 			if (decoded === undefined) logger.debug("ignored a user event of another program", { name: event.name });
-			else if (!ownEvents.delete(decoded.id)) parts.onUserEvent(decoded);
-		} else if (event.name === actionsQuery) parts.onActions();
+			else if (!ownEvents.delete(decoded.id)) deps.onUserEvent(decoded);
+		} else if (event.name === actionsQuery) deps.onActions();
 	}
 
 	const tags = ownTags(self.tags, (all) => {

@@ -1,7 +1,7 @@
 import { discoverAddresses } from "../../../lib/cloud/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { JoinConfig, RuntimeConfig } from "../../config/index.ts";
-import { type LanPool, type LanPoolParts, openLanPool } from "./lan-pool.ts";
+import { type LanPool, type LanPoolDependencies, openLanPool } from "./lan-pool.ts";
 import { type RetryJoin, retryJoin } from "./retry-join.ts";
 
 /**
@@ -9,15 +9,15 @@ import { type RetryJoin, retryJoin } from "./retry-join.ts";
  * try out several agents on one address. If addresses to join are configured, both cases are errors: `JOIN_FAILED` and `ADDRESS_IN_USE`.
  * Otherwise it fails like `openLanPool`.
  */
-export async function openPool(parts: LanPoolParts): Promise<LanPool | undefined> {
-	const { config, logger } = parts;
+export async function openPool(deps: LanPoolDependencies): Promise<LanPool | undefined> {
+	const { config, logger } = deps;
 	const wantsOthers = isWanted(config.join);
 	if (config.ports.serfLan < 0) {
 		if (!wantsOthers) return undefined;
 		throw new DiscoError("JOIN_FAILED", "cannot join other agents because gossip is off; set ports.serf_lan");
 	}
 	try {
-		return await openLanPool(parts);
+		return await openLanPool(deps);
 	} catch (error) {
 		const isTaken = errorCode(error) === "ADDRESS_IN_USE";
 		if (!isTaken || !config.dev || wantsOthers) throw error;
@@ -41,14 +41,14 @@ function isWanted({ start, retry }: JoinConfig): boolean {
  */
 export async function startJoining(
 	pool: LanPool | undefined,
-	parts: Pick<LanPoolParts, "clock" | "logger"> & {
+	deps: Pick<LanPoolDependencies, "clock" | "logger"> & {
 		readonly config: RuntimeConfig;
 		readonly onGiveUp: () => void;
 		/** Called when the first attempts have ended, successfully or not. */
 		readonly onTried: () => void;
 	},
 ): Promise<() => void> {
-	const { config, clock, logger, onGiveUp } = parts;
+	const { config, clock, logger, onGiveUp } = deps;
 	const wan = config.server ? pool?.wan : undefined;
 	if (config.server && wan === undefined && isWanted(config.joinWan))
 		throw new DiscoError(
@@ -88,7 +88,7 @@ export async function startJoining(
 		retrying.push(each);
 		if (start.length > 0) firstAttempts.push(each.tried);
 	}
-	void Promise.all(retrying.map(({ tried }) => tried)).then(parts.onTried);
+	void Promise.all(retrying.map(({ tried }) => tried)).then(deps.onTried);
 	await Promise.all(firstAttempts);
 	return () => {
 		for (const each of retrying) each.close();

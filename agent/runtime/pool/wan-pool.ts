@@ -5,7 +5,7 @@ import { type Coordinate, decodeTags, type RemoteNode } from "../../gossip/index
 import type { AgentMemberRecord, WanPool } from "../../local/index.ts";
 import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { serverMember } from "../cluster/index.ts";
-import { openGossipPool, outsideOf, type PoolSurroundings, swimSettings } from "./gossip-pool.ts";
+import { openGossipPool, outsideOf, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
 
 /** How often to look for servers of this datacenter that are missing in the WAN pool, and to add them. */
 const floodMs = 60_000;
@@ -34,19 +34,19 @@ export interface RunningWanPool extends WanPool {
  * are added. Fails like `openGossipPool`.
  */
 export async function openWanPool(
-	parts: PoolSurroundings & {
+	deps: PoolDependencies & {
 		readonly self: AgentMemberRecord;
 		readonly lanMembers: () => readonly AgentMemberRecord[];
 		/** Called when a member has changed. */
 		readonly onWanChange: () => void;
 	},
 ): Promise<RunningWanPool> {
-	const { config, self, lanMembers, clock, logger } = parts;
+	const { config, self, lanMembers, clock, logger } = deps;
 	const nameOf = (member: string) => `${member}.${config.datacenter}`;
 	const isOutside = outsideOf(config.gossip.wanAllowedNetworks, "serf_wan_allowed_cidrs");
 	// This tag is only used in the datacenter's own pool.
 	const { wan_join_port: _, ...tags } = self.tags;
-	const pool = await openGossipPool(parts, {
+	const pool = await openGossipPool(deps, {
 		self: {
 			...self,
 			tags,
@@ -61,7 +61,7 @@ export async function openWanPool(
 		resolvesNameConflicts: false,
 		refuse: (node) => isOutside(node) ?? refusal(node),
 		onEvent: (event) => {
-			if ("member" in event) parts.onWanChange();
+			if ("member" in event) deps.onWanChange();
 		},
 	});
 	let timer: Timer | undefined;

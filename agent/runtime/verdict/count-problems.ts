@@ -10,7 +10,7 @@ const intervalMs = 5_000;
 const pauseFactor = 20;
 const intervalMsMax = 30_000;
 
-interface Parts {
+interface Dependencies {
 	/** Returns the verdict with all rights, or undefined if another server leads, which then has the metric. */
 	readonly verdict: () => Promise<Verdict | undefined>;
 	readonly metrics: Metrics<AgentMetricName>;
@@ -19,7 +19,7 @@ interface Parts {
 }
 
 /** Keeps the metrics of the verdict current. Returns a function that ends this. */
-export function countProblems({ verdict, metrics, clock, logger }: Parts): () => void {
+export function countProblems({ verdict, metrics, clock, logger }: Dependencies): () => void {
 	let latest: Verdict | undefined;
 	let hasEnded = false;
 	// Codes without a problem are left out, so that each scrape is not a hundred series longer.

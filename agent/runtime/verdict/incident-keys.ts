@@ -13,7 +13,7 @@ import { findRecovered } from "./incident-probes.ts";
 /** A full disk or quota fails every round, so the failure is logged only this often. */
 const warningPauseMs = 300_000;
 
-interface Parts {
+interface Dependencies {
 	readonly readKeys: OwnKeys;
 	readonly endpoints: () => Endpoints;
 	readonly clock: Clock;
@@ -31,7 +31,12 @@ export function incidentsOf(records: readonly KvRecord[]): ReadonlyMap<string, I
 }
 
 /** Returns a function that records the incidents of each verdict. Only the leader calls it. */
-export function incidentRecorder({ readKeys, endpoints, clock, logger }: Parts): (verdict: Verdict) => Promise<void> {
+export function incidentRecorder({
+	readKeys,
+	endpoints,
+	clock,
+	logger,
+}: Dependencies): (verdict: Verdict) => Promise<void> {
 	const log = new IncidentLog();
 	const { signal } = new AbortController();
 	let [isBusy, warnedMs] = [false, -Infinity];
@@ -45,8 +50,8 @@ export function incidentRecorder({ readKeys, endpoints, clock, logger }: Parts):
 
 	async function askBalancers(question: TrafficQuestion): Promise<TrafficReport> {
 		const options = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0, signal } as const;
-		const answer = await endpoints().consumers?.traffic(question, options);
-		return answer?.value ?? { Balancers: [], Silent: [] };
+		const response = await endpoints().consumers?.traffic(question, options);
+		return response?.value ?? { Balancers: [], Silent: [] };
 	}
 
 	async function record(verdict: Verdict): Promise<void> {

@@ -22,7 +22,7 @@ import { withIncidents } from "./open-incidents.ts";
 import { certificateReader } from "./read-certificates.ts";
 import { readDatacenter } from "./read-datacenter.ts";
 
-interface JudgeParts {
+interface JudgeDependencies {
 	readonly config: Pick<RuntimeConfig, "nodeName" | "datacenter" | "server">;
 	readonly self: () => SelfBody;
 	readonly local: LocalAgent;
@@ -53,14 +53,14 @@ const hiddenAgent = {
 };
 
 /** Returns the function that reads what this agent knows and a token may see, and makes the verdict. */
-export function createJudge(parts: JudgeParts): Judge {
-	const { config, local, consumers, clock } = parts;
+export function createJudge(deps: JudgeDependencies): Judge {
+	const { config, local, consumers, clock } = deps;
 	const node = config.nodeName;
-	const readCertificates = certificateReader({ node, isServer: config.server, own: parts.certificates, clock });
+	const readCertificates = certificateReader({ node, isServer: config.server, own: deps.certificates, clock });
 	const dated = firstSeen(clock);
 	let startedMs = clock.monotonicMs();
 	// A new leader knows no tools until the agents have reported again.
-	parts.leadership?.observe((leads) => {
+	deps.leadership?.observe((leads) => {
 		if (leads) startedMs = clock.monotonicMs();
 	});
 
@@ -73,18 +73,26 @@ export function createJudge(parts: JudgeParts): Judge {
 	}
 
 	async function readAgent(members: readonly MemberFact[]) {
-		const own = selfFacts(parts.self());
-		const folder = own.dataFolder;
+		const own = selfFacts(deps.self());
+		const dir = own.dataDir;
 		const [disk, running, certificates] = await Promise.all([
-			folder === "" ? undefined : diskOf(folder),
-			folder === "" ? undefined : processOf(folder),
+			dir === "" ? undefined : diskOf(dir),
+			dir === "" ? undefined : processOf(dir),
 			readCertificates(members),
 		]);
 		const machineAddresses = [own.advertiseAddress, ...(running === undefined ? [] : ownAddresses())];
 		return { ...own, ...certificates, machineAddresses, disk, process: running };
 	}
 
-	return async ({ endpoints, token, rights, mayReadAgent, datacenter: given, clockAheadMs, withRoutes = false }) => {
+	return async ({
+		endpoints,
+		token,
+		permissions,
+		mayReadAgent,
+		datacenter: given,
+		clockAheadMs,
+		withRoutes = false,
+	}) => {
 		const datacenter = given || config.datacenter;
 		const isRemote = datacenter !== config.datacenter;
 		const isAgentShown = mayReadAgent && !isRemote;
@@ -95,10 +103,10 @@ export function createJudge(parts: JudgeParts): Judge {
 			Tags: tags,
 			Status: memberStatusNumbers[status],
 		}));
-		const members = pool.filter(({ Name }) => mayRead(rights, "node", Name));
+		const members = pool.filter(({ Name }) => mayRead(permissions, "node", Name));
 		// Most tokens that may read routes may read no keys, and an incident only amends a route that the token sees.
 		const readIncidents = (options: ReadOptions) =>
-			isRemote ? endpoints.kv.list(incidentPrefix, options) : parts.readKeys(incidentPrefix, options.signal);
+			isRemote ? endpoints.kv.list(incidentPrefix, options) : deps.readKeys(incidentPrefix, options.signal);
 		const [agent, { incidents, ...read }] = await Promise.all([
 			isAgentShown ? readAgent(members) : hiddenAgent,
 			readDatacenter({
@@ -112,7 +120,7 @@ export function createJudge(parts: JudgeParts): Judge {
 		]);
 		// The agent knows its own tools without a delay, and without a leader.
 		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
-		const shown = own.map((tool) => withReadableRoutes(tool, (resource, name) => mayRead(rights, resource, name)));
+		const shown = own.map((tool) => withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)));
 		const hidesRoutes = shown.some((tool, at) => tool !== own[at]);
 		const tools: readonly Tool[] = [...shown, ...read.tools.filter(({ Node }) => !isAgentShown || Node !== node)];
 		const balancers = balancersOf(tools);
@@ -135,11 +143,11 @@ export function createJudge(parts: JudgeParts): Judge {
 			startedAgoMs,
 			clocks: clockAheadMs === undefined || !isAgentShown ? [] : [{ name: node, aheadMs: clockAheadMs }],
 			isOnEtcd: isOnEtcd(pool),
-			services: isAgentShown ? ownServices(local, rights) : [],
+			services: isAgentShown ? ownServices(local, permissions) : [],
 			tools,
 			balancers,
 			routes: withIncidents(reported, incidents, { balancers, isMissed, nowMs: clock.nowMs() }),
-			notifyFailures: isAgentShown ? parts.notifyFailures() : [],
+			notifyFailures: isAgentShown ? deps.notifyFailures() : [],
 			knowsAllTools: consumers !== undefined && read.knowsAllTools && !hidesRoutes && (mayReadAgent || isRemote),
 			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
 			unchecked: [...agent.unchecked, ...read.unchecked],
@@ -162,13 +170,13 @@ export function createJudge(parts: JudgeParts): Judge {
 	};
 }
 
-function mayRead(rights: Authorizer, resource: "node" | "service", name: string): boolean {
-	return rights === allowAll || rights.allows({ resource, access: "read" }, name);
+function mayRead(permissions: Authorizer, resource: "node" | "service", name: string): boolean {
+	return permissions === allowAll || permissions.allows({ resource, access: "read" }, name);
 }
 
-function ownServices(local: LocalAgent, rights: Authorizer): Facts["services"] {
+function ownServices(local: LocalAgent, permissions: Authorizer): Facts["services"] {
 	return [...local.services()]
-		.filter(([, { content }]) => mayRead(rights, "service", content.service))
+		.filter(([, { content }]) => mayRead(permissions, "service", content.service))
 		.map(([id, { content }]) => ({
 			ID: id,
 			Service: content.service,

@@ -15,7 +15,7 @@ const validKeptMs = 5 * 60_000;
 const doubtfulKeptMs = 3_000;
 const serversMax = 64;
 
-interface Parts {
+interface Dependencies {
 	readonly node: string;
 	readonly isServer: boolean;
 	/** Returns this agent's certificates as PEM. */
@@ -24,7 +24,7 @@ interface Parts {
 }
 
 /** Returns a function that reads the certificates of this agent, and those that the other servers show at their ports. */
-export function certificateReader({ node, isServer, own, clock }: Parts) {
+export function certificateReader({ node, isServer, own, clock }: Dependencies) {
 	const seen = new BoundedMap<string, { readonly found: Promise<CertificateFact | undefined>; untilMs: number }>({
 		entriesMax: serversMax,
 	});

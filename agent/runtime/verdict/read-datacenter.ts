@@ -13,14 +13,14 @@ import {
 } from "../../../lib/catalog/deployments.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import type { Answer, AutopilotHealth, Endpoints, ReadOptions } from "../../endpoints/index.ts";
+import type { AutopilotHealth, Endpoints, ReadOptions, Result } from "../../endpoints/index.ts";
 import { memberStatusNumbers } from "../../http/index.ts";
 import type { CheckRecord, KvRecord } from "../../state/index.ts";
 import { incidentsOf } from "./incident-keys.ts";
 
 /** Longest waits for the leader's address, and then for all other answers. */
 const leaderMsMax = 2_000;
-const answerMsMax = 5_000;
+const responseMsMax = 5_000;
 
 interface Reading {
 	readonly endpoints: Endpoints;
@@ -30,7 +30,7 @@ interface Reading {
 	/** The whole pool of the agent's own datacenter, so that a server that the token hides does not seem to have failed. */
 	readonly members: readonly MemberFact[];
 	/** Lists the keys of the open incidents. Undefined if no balancer can report to this agent. */
-	readonly readIncidents: ((options: ReadOptions) => Promise<Answer<readonly KvRecord[]>>) | undefined;
+	readonly readIncidents: ((options: ReadOptions) => Promise<Result<readonly KvRecord[]>>) | undefined;
 	readonly clock: Clock;
 }
 
@@ -45,8 +45,8 @@ export async function readDatacenter(reading: Reading) {
 	const consistency = leader === "" ? "stale" : "default";
 	const options: ReadOptions = { datacenter, token, consistency, minIndex: 0, maxWaitMs: 0, signal: ended.signal };
 	const noLeader = new DiscoError("NO_LEADER", "no server leads");
-	const read = <Value>(answer: Promise<Value> | undefined) =>
-		answer === undefined ? noLeader : attempt(answer, answerMsMax, clock);
+	const read = <Value>(response: Promise<Value> | undefined) =>
+		response === undefined ? noLeader : attempt(response, responseMsMax, clock);
 	// A client agent that reaches no server would wait for one in each request.
 	const any = asked instanceof Error ? undefined : options;
 	const ofLeader = leader === "" ? undefined : options;
@@ -62,9 +62,9 @@ export async function readDatacenter(reading: Reading) {
 	]).finally(() => ended.abort());
 
 	const unanswered: Facts["unanswered"][number][] = [];
-	const noted = <Value>(answer: Answer<Value> | Error, code: ProblemCode, subject: string) => {
-		if (!(answer instanceof Error)) return answer;
-		unanswered.push({ code, subject, error: answer.message });
+	const noted = <Value>(response: Result<Value> | Error, code: ProblemCode, subject: string) => {
+		if (!(response instanceof Error)) return response;
+		unanswered.push({ code, subject, error: response.message });
 		return undefined;
 	};
 	const services = noted(summaries, "services-unknown", "the list of services");
@@ -110,7 +110,7 @@ export async function readDatacenter(reading: Reading) {
 		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		incidents: incidentsOf(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
 		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
-		isFiltered: [services, failing, warned, announced].some((answer) => answer?.filteredByAcls === true),
+		isFiltered: [services, failing, warned, announced].some((response) => response?.filteredByAcls === true),
 		unanswered,
 		unchecked: isUnsupported ? ["routes"] : [],
 	} satisfies Partial<Facts> & { readonly incidents: unknown };
@@ -129,12 +129,12 @@ function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, Depl
 }
 
 /** Returns the answer, or the error if it fails or takes too long. */
-function attempt<Value>(answer: Promise<Value>, limitMs: number, clock: Clock): Promise<Value | Error> {
+function attempt<Value>(response: Promise<Value>, limitMs: number, clock: Clock): Promise<Value | Error> {
 	return new Promise((resolve) => {
 		const timer = clock.after(limitMs, () =>
 			resolve(new DiscoError("CALL_TIMEOUT", `no answer within ${limitMs / 1_000} s`)),
 		);
-		answer
+		response
 			.then(resolve, (error: unknown) => resolve(error instanceof Error ? error : new Error(errorMessage(error))))
 			.finally(() => timer.cancel());
 	});

@@ -1,17 +1,17 @@
 import type { Clock, Random } from "../../../lib/env/index.ts";
 import { uuid } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { type Authority, createAuthority, type Subject, signCertificate } from "../../../lib/x509/index.ts";
+import { type Ca, createCa, type Subject, signCertificate } from "../../../lib/x509/index.ts";
 import {
-	type AuthorityEndpoints,
-	type AuthorityRoots,
+	type CaEndpoints,
+	type CaRoots,
 	type Server,
 	type ServerPool,
 	signingKeyId,
 	type WriteOptions,
 } from "../../endpoints/index.ts";
-import type { AuthorityRecord, EnrollmentRecord } from "../../state/index.ts";
-import { authorityId, issuerOf } from "../identity/index.ts";
+import type { CaRecord, EnrollmentRecord } from "../../state/index.ts";
+import { caId, issuerOf } from "../identity/index.ts";
 import { refuseServerNames } from "./agent-names.ts";
 import { certifyConsul, trustDomainOf } from "./consul-clients.ts";
 import type { EnrollmentSettings } from "./enrollment.ts";
@@ -25,7 +25,7 @@ const publicKeyLengthMax = 4096;
 /** Signs certificates of services and of Consul's agents. */
 interface Issuer {
 	readonly trustDomain: string;
-	readonly authority: Authority;
+	readonly authority: Ca;
 	/** Certificates (PEM) that lead from this authority to others. They follow each certificate. */
 	readonly chain: string;
 	readonly modifyIndex: number;
@@ -36,7 +36,7 @@ interface Issuer {
  * agents' certificates. In others, the leader creates an authority on the first request and stores it in the replicated state, so that all servers
  * have the same one. No answer contains its private key.
  */
-export function authorityEndpoints(
+export function caEndpoints(
 	server: Server,
 	parts: {
 		readonly clock: Clock;
@@ -48,11 +48,11 @@ export function authorityEndpoints(
 		/** Returns the settings of a cluster that `disco cluster init` created. */
 		readonly enrollment: () => EnrollmentSettings | undefined;
 	},
-): AuthorityEndpoints {
+): CaEndpoints {
 	const { clock, random, datacenter, domain, pool, enrollment } = parts;
 	const { store } = server;
 
-	async function existing(options: WriteOptions): Promise<AuthorityRecord> {
+	async function existing(options: WriteOptions): Promise<CaRecord> {
 		const known = store.authority().value;
 		if (known !== undefined) return known;
 		if (pool?.knowNewCommands?.() === false) {
@@ -64,9 +64,9 @@ export function authorityEndpoints(
 		}
 		const trustDomain = `${uuid(random)}.consul`;
 		const subject = { commonName: `disco CA ${trustDomain.slice(0, 8)}`, uris: [`spiffe://${trustDomain}`] };
-		const authority = createAuthority(subject, { days: rootDays, nowMs: clock.nowMs() });
+		const ca = createCa(subject, { days: rootDays, nowMs: clock.nowMs() });
 		// If several are created at the same time, the first one in the log is kept.
-		await server.write(options, { kind: "authority", content: { trustDomain, ...authority } });
+		await server.write(options, { kind: "authority", content: { trustDomain, ...ca } });
 		const created = store.authority().value;
 		if (created === undefined)
 			throw new DiscoError("NO_LEADER", "the certificate authority was not created; try again");
@@ -131,27 +131,27 @@ export function authorityEndpoints(
 	};
 }
 
-const cache = new WeakMap<AuthorityRecord | EnrollmentRecord, AuthorityRoots>();
+const cache = new WeakMap<CaRecord | EnrollmentRecord, CaRoots>();
 
 /** Returns the same object for the same record, as all answers do (see `Answer.value`). */
-function cached<Key extends AuthorityRecord | EnrollmentRecord>(record: Key, make: (record: Key) => AuthorityRoots) {
+function cached<Key extends CaRecord | EnrollmentRecord>(record: Key, make: (record: Key) => CaRoots) {
 	const roots = cache.get(record) ?? Object.freeze(make(record));
 	cache.set(record, roots);
 	return roots;
 }
 
-function rootsOf(given: AuthorityRecord): AuthorityRoots {
+function rootsOf(given: CaRecord): CaRoots {
 	return cached(given, ({ privateKey: _, trustDomain, ...root }) => ({
 		trustDomain,
 		roots: [{ ...root, signingKeyId: signingKeyId(root.certificate) }],
 	}));
 }
 
-function rootsOfCluster(given: EnrollmentRecord): AuthorityRoots {
+function rootsOfCluster(given: EnrollmentRecord): CaRoots {
 	return cached(given, (record) => {
 		const { authorities, signer, createIndex, modifyIndex } = record;
-		const signerId = authorityId(signer.certificate);
-		const active = authorities.find((each) => authorityId(each) === signerId) ?? authorities[0];
+		const signerId = caId(signer.certificate);
+		const active = authorities.find((each) => caId(each) === signerId) ?? authorities[0];
 		const ordered = authorities.toSorted((a, b) => Number(b === active) - Number(a === active));
 		return {
 			trustDomain: trustDomainOf(record),

@@ -1,6 +1,6 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { expect, it } from "vitest";
-import { createAuthority, createKeyPair, createSigningRequest } from "../../../lib/x509/index.ts";
+import { createCa, createKeyPair, createSigningRequest } from "../../../lib/x509/index.ts";
 import { read, startServer, write } from "../../datacenter/testing/test-server.ts";
 import { signFor } from "../../rpc/forward/families/signing-requests.ts";
 import { aclTestSettings, startAclServer } from "../authorization/acl/testing/acl-server.ts";
@@ -32,7 +32,7 @@ async function startSecureServer() {
 		elsewhere: { own: () => ({ join: [], servers: [] }), primary: () => undefined },
 	};
 	const started = await startAclServer(aclTestSettings(), {}, { enrollment: () => enrollment });
-	const made = createAuthority({ commonName: "disco dc1" }, { days: 3650, nowMs: started.clock.nowMs() });
+	const made = createCa({ commonName: "disco dc1" }, { days: 3650, nowMs: started.clock.nowMs() });
 	const content = { authority: made.certificate, sealedKey: seal(made.privateKey, sealKey), domain: "consul" };
 	started.store.enrollmentChange(1_000, { kind: "create", content });
 	const { authority, enrollment: members } = started.endpoints;

@@ -4,7 +4,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AclEndpoints, ConsulAgent, Server, WriteOptions } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord } from "../../state/index.ts";
-import { type Admission, authorityId, certificateOf, nodeNameInvalid, type SignerAccess } from "../identity/index.ts";
+import { type Admission, caId, certificateOf, nodeNameInvalid, type SignerAccess } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { type AgentAclTokens, createAgentTokens, deleteTokens } from "./agent-acl-tokens.ts";
 import { hashOfKey } from "./join-permission.ts";
@@ -27,7 +27,7 @@ export interface AdmissionSettings {
 	readonly gossipKey: () => Promise<string>;
 }
 
-interface Parts {
+interface Dependencies {
 	readonly settings: AdmissionSettings;
 	readonly record: EnrollmentRecord;
 	readonly datacenter: string;
@@ -38,25 +38,25 @@ interface Parts {
 /** Admits a client agent of Consul, or renews its certificate. It keeps its tokens, so that it can run until it has the new certificate. */
 export async function admitConsul(
 	server: Server,
-	parts: Parts & { readonly acl: AclEndpoints; readonly logger: Logger },
+	deps: Dependencies & { readonly acl: AclEndpoints; readonly logger: Logger },
 	{ node, publicKey }: ConsulAgent,
 	options: WriteOptions,
 ): Promise<Admission> {
-	const { settings, acl, record, datacenter, logger } = parts;
+	const { settings, acl, record, datacenter, logger } = deps;
 	// Nodes of a cluster that was open before keep their names.
 	if (record.stage === undefined && !isIdentityName(node)) throw refused(nodeNameInvalid(node));
-	const former = admissionOf(server, node);
-	const present = await presentTokens(acl, former);
+	const previous = admissionOf(server, node);
+	const present = await presentTokens(acl, previous);
 	const tokens = present ?? (await createAgentTokens(acl, node, datacenter));
 	const accessorIds = [tokens.agent.accessorId, tokens.dns.accessorId];
 	const days = publicKey === "" ? renewedDays : yearDays;
-	const agent = { node, publicKey, days, former, accessorIds };
-	const { certificate } = await certify(server, parts, agent, options).catch(async (error: unknown) => {
+	const agent = { node, publicKey, days, previous, accessorIds };
+	const { certificate } = await certify(server, deps, agent, options).catch(async (error: unknown) => {
 		if (present === undefined) await deleteTokens(acl, accessorIds);
 		throw error;
 	});
 	// One of them may be left if an operator has deleted the other one.
-	if (present === undefined) await deleteTokens(acl, former?.accessorIds ?? []);
+	if (present === undefined) await deleteTokens(acl, previous?.accessorIds ?? []);
 	logger.info("admitted an agent", { node, kind: "client", program: "Consul" });
 	return {
 		kind: "client",
@@ -75,21 +75,21 @@ export async function admitConsul(
 /** Signs the certificate that a client agent of Consul asks for itself (`auto_encrypt`), with a token that may write its node. */
 export async function certifyConsul(
 	server: Server,
-	parts: Parts,
+	deps: Dependencies,
 	agent: ConsulAgent,
 	options: WriteOptions,
 ): Promise<{ readonly certificate: string; readonly uri: string }> {
 	const { node } = agent;
-	const former = admissionOf(server, node);
+	const previous = admissionOf(server, node);
 	const wasRemoved = server.store.enrollment.admissions().some((each) => each.node === node);
-	if (former === undefined && wasRemoved)
+	if (previous === undefined && wasRemoved)
 		throw refused(
 			`this agent was removed from the cluster; to add it again: disco cluster token create -consul -node=${node} client`,
 		);
 	return certify(
 		server,
-		parts,
-		{ ...agent, days: renewedDays, former, accessorIds: former?.accessorIds ?? [] },
+		deps,
+		{ ...agent, days: renewedDays, previous, accessorIds: previous?.accessorIds ?? [] },
 		options,
 	);
 }
@@ -104,19 +104,19 @@ function admissionOf({ store }: Server, node: string): AdmissionRecord | undefin
 /** Signs a certificate, and records the agent like those that joined by themselves. */
 async function certify(
 	server: Server,
-	{ settings, record, datacenter, clock, random }: Parts,
+	{ settings, record, datacenter, clock, random }: Dependencies,
 	agent: ConsulAgent & {
 		readonly days: number;
-		readonly former: AdmissionRecord | undefined;
+		readonly previous: AdmissionRecord | undefined;
 		readonly accessorIds: readonly string[];
 	},
 	options: WriteOptions,
 ) {
-	const { node, publicKey, days, former, accessorIds } = agent;
-	if (former === undefined) requireRoom(server);
+	const { node, publicKey, days, previous, accessorIds } = agent;
+	if (previous === undefined) requireRoom(server);
 	const keyHash = publicKey === "" ? "" : hashOfKey(publicKey);
 	const nowMs = clock.nowMs();
-	const nodeId = former?.nodeId ?? uuid(random);
+	const nodeId = previous?.nodeId ?? uuid(random);
 	const uri = `spiffe://${trustDomainOf(record)}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
 	const certificate =
 		publicKey === ""
@@ -135,9 +135,9 @@ async function certify(
 		accessorIds,
 		isRemoved: false,
 		keyHash,
-		admittedMs: former?.admittedMs ?? nowMs,
+		admittedMs: previous?.admittedMs ?? nowMs,
 		expiresMs: nowMs + days * dayMs,
-		signerId: authorityId(record.signer.certificate),
+		signerId: caId(record.signer.certificate),
 	};
 	if (!(await server.write(options, { kind: "enrollment", change: { kind: "admit", admission, usedToken: "" } })))
 		throw refused("another agent took the name at the same moment; try again");
@@ -153,10 +153,10 @@ export function requireRoom({ store }: Server): void {
 /** Returns the agent's tokens, or undefined if one of them was deleted. */
 async function presentTokens(
 	acl: AclEndpoints,
-	former: AdmissionRecord | undefined,
+	previous: AdmissionRecord | undefined,
 ): Promise<AgentAclTokens | undefined> {
 	const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
-	const found = (former?.accessorIds ?? []).map(async (id) => (await acl.token(id, read)).value);
+	const found = (previous?.accessorIds ?? []).map(async (id) => (await acl.token(id, read)).value);
 	const [agent, dns] = await Promise.all(found);
 	return agent === undefined || dns === undefined ? undefined : { agent, dns };
 }
@@ -167,7 +167,7 @@ export function trustDomainOf({
 	authorities,
 }: Pick<EnrollmentContent, "trustDomain" | "authorities">): string {
 	if (trustDomain !== undefined) return trustDomain;
-	const id = authorityId(authorities.at(-1) ?? "").replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, "$1-$2-$3-$4-$5");
+	const id = caId(authorities.at(-1) ?? "").replace(/^(.{8})(.{4})(.{4})(.{4})(.{12}).*$/, "$1-$2-$3-$4-$5");
 	return `${id}.consul`;
 }
 

@@ -32,7 +32,7 @@ export interface PrimaryConnection {
 	/** Fails with `DATACENTER_UNKNOWN`. */
 	readonly enrollment: () => EnrollmentEndpoints;
 	/** Gets a certificate for this datacenter's authority. It also works if the primary datacenter does not accept the present one any more. */
-	readonly renew: (authority: Applicant, trusted: readonly string[]) => Promise<Admission>;
+	readonly renew: (ca: Applicant, trusted: readonly string[]) => Promise<Admission>;
 }
 
 /** The tokens that an agent or a datacenter gets. */

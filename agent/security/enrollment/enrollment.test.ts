@@ -2,7 +2,7 @@ import { createPublicKey, type KeyObject, randomBytes, sign, X509Certificate } f
 import { Readable } from "node:stream";
 import { expect, it } from "vitest";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
-import { createAuthority } from "../../../lib/x509/index.ts";
+import { createCa } from "../../../lib/x509/index.ts";
 import { read, write } from "../../datacenter/testing/test-server.ts";
 import type { EnrollmentEndpoints, JoinTokenInput } from "../../endpoints/enrollment-endpoints.ts";
 import type { ServerPool } from "../../endpoints/server-pool.ts";
@@ -47,7 +47,7 @@ async function startCluster(pool: Partial<ServerPool> = {}, seed = 1, fakeClock 
 		fakeClock,
 	});
 	const { clock, endpoints, store } = started;
-	const authority = createAuthority({ commonName: "disco dc1" }, { days: 3650, nowMs: clock.nowMs() });
+	const authority = createCa({ commonName: "disco dc1" }, { days: 3650, nowMs: clock.nowMs() });
 	const content = {
 		authority: authority.certificate,
 		sealedKey: seal(authority.privateKey, sealKey),

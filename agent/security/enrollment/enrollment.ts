@@ -13,9 +13,9 @@ import type {
 import type { AdmissionRecord, AgentKind, EnrollmentChange, EnrollmentRecord } from "../../state/index.ts";
 import {
 	type Admission,
-	authorityId,
-	authorityKeyOf,
 	type CertifiedAgent,
+	caId,
+	caKeyOf,
 	certificateOf,
 	datacenterCertificateOf,
 	datacenterEntry,
@@ -34,7 +34,7 @@ import { hashOfKey, permitJoin } from "./join-permission.ts";
 import { joinTokenEndpoints } from "./join-tokens.ts";
 import { followPrimary } from "./primary.ts";
 import { agentUnknown, goneAgents, removeAgent } from "./remove-agent.ts";
-import { authorityRotation } from "./rotation.ts";
+import { caRotation } from "./rotation.ts";
 import { replaceRoutesKey, runsBalancer } from "./routes-key.ts";
 import { type PoolAgent, stageEndpoints } from "./stages.ts";
 
@@ -60,7 +60,7 @@ const forgettingFormat = 4;
 /** Options of writes that the leader makes by itself. */
 const own: WriteOptions = { datacenter: "", token: "" };
 
-interface Parts {
+interface Dependencies {
 	readonly settings: EnrollmentSettings | undefined;
 	readonly acl: AclEndpoints | undefined;
 	readonly pool: ServerPool | undefined;
@@ -72,18 +72,18 @@ interface Parts {
 }
 
 /** Returns the endpoints that admit agents to a secure cluster, and remove them. */
-export function enrollmentEndpoints(server: Server, parts: Parts): EnrollmentEndpoints {
-	const { datacenter, clock, logger, leadership } = parts;
+export function enrollmentEndpoints(server: Server, deps: Dependencies): EnrollmentEndpoints {
+	const { datacenter, clock, logger, leadership } = deps;
 	const followers = createFollowers(server, { clock, leadership });
-	const open = (options: WriteOptions) => openCluster(server, parts, options);
-	const rotation = authorityRotation(server, {
-		...parts,
+	const open = (options: WriteOptions) => openCluster(server, deps, options);
+	const rotation = caRotation(server, {
+		...deps,
 		followers,
-		signerAccess: () => parts.settings?.signerAccess() ?? { nodeId: "", privateKey: "", sealKey: "" },
-		removeAgent: (node) => removeNode(server, parts, node),
+		signerAccess: () => deps.settings?.signerAccess() ?? { nodeId: "", privateKey: "", sealKey: "" },
+		removeAgent: (node) => removeNode(server, deps, node),
 	});
 
-	followPrimary(server, { ...parts, followers, primary: () => parts.settings?.elsewhere.primary() });
+	followPrimary(server, { ...deps, followers, primary: () => deps.settings?.elsewhere.primary() });
 
 	return {
 		...joinTokenEndpoints(server, { open, datacenter, clock }),
@@ -91,13 +91,13 @@ export function enrollmentEndpoints(server: Server, parts: Parts): EnrollmentEnd
 			await open(options);
 			return server.store.enrollment.admissions();
 		},
-		admit: (applicant, options) => admit(server, { ...parts, rotation }, applicant, options),
+		admit: (applicant, options) => admit(server, { ...deps, rotation }, applicant, options),
 		async admitConsul(agent, options) {
 			const { settings, acl, record } = await open(options);
-			return admitConsul(server, { ...parts, settings, acl, record }, agent, options);
+			return admitConsul(server, { ...deps, settings, acl, record }, agent, options);
 		},
 		follow: followers.follow,
-		...stageEndpoints(server, { open, followers, pool: parts.pool, leadership, clock, logger }),
+		...stageEndpoints(server, { open, followers, pool: deps.pool, leadership, clock, logger }),
 		async authority(options) {
 			return rotation.status((await open(options)).record);
 		},
@@ -111,29 +111,28 @@ export function enrollmentEndpoints(server: Server, parts: Parts): EnrollmentEnd
 		},
 		async remove(node, options) {
 			await open(options);
-			await removeNode(server, parts, node);
+			await removeNode(server, deps, node);
 			logger.info("removed an agent", { node });
 		},
-		...gossipKeyEndpoints(server, parts),
+		...gossipKeyEndpoints(server, deps),
 	};
 }
 
 /** Fails as `remove` does. */
-async function removeNode(server: Server, parts: Parts, node: string): Promise<void> {
+async function removeNode(server: Server, deps: Dependencies, node: string): Promise<void> {
 	await removeAgent(node, {
 		admissions: server.store.enrollment.admissions(),
-		pool: parts.pool,
+		pool: deps.pool,
 		markRemoved: (found) => server.write(own, enrollment({ kind: "update", admission: { ...found, isRemoved: true } })),
 	});
 	for (const each of server.store.enrollment.admissions())
-		if (each.node === node && each.isRemoved && parts.acl !== undefined)
-			await deleteTokens(parts.acl, each.accessorIds);
+		if (each.node === node && each.isRemoved && deps.acl !== undefined) await deleteTokens(deps.acl, each.accessorIds);
 }
 
 /** Fails if this cluster has no authority, or if this server does not lead. */
-async function openCluster(server: Server, parts: Parts, options: WriteOptions) {
+async function openCluster(server: Server, deps: Dependencies, options: WriteOptions) {
 	await server.admit(options);
-	const { settings, acl } = parts;
+	const { settings, acl } = deps;
 	const record = server.store.enrollment.get().value;
 	if (settings === undefined || acl === undefined || record === undefined)
 		throw new DiscoError(
@@ -144,9 +143,9 @@ async function openCluster(server: Server, parts: Parts, options: WriteOptions) 
 }
 
 /** Deletes the records of agents that cannot return. */
-async function forgetGone(server: Server, parts: Parts, acl: AclEndpoints, options: WriteOptions): Promise<void> {
-	const gone = goneAgents(server.store.enrollment.admissions(), parts.clock.nowMs());
-	if (gone.length === 0 || (parts.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
+async function forgetGone(server: Server, deps: Dependencies, acl: AclEndpoints, options: WriteOptions): Promise<void> {
+	const gone = goneAgents(server.store.enrollment.admissions(), deps.clock.nowMs());
+	if (gone.length === 0 || (deps.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
 	for (const { accessorIds } of gone) await deleteTokens(acl, accessorIds);
 	await server.write(options, enrollment({ kind: "forget", nodeIds: gone.map(({ nodeId }) => nodeId) }));
 }
@@ -154,17 +153,17 @@ async function forgetGone(server: Server, parts: Parts, acl: AclEndpoints, optio
 /** Admits a new agent, or renews the certificate of one that was admitted before. */
 async function admit(
 	server: Server,
-	parts: Parts & { readonly rotation: ReturnType<typeof authorityRotation> },
+	deps: Dependencies & { readonly rotation: ReturnType<typeof caRotation> },
 	applicant: Parameters<EnrollmentEndpoints["admit"]>[0],
 	options: WriteOptions,
 ): Promise<Admission> {
-	const { datacenter, rotation, clock, logger } = parts;
-	const { settings, acl, record } = await openCluster(server, parts, options);
-	if (applicant.agentToken === "") await forgetGone(server, parts, acl, options);
+	const { datacenter, rotation, clock, logger } = deps;
+	const { settings, acl, record } = await openCluster(server, deps, options);
+	if (applicant.agentToken === "") await forgetGone(server, deps, acl, options);
 	const used = await permitJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
 	if (used !== undefined) requireRoom(server);
-	const former = server.store.enrollment.admission(applicant.nodeId);
-	const kind = used?.kind ?? former?.kind ?? "client";
+	const previous = server.store.enrollment.admission(applicant.nodeId);
+	const kind = used?.kind ?? previous?.kind ?? "client";
 	const isRenewal = applicant.agentToken !== "";
 	const access = settings.signerAccess();
 	const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
@@ -174,7 +173,7 @@ async function admit(
 	const shown = server.store.enrollment.token(applicant.tokenId);
 	const hasBalancer = routesKey !== undefined && shown !== undefined && !shown.noBalancer;
 	const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter, hasBalancer });
-	const old = former?.accessorIds ?? [];
+	const old = previous?.accessorIds ?? [];
 	const nowMs = clock.nowMs();
 	const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
 	const admission: AdmissionRecord = {
@@ -182,10 +181,10 @@ async function admit(
 		node: applicant.node,
 		kind,
 		keyHash: hashOfKey(applicant.publicKey),
-		tokenId: used?.id ?? former?.tokenId ?? "",
-		admittedMs: former?.admittedMs ?? nowMs,
+		tokenId: used?.id ?? previous?.tokenId ?? "",
+		admittedMs: previous?.admittedMs ?? nowMs,
 		expiresMs: Date.parse(new X509Certificate(certificate).validTo),
-		signerId: authorityId(record.signer.certificate),
+		signerId: caId(record.signer.certificate),
 		...(kind === "server" ? { publicKey: applicant.publicKey } : {}),
 		accessorIds: tokens?.accessorIds ?? old,
 		isRemoved: false,
@@ -217,14 +216,17 @@ async function admit(
 		...(record.stage === undefined ? {} : { stage: record.stage }),
 		...(settings.incarnation === undefined ? {} : { incarnation: settings.incarnation }),
 		...((hasBalancer && !isRenewal) || (isRotated && runsBalancer(admission, server)) ? { routesKey } : {}),
-		...(kind === "server" && !isRenewal ? { authorityKey: authorityKeyOf(record.signer, access) } : {}),
+		...(kind === "server" && !isRenewal ? { authorityKey: caKeyOf(record.signer, access) } : {}),
 	};
 }
 
-function gossipKeyEndpoints(server: Server, parts: Parts): Pick<EnrollmentEndpoints, "createGossipKey" | "gossipKey"> {
+function gossipKeyEndpoints(
+	server: Server,
+	deps: Dependencies,
+): Pick<EnrollmentEndpoints, "createGossipKey" | "gossipKey"> {
 	return {
 		async createGossipKey(options) {
-			const { settings } = await openCluster(server, parts, options);
+			const { settings } = await openCluster(server, deps, options);
 			const primary = settings.elsewhere.primary();
 			// All datacenters use the same key, and can fetch it from there.
 			if (primary !== undefined)
@@ -232,7 +234,7 @@ function gossipKeyEndpoints(server: Server, parts: Parts): Pick<EnrollmentEndpoi
 			return Buffer.from(await settings.createGossipKey()).toString("base64");
 		},
 		async gossipKey(node, reference, options) {
-			const { settings } = await openCluster(server, parts, options);
+			const { settings } = await openCluster(server, deps, options);
 			// A token that may write every node does not make a program an agent.
 			if (!server.store.enrollment.isNameTaken(node, "")) throw agentUnknown(node);
 			const key = settings.gossipKeyWithReference(Buffer.from(reference, "base64"));
@@ -242,7 +244,7 @@ function gossipKeyEndpoints(server: Server, parts: Parts): Pick<EnrollmentEndpoi
 				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
 			// The key may have been created in the primary datacenter, which knows this one by its entry.
 			const there = { datacenter: primary.datacenter.datacenter, token: primary.token };
-			return primary.enrollment().gossipKey(datacenterEntry(parts.datacenter), reference, there);
+			return primary.enrollment().gossipKey(datacenterEntry(deps.datacenter), reference, there);
 		},
 	};
 }

@@ -1,8 +1,8 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import type { EnrollmentEndpoints, FollowAnswer, FollowReport, Leadership, Server } from "../../endpoints/index.ts";
+import type { EnrollmentEndpoints, FollowReport, FollowResult, Leadership, Server } from "../../endpoints/index.ts";
 import type { EnrollmentRecord } from "../../state/index.ts";
-import { authorityId } from "../identity/index.ts";
+import { caId } from "../identity/index.ts";
 
 /** An agent still counts as reachable for this time after its last call, because it needs a moment between two calls. */
 const pauseMsMax = 30_000;
@@ -39,7 +39,7 @@ export function createFollowers(
 	const known = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
 	/** End the calls that wait. */
 	const waiting = new Set<(error: DiscoError) => void>();
-	let last: { readonly record: EnrollmentRecord; readonly answer: FollowAnswer } | undefined;
+	let last: { readonly record: EnrollmentRecord; readonly answer: FollowResult } | undefined;
 
 	leadership?.observe((leads) => {
 		if (leads) return;
@@ -48,11 +48,11 @@ export function createFollowers(
 		for (const end of waiting) end(error);
 	});
 
-	function answerOf(record: EnrollmentRecord): FollowAnswer {
+	function answerOf(record: EnrollmentRecord): FollowResult {
 		if (last?.record === record) return last.answer;
 		const answer = Object.freeze({
 			authorities: record.authorities,
-			signerId: authorityId(record.signer.certificate),
+			signerId: caId(record.signer.certificate),
 			spreadMs: renewalMsOf(server),
 			...(record.routesKey === undefined ? {} : { routesKeyId: record.routesKey.id }),
 			...(record.stage === undefined ? {} : { stage: record.stage }),
@@ -77,12 +77,12 @@ export function createFollowers(
 				return await new Promise((resolve, reject) => {
 					end = reject;
 					waiting.add(end);
-					const answer = server.read(options, (watchSet) => {
+					const result = server.read(options, (watchSet) => {
 						const { index, value: record } = enrollment.get(watchSet);
 						if (record === undefined) throw new DiscoError("MEMBERSHIP_OFF", "the cluster has no authority");
 						return { index, value: answerOf(record) };
 					});
-					answer.then(resolve, reject);
+					result.then(resolve, reject);
 				});
 			} finally {
 				waiting.delete(end);

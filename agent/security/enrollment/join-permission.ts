@@ -3,7 +3,7 @@ import { duration } from "../../../lib/api/verdict/duration.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentTable, JoinTokenRecord } from "../../state/index.ts";
-import { authorityId, type BoundJoinRequest, clockHint, isSigned, nodeNameInvalid } from "../identity/index.ts";
+import { type BoundJoinRequest, caId, clockHint, isSigned, nodeNameInvalid } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashOf } from "./join-tokens.ts";
@@ -80,7 +80,7 @@ function isSecret(given: string, { secretHash }: JoinTokenRecord): boolean {
 /** Returns the hash of a public key (PEM) as in `AdmissionRecord.keyHash`. Fails with `JOIN_REFUSED`. */
 export function hashOfKey(publicKey: string): string {
 	try {
-		return authorityId(publicKey);
+		return caId(publicKey);
 	} catch {
 		throw refused("its public key cannot be read; it must be PEM");
 	}

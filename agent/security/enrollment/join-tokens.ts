@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { EnrollmentEndpoints, Server, ShownJoinToken, WriteOptions } from "../../endpoints/index.ts";
 import type { EnrollmentRecord } from "../../state/index.ts";
-import { authorityHash, encodeJoinToken, nodeNameInvalid } from "../identity/index.ts";
+import { caHash, encodeJoinToken, nodeNameInvalid } from "../identity/index.ts";
 import { isIdentityName } from "../policy/index.ts";
 import { type EnrollmentElsewhere, newDatacenterEntry } from "./datacenter.ts";
 
@@ -77,7 +77,7 @@ export function joinTokenEndpoints(
 				datacenter,
 				domain: record.domain,
 				...(isDatacenter ? { newDatacenter: name } : {}),
-				authorityHash: authorityHash(record.signer.certificate),
+				authorityHash: caHash(record.signer.certificate),
 				servers: (isDatacenter ? settings.elsewhere.own().servers : settings.servers()).slice(0, addressesMax),
 			});
 			return { id, token: text };

@@ -2,10 +2,10 @@ import { backoffMs } from "../../../lib/async/backoff.ts";
 import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import type { FollowAnswer, FollowReport, Leadership, Server, WriteOptions } from "../../endpoints/index.ts";
+import type { FollowReport, FollowResult, Leadership, Server, WriteOptions } from "../../endpoints/index.ts";
 import type { EnrollmentContent, EnrollmentRecord } from "../../state/index.ts";
 import {
-	authorityId,
+	caId,
 	createAgentKey,
 	datacenterEntry,
 	datacenterIdOf,
@@ -70,7 +70,7 @@ export function followPrimary(
 			nodeId: datacenterIdOf(record.signer.certificate),
 			node,
 			publicKey: "",
-			trusts: record.authorities.map(authorityId).filter(isTrusted),
+			trusts: record.authorities.map(caId).filter(isTrusted),
 			signerId: isRenewed ? issuerIdOf(record) : "",
 		};
 	}
@@ -88,9 +88,9 @@ export function followPrimary(
 		return { authorities, signer: { ...signer, sealKeys } };
 	}
 
-	async function adopt(record: EnrollmentRecord, answer: FollowAnswer, connection: PrimaryConnection): Promise<void> {
+	async function adopt(record: EnrollmentRecord, result: FollowResult, connection: PrimaryConnection): Promise<void> {
 		const { modifyIndex: index, createIndex: _, ...content } = record;
-		const { authorities, signerId } = answer;
+		const { authorities, signerId } = result;
 		const isOfOther = signerId !== issuerIdOf(record);
 		if (!isOfOther && authorities.join() === record.authorities.join()) return;
 		const change = isOfOther ? await renewed(record, connection) : { authorities };
@@ -122,10 +122,10 @@ export function followPrimary(
 					} = connection;
 					const options = { datacenter: name, token, consistency: "default", minIndex: index, signal } as const;
 					const maxWaitMs = isMoving ? backoffMs(movingWait, movingRounds) : waitMs;
-					const answer = await connection.enrollment().follow(report, { ...options, maxWaitMs });
-					await adopt(record, answer.value, connection);
-					movingRounds = isMoving && answer.index === index ? movingRounds + 1 : 1;
-					index = answer.index < index ? 0 : answer.index;
+					const result = await connection.enrollment().follow(report, { ...options, maxWaitMs });
+					await adopt(record, result.value, connection);
+					movingRounds = isMoving && result.index === index ? movingRounds + 1 : 1;
+					index = result.index < index ? 0 : result.index;
 					failures = 0;
 					continue;
 				}
@@ -152,7 +152,7 @@ export function followPrimary(
 	begin();
 }
 
-/** Returns the `authorityId` of the key that signed this datacenter's authority. */
+/** Returns the `caId` of the key that signed this datacenter's authority. */
 function issuerIdOf({ signer, authorities }: EnrollmentRecord): string {
 	return signerIdOf({ certificate: signer.chain.join(""), authorities });
 }

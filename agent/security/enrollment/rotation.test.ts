@@ -10,12 +10,12 @@ const fail = (): never => {
 };
 
 it("replaces the authority step by step, and keeps the old one for an agent that is away", async () => {
-	const { enrollment, clock, first, former } = await startCluster();
+	const { enrollment, clock, first, previous } = await startCluster();
 	const present = [first, await join(enrollment, clock, { number: 2, kind: "client" })];
 	const away = await join(enrollment, clock, { number: 3, kind: "client" });
 	await pass(clock, 60_000, present);
 	const begun = await enrollment.rotateAuthority(false, write);
-	expect(begun).toMatchObject({ step: "trust", signerId: former, isUrgent: false });
+	expect(begun).toMatchObject({ step: "trust", signerId: previous, isUrgent: false });
 	expect(begun.waiting.map(({ node, need }) => [node, need])).toEqual([
 		["n1", "trust"],
 		["n2", "trust"],
@@ -28,7 +28,7 @@ it("replaces the authority step by step, and keeps the old one for an agent that
 	await pass(clock, 30_000, present);
 	const renewed = await enrollment.authority(write);
 	expect(renewed).toMatchObject({ step: "renew", waiting: [{ node: "n3", need: "certificate", isReachable: false }] });
-	expect(renewed.signerId).not.toBe(former);
+	expect(renewed.signerId).not.toBe(previous);
 	expect(present.map((each) => each.signerId())).toEqual([renewed.signerId, renewed.signerId]);
 	await pass(clock, 30_000, [...present, away]);
 	expect(await enrollment.authority(write)).toMatchObject({ step: "none", waiting: [] });

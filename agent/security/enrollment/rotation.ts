@@ -4,7 +4,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import {
 	type AgentNeed,
-	type AuthorityStatus,
+	type CaStatus,
 	type Leadership,
 	requireDataFormat,
 	type Server,
@@ -12,7 +12,7 @@ import {
 	type WriteOptions,
 } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentContent, EnrollmentRecord, SignerContent } from "../../state/index.ts";
-import { authorityId, createSigner, type SignerAccess, sealFor, sealKeyOf } from "../identity/index.ts";
+import { caId, createSigner, type SignerAccess, sealFor, sealKeyOf } from "../identity/index.ts";
 import { trustDomainOf } from "./consul-clients.ts";
 import { type Follower, type Followers, renewalMsOf } from "./follow.ts";
 
@@ -44,10 +44,10 @@ export function needOf(
 	if (rotation === undefined || admission.isRemoved) return undefined;
 	const report = follower?.isReachable === true ? follower.report : undefined;
 	if (rotation.next !== undefined)
-		return report === undefined || report.trusts.includes(authorityId(rotation.next.certificate)) ? undefined : "trust";
+		return report === undefined || report.trusts.includes(caId(rotation.next.certificate)) ? undefined : "trust";
 	// An agent that was killed while it renewed its certificate may still have the old one, so its own word counts.
 	const signerId = report?.signerId ?? admission.signerId;
-	return signerId === authorityId(signer.certificate) || admission.expiresMs <= nowMs ? undefined : "certificate";
+	return signerId === caId(signer.certificate) || admission.expiresMs <= nowMs ? undefined : "certificate";
 }
 
 /** Returns whether an agent may get its new certificate soon. Other datacenters and Consul's agents do not report whether they are reachable. */
@@ -56,10 +56,10 @@ function mayStillRenew(waiting: { readonly admission: AdmissionRecord; readonly 
 	return waiting.isReachable || kind === "datacenter" || isConsul === true;
 }
 
-function revocation({ revoked = [], signer }: EnrollmentContent, authorities: readonly string[]) {
+function revocation({ revoked = [], signer }: EnrollmentContent, caCerts: readonly string[]) {
 	const subjectOf = (certificate: string) => new X509Certificate(certificate).subject;
 	// Otherwise, the servers would refuse every agent.
-	const subjects = authorities.map(subjectOf).filter((each) => each !== subjectOf(signer.certificate));
+	const subjects = caCerts.map(subjectOf).filter((each) => each !== subjectOf(signer.certificate));
 	return { revoked: [...subjects, ...revoked].slice(0, revokedMax) };
 }
 
@@ -74,7 +74,7 @@ export function serverKeys(
 		if (kind !== "server" || isRemoved) continue;
 		// Older versions did not store the key, but the server reports it.
 		const key = publicKey ?? known.get(nodeId)?.report.publicKey;
-		if (key !== undefined && authorityId(key) === keyHash) keys[nodeId] = key;
+		if (key !== undefined && caId(key) === keyHash) keys[nodeId] = key;
 		else if (!isUrgent)
 			throw new DiscoError(
 				"ROTATION_REFUSED",
@@ -85,7 +85,7 @@ export function serverKeys(
 	return keys;
 }
 
-interface RotationParts {
+interface RotationDependencies {
 	readonly datacenter: string;
 	readonly signerAccess: () => SignerAccess;
 	readonly followers: Followers;
@@ -98,8 +98,8 @@ interface RotationParts {
 }
 
 /** Replaces the authority of a cluster. The leader takes each step when the agents are ready for it, so a rotation continues after every crash. */
-export function authorityRotation(server: Server, parts: RotationParts) {
-	const { leadership, clock, logger } = parts;
+export function caRotation(server: Server, deps: RotationDependencies) {
+	const { leadership, clock, logger } = deps;
 	const table = () => server.store.enrollment;
 	const leads = () => leadership?.leads() !== false;
 	let leadsSinceMs = clock.monotonicMs();
@@ -114,7 +114,7 @@ export function authorityRotation(server: Server, parts: RotationParts) {
 		timer = clock.after(pauseMs, () => {
 			const record = table().get().value;
 			if (record === undefined || !leads()) return;
-			step(server, parts, record, leadsSinceMs)
+			step(server, deps, record, leadsSinceMs)
 				.catch((error: unknown) =>
 					logger.warn("failed to replace the authority of the cluster; trying again", { error: errorMessage(error) }),
 				)
@@ -129,11 +129,11 @@ export function authorityRotation(server: Server, parts: RotationParts) {
 	watch();
 
 	return {
-		share: (admission: AdmissionRecord, known: SignerContent) => share(server, parts, admission, known),
+		share: (admission: AdmissionRecord, known: SignerContent) => share(server, deps, admission, known),
 		async begin(record: EnrollmentRecord, isUrgent: boolean): Promise<void> {
-			if (await begin(server, parts, record, isUrgent)) watch();
+			if (await begin(server, deps, record, isUrgent)) watch();
 		},
-		status: (record: EnrollmentRecord) => status(server, parts, record),
+		status: (record: EnrollmentRecord) => status(server, deps, record),
 	};
 }
 
@@ -147,7 +147,7 @@ export function replace(
 	return server.write(own, { kind: "enrollment", change: { kind: "set", content, index: modifyIndex } });
 }
 
-function needs(server: Server, { followers, clock }: RotationParts, record: EnrollmentRecord) {
+function needs(server: Server, { followers, clock }: RotationDependencies, record: EnrollmentRecord) {
 	const known = followers.all();
 	return server.store.enrollment.admissions().flatMap((admission) => {
 		const follower = known.get(admission.nodeId);
@@ -159,16 +159,16 @@ function needs(server: Server, { followers, clock }: RotationParts, record: Enro
 /** Takes the next step of a rotation if the agents are ready for it. */
 async function step(
 	server: Server,
-	parts: RotationParts,
+	deps: RotationDependencies,
 	record: EnrollmentRecord,
 	leadsSinceMs: number,
 ): Promise<void> {
-	const { signerAccess, removeAgent, clock, logger } = parts;
+	const { signerAccess, removeAgent, clock, logger } = deps;
 	const { rotation } = record;
 	if (rotation === undefined || clock.monotonicMs() < leadsSinceMs + settleMs) return;
 	const { next, ...rest } = rotation;
 	const ageMs = clock.nowMs() - rotation.startedMs;
-	const waiting = needs(server, parts, record);
+	const waiting = needs(server, deps, record);
 	if (next !== undefined) {
 		if (waiting.length > 0 && !(rotation.isUrgent && ageMs > urgentTrustMs)) return;
 		// Fails if this server could not sign afterwards.
@@ -201,7 +201,7 @@ async function step(
  */
 async function share(
 	server: Server,
-	{ signerAccess }: RotationParts,
+	{ signerAccess }: RotationDependencies,
 	{ nodeId, publicKey = "" }: AdmissionRecord,
 	known: SignerContent,
 ): Promise<void> {
@@ -226,11 +226,11 @@ async function share(
 /** Begins a rotation, and returns whether it did. One that is in progress continues, unless the new one is urgent. */
 async function begin(
 	server: Server,
-	parts: RotationParts,
+	deps: RotationDependencies,
 	record: EnrollmentRecord,
 	isUrgent: boolean,
 ): Promise<boolean> {
-	const { datacenter, signerAccess, followers, pool, clock, logger } = parts;
+	const { datacenter, signerAccess, followers, pool, clock, logger } = deps;
 	requireDataFormat(pool, 4, "replacing the authority");
 	const { signer, authorities, rotation } = record;
 	if (rotation !== undefined && (!isUrgent || rotation.isUrgent)) return false;
@@ -242,7 +242,7 @@ async function begin(
 	const { sealKey: _, ...next } = createSigner(commonName, {
 		nowMs,
 		servers: serverKeys(server.store.enrollment.admissions(), followers.all(), isUrgent),
-		...(isUrgent ? {} : { former: { signer, access: signerAccess() } }),
+		...(isUrgent ? {} : { previous: { signer, access: signerAccess() } }),
 	});
 	if (isUrgent) {
 		// They name the old authority, with which a thief could pose as a server.
@@ -263,14 +263,14 @@ async function begin(
 	return true;
 }
 
-function status(server: Server, parts: RotationParts, record: EnrollmentRecord): AuthorityStatus {
+function status(server: Server, deps: RotationDependencies, record: EnrollmentRecord): CaStatus {
 	const { signer, rotation } = record;
 	return {
-		signerId: authorityId(signer.certificate),
+		signerId: caId(signer.certificate),
 		step: rotation === undefined ? "none" : rotation.next === undefined ? "renew" : "trust",
 		startedMs: rotation?.startedMs ?? 0,
 		isUrgent: rotation?.isUrgent === true,
-		waiting: needs(server, parts, record).map(({ admission, need, isReachable }) => ({
+		waiting: needs(server, deps, record).map(({ admission, need, isReachable }) => ({
 			node: admission.node,
 			need,
 			isReachable,

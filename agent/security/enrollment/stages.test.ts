@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
 import { type ClusterStage, clusterStages } from "../../../lib/api/index.ts";
-import { createAuthority } from "../../../lib/x509/index.ts";
+import { createCa } from "../../../lib/x509/index.ts";
 import { read, write } from "../../datacenter/testing/test-server.ts";
 import type { ServerPool } from "../../endpoints/server-pool.ts";
 import { aclTestSettings, startAclServer } from "../authorization/acl/testing/acl-server.ts";
@@ -60,9 +60,9 @@ async function start(stage: ClusterStage | undefined, pool: Partial<ServerPool> 
 	};
 	const started = await startAclServer(aclTestSettings(), pool, { enrollment: () => settings });
 	const { store, endpoints, clock } = started;
-	const authority = createAuthority({ commonName: "disco dc1" }, { days: 1, nowMs: clock.nowMs() }).certificate;
-	const signer = { certificate: authority, chain: [], sealedKey: "", sealKeys: {} };
-	const content = { authorities: [authority], signer, domain: "consul", ...(stage === undefined ? {} : { stage }) };
+	const ca = createCa({ commonName: "disco dc1" }, { days: 1, nowMs: clock.nowMs() }).certificate;
+	const signer = { certificate: ca, chain: [], sealedKey: "", sealKeys: {} };
+	const content = { authorities: [ca], signer, domain: "consul", ...(stage === undefined ? {} : { stage }) };
 	store.enrollmentChange(1_000, { kind: "create", content });
 	const joined = {
 		...({ nodeId: "id-s1", node: "s1", kind: "server", keyHash: "", tokenId: "" } as const),

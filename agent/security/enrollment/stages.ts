@@ -13,7 +13,7 @@ import {
 	type WriteOptions,
 } from "../../endpoints/index.ts";
 import type { AdmissionRecord, EnrollmentRecord } from "../../state/index.ts";
-import { authorityId } from "../identity/index.ts";
+import { caId } from "../identity/index.ts";
 import type { Follower, Followers } from "./follow.ts";
 
 /** An agent in the gossip pool. */
@@ -93,7 +93,7 @@ export function stageEndpoints(
 		});
 		return {
 			stage,
-			authorityIds: record.authorities.map(authorityId),
+			authorityIds: record.authorities.map(caId),
 			agents: agents.toSorted((a, b) => (a.node < b.node ? -1 : 1)),
 		};
 	}

@@ -2,14 +2,14 @@ import { createPublicKey, verify } from "node:crypto";
 import type { AddressInfo } from "node:net";
 import { createServer, type Server } from "node:tls";
 import { afterEach, expect, it } from "vitest";
-import { createAuthority, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
-import { askToJoin, authorityHash, createAgentKey } from "./ask-to-join.ts";
+import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
+import { askToJoin, caHash, createAgentKey } from "./ask-to-join.ts";
 import type { JoinToken } from "./join-token.ts";
-import { bindingBytes, bindingLabel, decodeJoinRequest, type JoinAnswer, joinProtocol } from "./messages.ts";
+import { bindingBytes, bindingLabel, decodeJoinRequest, type JoinResponse, joinProtocol } from "./messages.ts";
 
 const validity = { days: 90, nowMs: Date.now() };
-const authority = createAuthority({ commonName: "disco dc1" }, validity);
-const foreign = createAuthority({ commonName: "disco dc1" }, validity);
+const ca = createCa({ commonName: "disco dc1" }, validity);
+const foreign = createCa({ commonName: "disco dc1" }, validity);
 
 const servers: Server[] = [];
 afterEach(() => {
@@ -18,10 +18,10 @@ afterEach(() => {
 
 /** Starts a server that notes everything it receives, and admits every agent. */
 async function startServer({
-	issuer = authority,
+	issuer = ca,
 	name = "server.dc1.consul",
 	nowMs = validity.nowMs,
-	refusal = undefined as JoinAnswer | undefined,
+	refusal = undefined as JoinResponse | undefined,
 	/** Changes the answer. */
 	alter = (text: string) => text,
 	/** The clock with which the server signs the agent's certificate, and the key in it. */
@@ -57,7 +57,7 @@ const tokenFor = (...addresses: readonly string[]): JoinToken => ({
 	secret: Buffer.alloc(16, 7),
 	datacenter: "dc1",
 	domain: "consul",
-	authorityHash: authorityHash(authority.certificate),
+	authorityHash: caHash(ca.certificate),
 	servers: addresses,
 });
 const applicant = () => ({ node: "n2", nodeId: "id-2", privateKey: createAgentKey() });
@@ -109,9 +109,9 @@ it("says which clock is wrong", async () => {
 	const days = (count: number) => validity.nowMs + count * 86_400_000;
 	const ahead = await startServer({ signedMs: days(3) });
 	await expect(askToJoin(tokenFor(ahead.address), applicant())).rejects.toThrow(/its clock is at least 3 days ahead/);
-	const later = createAuthority({ commonName: "disco dc1" }, { days: 90, nowMs: days(5) });
+	const later = createCa({ commonName: "disco dc1" }, { days: 90, nowMs: days(5) });
 	const future = await startServer({ issuer: later, nowMs: days(5) });
-	const token = { ...tokenFor(future.address), authorityHash: authorityHash(later.certificate) };
+	const token = { ...tokenFor(future.address), authorityHash: caHash(later.certificate) };
 	await expect(askToJoin(token, applicant())).rejects.toThrow(/this machine's clock is at least 5 days behind/);
 	expect(future.received).toEqual([]);
 });

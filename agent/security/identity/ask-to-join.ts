@@ -7,12 +7,12 @@ import { publicKeyOf } from "../../../lib/x509/index.ts";
 import type { JoinToken } from "./join-token.ts";
 import {
 	type Admission,
-	answerBytesMax,
 	bindingBytes,
 	bindingLabel,
-	type JoinAnswer,
 	type JoinRequest,
+	type JoinResponse,
 	joinProtocol,
+	responseBytesMax,
 } from "./messages.ts";
 
 const attemptMsMax = 10_000;
@@ -46,7 +46,7 @@ export function createAgentKey(): KeyObject {
 }
 
 /** Returns the hash by which join tokens name an authority: SHA-256 of its public key. */
-export function authorityHash(certificate: string): Uint8Array {
+export function caHash(certificate: string): Uint8Array {
 	return createHash("sha256")
 		.update(createPublicKey(certificate).export({ type: "spki", format: "der" }))
 		.digest();
@@ -59,8 +59,8 @@ export function authorityHash(certificate: string): Uint8Array {
 export function askToJoin(token: JoinToken, applicant: Applicant): Promise<Admission> {
 	const credentials = { tokenId: token.id, secret: Buffer.from(token.secret).toString("base64"), agentToken: "" };
 	return askServers(token.servers, async (address) => {
-		const authority = await findAuthority(address, token);
-		return ask(address, { ...token, authorities: [authority] }, applicant, credentials);
+		const ca = await findCa(address, token);
+		return ask(address, { ...token, authorities: [ca] }, applicant, credentials);
 	});
 }
 
@@ -104,18 +104,18 @@ async function askServers(
 }
 
 /** Reads the certificates that a server shows, without sending anything, and returns the authority that the token names. */
-async function findAuthority(address: string, token: JoinToken): Promise<string> {
+async function findCa(address: string, token: JoinToken): Promise<string> {
 	const socket = await open(address, { rejectUnauthorized: false });
 	const shown = chainOf(socket.getPeerCertificate(true));
 	socket.end();
 	const wanted = Buffer.from(token.authorityHash);
-	const authority = shown.find((certificate) => wanted.equals(authorityHash(certificate.toString())));
-	if (authority === undefined)
+	const ca = shown.find((certificate) => wanted.equals(caHash(certificate.toString())));
+	if (ca === undefined)
 		throw new Error("it does not belong to the cluster of this token (its authority is another one); nothing was sent");
-	const sinceMs = Date.parse(authority.validFrom) - Date.now();
+	const sinceMs = Date.parse(ca.validFrom) - Date.now();
 	if (sinceMs > 0)
 		throw new Error(`this machine's clock is at least ${duration(sinceMs)} behind the servers'; set it, and try again`);
-	return authority.toString();
+	return ca.toString();
 }
 
 /** How an agent recognises the servers of its cluster. */
@@ -162,9 +162,9 @@ async function ask(
 	return admission;
 }
 
-function answerOf(text: string): JoinAnswer {
+function answerOf(text: string): JoinResponse {
 	try {
-		return JSON.parse(text) as JoinAnswer;
+		return JSON.parse(text) as JoinResponse;
 	} catch {
 		// The parser's message would contain a part of the answer, which has secrets.
 		throw new Error("its answer is incomplete");
@@ -214,7 +214,7 @@ async function textOf(socket: TLSSocket): Promise<string> {
 		for await (const piece of socket) {
 			pieces.push(piece as Buffer);
 			sizeBytes += (piece as Buffer).length;
-			if (sizeBytes > answerBytesMax) throw new Error("its answer is too long");
+			if (sizeBytes > responseBytesMax) throw new Error("its answer is too long");
 		}
 	} finally {
 		clearTimeout(timer);

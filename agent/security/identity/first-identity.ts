@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
 import type { Identity } from "./identity.ts";
 import { createSealKey, seal } from "./seal.ts";
-import { authorityKeyOf, certificateOf, type Signer } from "./signer.ts";
+import { caKeyOf, certificateOf, type Signer } from "./signer.ts";
 
 /** The first server of a datacenter. */
 export interface FirstServer
@@ -29,7 +29,7 @@ export interface FirstServer
 }
 
 /** An authority that agents use already, in PEM. */
-export interface GivenAuthority {
+export interface GivenCa {
 	readonly certificate: string;
 	readonly privateKey: string;
 }
@@ -56,12 +56,12 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 			...(shared.routesKey === undefined ? {} : { balancer: randomUUID() }),
 			...(replication === undefined ? {} : { replication }),
 		},
-		authorityKey: authorityKeyOf(signer, access),
+		authorityKey: caKeyOf(signer, access),
 	};
 }
 
 /** Returns a signer that uses an existing authority. Fails with `AUTHORITY_INVALID` if that one cannot sign certificates. */
-export function givenSigner({ certificate: text, privateKey }: GivenAuthority): Signer & { readonly sealKey: string } {
+export function givenSigner({ certificate: text, privateKey }: GivenCa): Signer & { readonly sealKey: string } {
 	let certificate: X509Certificate;
 	let isOwnKey: boolean;
 	try {

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { ClusterStage } from "../../../lib/api/index.ts";
 import { InOrder } from "../../../lib/async/in-order.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { makeFolders, writeFileAtomic } from "../../../lib/node/index.ts";
+import { makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 
 /** What an agent of a cluster from `disco cluster init` needs to start: the content of `DATA_DIR/cluster/identity.json`. */
 export interface Identity {
@@ -31,7 +31,7 @@ export interface Identity {
 	/** Absent in the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
 	/** Only on servers, which sign certificates. */
-	readonly authorityKey?: AuthorityKey;
+	readonly authorityKey?: CaKey;
 	/** How far a cluster is that was open before; absent in one that was secure from the start. */
 	readonly stage?: ClusterStage;
 	/** The restore of the cluster that this agent belongs to (see incarnation.ts); absent if there was none. */
@@ -78,7 +78,7 @@ export interface Founding {
  * The private key that signs certificates, encrypted, and the key that decrypts it. The replicated state has only the first one. A server also
  * stores the first one here, because it has to renew its own certificate if no other server answers.
  */
-export interface AuthorityKey {
+export interface CaKey {
 	readonly sealed: string;
 	readonly sealKey: string;
 	/** `Signer.certificate` and `Signer.chain`; absent until the authority is replaced for the first time: the last of `Identity.authorities` signs. */
@@ -88,23 +88,23 @@ export interface AuthorityKey {
 
 const fileModes = { mode: 0o600 };
 
-function identityPath(dataFolder: string): string {
-	return join(dataFolder, "cluster", "identity.json");
+function identityPath(dataDir: string): string {
+	return join(dataDir, "cluster", "identity.json");
 }
 
 /** Returns the file that has the token of a tool. */
-export function toolTokenPath(dataFolder: string, tool: Tool): string {
-	return join(dataFolder, "cluster", `${tool}.token`);
+export function toolTokenPath(dataDir: string, tool: Tool): string {
+	return join(dataDir, "cluster", `${tool}.token`);
 }
 
 /** Returns the file that has `Identity.routesKey`, for the option `-key-file` of a balancer. */
-export function routesKeyPath(dataFolder: string): string {
-	return join(dataFolder, "cluster", "routes.key");
+export function routesKeyPath(dataDir: string): string {
+	return join(dataDir, "cluster", "routes.key");
 }
 
 /** Reads the identity of an agent; undefined if the folder does not belong to such a cluster. Fails with `IDENTITY_INVALID`. */
-export function readIdentity(dataFolder: string): Identity | undefined {
-	const path = identityPath(dataFolder);
+export function readIdentity(dataDir: string): Identity | undefined {
+	const path = identityPath(dataDir);
 	let text: string;
 	try {
 		text = readFileSync(path, "utf8");
@@ -129,19 +129,19 @@ export function parseIdentity(path: string, text: string): Identity {
 }
 
 /** Writes a new identity and the files with the secrets of the tools, all readable only for the agent's user. */
-export async function writeIdentity(dataFolder: string, identity: Identity): Promise<void> {
-	makeFolders(join(dataFolder, "cluster"), 0o700);
-	const secrets = new Map(tools.map((tool) => [toolTokenPath(dataFolder, tool), identity.tokens[tool]]));
-	for (const [path, secret] of secrets.set(routesKeyPath(dataFolder), identity.routesKey)) {
+export async function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
+	makeDirs(join(dataDir, "cluster"), 0o700);
+	const secrets = new Map(tools.map((tool) => [toolTokenPath(dataDir, tool), identity.tokens[tool]]));
+	for (const [path, secret] of secrets.set(routesKeyPath(dataDir), identity.routesKey)) {
 		if (secret === undefined) await rm(path, { force: true });
 		else await writeFileAtomic(path, `${secret}\n`, fileModes);
 	}
 	// This comes last, because an interrupted command starts again only if the identity is missing.
-	await writeIdentityFile(dataFolder, identity);
+	await writeIdentityFile(dataDir, identity);
 }
 
-function writeIdentityFile(dataFolder: string, identity: Identity): Promise<void> {
-	return writeFileAtomic(identityPath(dataFolder), `${JSON.stringify(identity, undefined, "\t")}\n`, fileModes);
+function writeIdentityFile(dataDir: string, identity: Identity): Promise<void> {
+	return writeFileAtomic(identityPath(dataDir), `${JSON.stringify(identity, undefined, "\t")}\n`, fileModes);
 }
 
 const changes = new InOrder();
@@ -151,16 +151,16 @@ const changes = new InOrder();
  * the other. Returns the new identity; undefined if the folder has none.
  */
 export function changeIdentity(
-	dataFolder: string,
+	dataDir: string,
 	change: (identity: Identity) => Identity,
 ): Promise<Identity | undefined> {
 	return changes.run(async () => {
-		const identity = readIdentity(dataFolder);
+		const identity = readIdentity(dataDir);
 		if (identity === undefined) return undefined;
 		const changed = change(identity);
 		if (changed.routesKey !== undefined && changed.routesKey !== identity.routesKey)
-			await writeFileAtomic(routesKeyPath(dataFolder), `${changed.routesKey}\n`, fileModes);
-		if (changed !== identity) await writeIdentityFile(dataFolder, changed);
+			await writeFileAtomic(routesKeyPath(dataDir), `${changed.routesKey}\n`, fileModes);
+		if (changed !== identity) await writeIdentityFile(dataDir, changed);
 		return changed;
 	});
 }

@@ -11,14 +11,14 @@ export {
 	type Applicant,
 	askToJoin,
 	askToRenew,
-	authorityHash,
+	caHash,
 	clockHint,
 	createAgentKey,
 } from "./ask-to-join.ts";
-export { type FirstServer, firstIdentity, type GivenAuthority, givenSigner } from "./first-identity.ts";
+export { type FirstServer, firstIdentity, type GivenCa, givenSigner } from "./first-identity.ts";
 export { type Allegiance, followIncarnations, type IncarnationFollower } from "./follow-incarnations.ts";
 export {
-	type AuthorityKey,
+	type CaKey,
 	changeIdentity,
 	type Founding,
 	type Identity,
@@ -45,8 +45,8 @@ export {
 	decodeBoundJoinRequest,
 	decodeJoinRequest,
 	isSigned,
-	type JoinAnswer,
 	type JoinRequest,
+	type JoinResponse,
 	joinProtocol,
 	provenAddresses,
 	requestBytesMax,
@@ -56,9 +56,9 @@ export { forgetNewAgent, keptNewAgent } from "./new-agent.ts";
 export { routesKeyAbility, routesKeyId, unsealRoutesKey } from "./routes-key.ts";
 export { createSealKey, seal, sealFor } from "./seal.ts";
 export {
-	authorityId,
-	authorityKeyOf,
 	type CertifiedAgent,
+	caId,
+	caKeyOf,
 	certificateOf,
 	createSigner,
 	datacenterCertificateOf,

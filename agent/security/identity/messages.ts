@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual, verify } from "node:crypto";
 import { isIP } from "node:net";
 import type { ClusterStage } from "../../../lib/api/index.ts";
 import { decodeBody, integer, objectOf, text } from "../../../lib/json/index.ts";
-import type { AuthorityKey, IdentityTokens, PrimaryDatacenter } from "./identity.ts";
+import type { CaKey, IdentityTokens, PrimaryDatacenter } from "./identity.ts";
 
 /** The protocol of a connection to the server port on which an agent without a certificate asks to join (ALPN). */
 export const joinProtocol = "disco/join";
@@ -11,7 +11,7 @@ export const bindingLabel = "EXPORTER-disco-join";
 export const bindingBytes = 32;
 /** Maximum sizes of the request and the answer. */
 export const requestBytesMax = 16 * 1024;
-export const answerBytesMax = 256 * 1024;
+export const responseBytesMax = 256 * 1024;
 
 /** One line of JSON from the new agent. */
 export interface JoinRequest {
@@ -58,14 +58,14 @@ export interface Admission {
 	/** Absent for agents of the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
 	/** Only for servers. */
-	readonly authorityKey?: AuthorityKey;
+	readonly authorityKey?: CaKey;
 	/** See `Identity.incarnation`. */
 	readonly incarnation?: number;
 	/** See `Identity.stage`. */
 	readonly stage?: ClusterStage;
 }
 
-export interface JoinAnswer {
+export interface JoinResponse {
 	/** Empty if the agent was admitted. */
 	readonly error: string;
 	/** Whether another server, or the same one later, may admit the agent. */

@@ -4,25 +4,25 @@ import { join } from "node:path";
 import { afterEach, beforeEach, expect, it } from "vitest";
 import { forgetNewAgent, keptNewAgent } from "./new-agent.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(async () => {
-	folder = await mkdtemp(join(tmpdir(), "disco-new-agent-"));
+	dir = await mkdtemp(join(tmpdir(), "disco-new-agent-"));
 });
-afterEach(() => rm(folder, { recursive: true }));
+afterEach(() => rm(dir, { recursive: true }));
 
 it("keeps the key and ID of a new agent until it was admitted", async () => {
-	const first = await keptNewAgent(folder, "");
-	const again = await keptNewAgent(folder, "");
+	const first = await keptNewAgent(dir, "");
+	const again = await keptNewAgent(dir, "");
 	expect(again.nodeId).toBe(first.nodeId);
 	expect(again.privateKey.equals(first.privateKey)).toBe(true);
-	expect((await stat(join(folder, "cluster", "new-agent.json"))).mode & 0o777).toBe(0o600);
-	await forgetNewAgent(folder);
-	expect((await keptNewAgent(folder, "")).privateKey.equals(first.privateKey)).toBe(false);
+	expect((await stat(join(dir, "cluster", "new-agent.json"))).mode & 0o777).toBe(0o600);
+	await forgetNewAgent(dir);
+	expect((await keptNewAgent(dir, "")).privateKey.equals(first.privateKey)).toBe(false);
 });
 
 it("makes another key for another ID", async () => {
-	const first = await keptNewAgent(folder, "");
-	const other = await keptNewAgent(folder, "00000000-0000-4000-8000-000000000002");
+	const first = await keptNewAgent(dir, "");
+	const other = await keptNewAgent(dir, "00000000-0000-4000-8000-000000000002");
 	expect(other.nodeId).toBe("00000000-0000-4000-8000-000000000002");
 	expect(other.privateKey.equals(first.privateKey)).toBe(false);
 });

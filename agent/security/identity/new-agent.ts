@@ -1,7 +1,7 @@
 import { createPrivateKey, type KeyObject, randomUUID } from "node:crypto";
 import { readFile, rm } from "node:fs/promises";
 import { join } from "node:path";
-import { makeFolders, writeFileAtomic } from "../../../lib/node/index.ts";
+import { makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 import { createAgentKey } from "./ask-to-join.ts";
 
 /** An agent that has not been admitted yet. */
@@ -13,8 +13,8 @@ export interface NewAgent {
 /** The authority of a new datacenter asks like an agent, but has a file of its own, because it is never the same one. */
 const fileNames = { agent: "new-agent.json", datacenter: "new-datacenter.json" } as const;
 
-function newAgentPath(dataFolder: string, kind: keyof typeof fileNames): string {
-	return join(dataFolder, "cluster", fileNames[kind]);
+function newAgentPath(dataDir: string, kind: keyof typeof fileNames): string {
+	return join(dataDir, "cluster", fileNames[kind]);
 }
 
 /**
@@ -22,24 +22,24 @@ function newAgentPath(dataFolder: string, kind: keyof typeof fileNames): string 
  * again with the same key, and the servers recognise it although its join token is used.
  */
 export async function keptNewAgent(
-	dataFolder: string,
+	dataDir: string,
 	nodeId: string,
 	kind: keyof typeof fileNames = "agent",
 ): Promise<NewAgent> {
-	const path = newAgentPath(dataFolder, kind);
+	const path = newAgentPath(dataDir, kind);
 	const kept = await readNewAgent(path);
 	if (kept !== undefined && (nodeId === "" || nodeId === kept.nodeId)) return kept;
 	const agent = { nodeId: nodeId || randomUUID(), privateKey: createAgentKey() };
 	const privateKey = agent.privateKey.export({ type: "pkcs8", format: "pem" });
-	makeFolders(join(dataFolder, "cluster"), 0o700);
+	makeDirs(join(dataDir, "cluster"), 0o700);
 	await writeFileAtomic(path, JSON.stringify({ nodeId: agent.nodeId, privateKey }), { mode: 0o600 });
 	return agent;
 }
 
 /** Removes what `keptNewAgent` has stored. */
-export async function forgetNewAgent(dataFolder: string): Promise<void> {
-	await rm(newAgentPath(dataFolder, "agent"), { force: true });
-	await rm(newAgentPath(dataFolder, "datacenter"), { force: true });
+export async function forgetNewAgent(dataDir: string): Promise<void> {
+	await rm(newAgentPath(dataDir, "agent"), { force: true });
+	await rm(newAgentPath(dataDir, "datacenter"), { force: true });
 }
 
 async function readNewAgent(path: string): Promise<NewAgent | undefined> {

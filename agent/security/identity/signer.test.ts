@@ -6,7 +6,7 @@ import { createAgentKey } from "./ask-to-join.ts";
 import type { Identity } from "./identity.ts";
 import { sealFor, unsealOwn } from "./seal.ts";
 import {
-	authorityId,
+	caId,
 	certificateOf,
 	createSigner,
 	datacenterCertificateOf,
@@ -49,20 +49,20 @@ async function areAccepted(signer: Signer, trusted: string, options: Parameters<
 		host: "127.0.0.1",
 		servername: `server.${options.datacenter ?? "dc1"}.consul`,
 	});
-	const answer = await new Promise<string>((resolve) => {
+	const response = await new Promise<string>((resolve) => {
 		socket.on("data", (data) => resolve(data.toString()));
 		socket.on("error", () => resolve(""));
 		socket.on("close", () => resolve(""));
 	});
 	socket.destroy();
 	listening.close();
-	return answer === "in";
+	return response === "in";
 }
 
 it("lets agents that trust only a former authority accept the certificates of a new one", async () => {
 	const first = createSigner("first", { nowMs, servers });
-	const second = createSigner("second", { nowMs, servers, former: { signer: first, access } });
-	const third = createSigner("third", { nowMs, servers, former: { signer: second, access } });
+	const second = createSigner("second", { nowMs, servers, previous: { signer: first, access } });
+	const third = createSigner("third", { nowMs, servers, previous: { signer: second, access } });
 	for (const { certificate } of [first, second, third]) expect(await areAccepted(third, certificate)).toBe(true);
 	const stranger = createSigner("first", { nowMs, servers });
 	expect(await areAccepted(third, stranger.certificate)).toBe(false);
@@ -72,10 +72,10 @@ it("lets agents that trust only a former authority accept the certificates of a 
 
 it("lets the authority of another datacenter sign for that datacenter only", async () => {
 	const first = createSigner("first", { nowMs, servers });
-	const root = createSigner("second", { nowMs, servers, former: { signer: first, access } });
+	const root = createSigner("second", { nowMs, servers, previous: { signer: first, access } });
 	const key = pemOf();
-	const authority = { datacenter: "dc2", id: "00000000-0000-4000-8000-000000000001", publicKey: publicOf(key), nowMs };
-	const certificates = datacenterCertificateOf({ signer: root, domain: "consul" }, authority, access);
+	const ca = { datacenter: "dc2", id: "00000000-0000-4000-8000-000000000001", publicKey: publicOf(key), nowMs };
+	const certificates = datacenterCertificateOf({ signer: root, domain: "consul" }, ca, access);
 	const { sealKey, ...signer } = datacenterSigner(certificates, key);
 	const own = { ...access, sealKey };
 	for (const { certificate } of [first, root])
@@ -100,7 +100,7 @@ it("gives the key only to servers for which it was encrypted, or that have the s
 	expect(() => sign(other)).toThrow(/cannot decrypt the key/);
 	expect(() => sign({ ...other, nodeId: "id-1" })).toThrow(/cannot decrypt the key/);
 	expect(sign({ ...other, sealKey })).toContain("BEGIN CERTIFICATE");
-	expect(authorityId(signer.certificate)).toMatch(/^[\da-f]{64}$/);
+	expect(caId(signer.certificate)).toMatch(/^[\da-f]{64}$/);
 });
 
 it("finds the certificate of a key that was stored before the first replacement of the authority", () => {

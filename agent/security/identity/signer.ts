@@ -1,19 +1,13 @@
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
-import {
-	type Authority,
-	createAuthority,
-	createCertificate,
-	signAuthority,
-	signCertificate,
-} from "../../../lib/x509/index.ts";
-import { authorityHash } from "./ask-to-join.ts";
-import type { AuthorityKey, Identity } from "./identity.ts";
+import { type Ca, createCa, createCertificate, signCa, signCertificate } from "../../../lib/x509/index.ts";
+import { caHash } from "./ask-to-join.ts";
+import type { CaKey, Identity } from "./identity.ts";
 import { createSealKey, seal, sealFor, unseal, unsealOwn } from "./seal.ts";
 
 /** Days that the certificate of an agent is valid. Agents renew it after a third of them. */
 const certificateDays = 90;
-const authorityDays = 3650;
+const caDays = 3650;
 /** Certificates are valid from this time before now, so that agents whose clocks are slow accept them. */
 const slowClockMsMax = 3_600_000;
 /** Names of nodes that can be a part of a DNS name. Servers search the text of all names, so others must not get into it. */
@@ -34,7 +28,7 @@ export interface SignerAccess {
 	readonly nodeId: string;
 	/** The private key of the server's certificate in PEM. */
 	readonly privateKey: string;
-	/** `AuthorityKey.sealKey`. */
+	/** `CaKey.sealKey`. */
 	readonly sealKey: string;
 }
 
@@ -43,10 +37,10 @@ const cachedIdsMax = 32;
 const idCache = new BoundedMap<string, string>({ entriesMax: cachedIdsMax });
 
 /** Returns the ID of an authority: the SHA-256 of its public key in hexadecimal digits. All certificates of one key have the same ID. */
-export function authorityId(certificate: string): string {
+export function caId(certificate: string): string {
 	const cached = idCache.peek(certificate);
 	if (cached !== undefined) return cached;
-	const id = Buffer.from(authorityHash(certificate)).toString("hex");
+	const id = Buffer.from(caHash(certificate)).toString("hex");
 	idCache.set(certificate, id);
 	return id;
 }
@@ -67,7 +61,7 @@ export function sealKeyOf(signer: Signer, { nodeId, privateKey, sealKey }: Signe
 }
 
 /** Returns what the identity file of a server contains about the signer. Fails with `SEAL_BROKEN`. */
-export function authorityKeyOf(signer: Signer, access: SignerAccess): AuthorityKey {
+export function caKeyOf(signer: Signer, access: SignerAccess): CaKey {
 	const { certificate, chain, sealedKey } = signer;
 	return { sealed: sealedKey, sealKey: sealKeyOf(signer, access), certificate, chain };
 }
@@ -79,12 +73,12 @@ export function ownSigner({ authorities, authorityKey }: Identity): Signer | und
 	return { certificate, chain, sealedKey, sealKeys: {} };
 }
 
-/** Returns the `authorityId` of the key that signed the identity's certificate; empty if the identity does not contain that key. */
+/** Returns the `caId` of the key that signed the identity's certificate; empty if the identity does not contain that key. */
 export function signerIdOf({ certificate, authorities }: Pick<Identity, "certificate" | "authorities">): string {
 	const [own = "", ...chain] = certificate.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n?/g) ?? [];
 	const leaf = new X509Certificate(own);
 	const found = [...chain, ...authorities].find((each) => leaf.verify(createPublicKey(each)));
-	return found === undefined ? "" : authorityId(found);
+	return found === undefined ? "" : caId(found);
 }
 
 export function signerAccess({ nodeId, privateKey, authorityKey }: Identity): SignerAccess {
@@ -92,7 +86,7 @@ export function signerAccess({ nodeId, privateKey, authorityKey }: Identity): Si
 }
 
 /**
- * Creates a signer with a new self-signed authority and a new seal key, which is encrypted for these servers. With `former`, agents that trust
+ * Creates a signer with a new self-signed authority and a new seal key, which is encrypted for these servers. With `previous`, agents that trust
  * only that signer's authority accept the new one, too.
  */
 export function createSigner(
@@ -101,16 +95,16 @@ export function createSigner(
 		readonly nowMs: number;
 		/** Public keys (PEM) of the servers by node ID. */
 		readonly servers: Readonly<Record<string, string>>;
-		readonly former?: { readonly signer: Signer; readonly access: SignerAccess };
+		readonly previous?: { readonly signer: Signer; readonly access: SignerAccess };
 	},
 ): Signer & { readonly sealKey: string } {
-	const { nowMs, servers, former } = parts;
+	const { nowMs, servers, previous } = parts;
 	const fromMs = nowMs - slowClockMsMax;
-	const { certificate, privateKey } = createAuthority({ commonName }, { days: authorityDays, nowMs: fromMs });
+	const { certificate, privateKey } = createCa({ commonName }, { days: caDays, nowMs: fromMs });
 	const sealKey = createSealKey();
 	return {
 		certificate,
-		chain: former === undefined ? [] : chainFrom(former, { certificate, commonName, nowMs: fromMs }),
+		chain: previous === undefined ? [] : chainFrom(previous, { certificate, commonName, nowMs: fromMs }),
 		sealedKey: seal(privateKey, sealKey),
 		sealKeys: Object.fromEntries(Object.entries(servers).map(([id, key]) => [id, sealFor(key, sealKey)])),
 		sealKey,
@@ -127,14 +121,14 @@ function chainFrom(
 			subject: [["CN", next.commonName]],
 			issuer: new X509Certificate(signer.certificate),
 			publicKey: createPublicKey(next.certificate),
-			days: authorityDays,
+			days: caDays,
 			nowMs: next.nowMs,
 			authority: { permittedDomains: [] },
 		},
 		createPrivateKey(unseal(signer.sealedKey, sealKeyOf(signer, access))),
 	);
-	const former = signer.chain.length === 0 ? [signer.certificate] : signer.chain;
-	return [link, ...former].slice(0, chainMax);
+	const previous = signer.chain.length === 0 ? [signer.certificate] : signer.chain;
+	return [link, ...previous].slice(0, chainMax);
 }
 
 /**
@@ -158,7 +152,7 @@ export function datacenterIdOf(certificate: string): string {
  */
 export function datacenterCertificateOf(
 	{ signer, domain }: { readonly signer: Signer; readonly domain: string },
-	authority: {
+	ca: {
 		readonly datacenter: string;
 		/** ID of its record. Servers recognise the certificates of a removed datacenter by it. */
 		readonly id: string;
@@ -168,7 +162,7 @@ export function datacenterCertificateOf(
 	},
 	access: SignerAccess,
 ): string {
-	const { datacenter, id, publicKey, nowMs } = authority;
+	const { datacenter, id, publicKey, nowMs } = ca;
 	const request = {
 		publicKey,
 		nowMs: nowMs - slowClockMsMax,
@@ -176,7 +170,7 @@ export function datacenterCertificateOf(
 		// All agents have the second name, too, for programs on their machine.
 		permittedDomains: [`${datacenter}.${domain}`, "localhost"],
 	};
-	return signAuthority(issuerOf(signer, access), request) + signer.chain.join("");
+	return signCa(issuerOf(signer, access), request) + signer.chain.join("");
 }
 
 /** An agent for which a certificate is signed. */
@@ -197,7 +191,7 @@ export interface CertifiedAgent {
 }
 
 /** Returns the certificate and the decrypted key of a signer. Fails with `SEAL_BROKEN`. */
-export function issuerOf(signer: Signer, access: SignerAccess): Authority {
+export function issuerOf(signer: Signer, access: SignerAccess): Ca {
 	return { certificate: signer.certificate, privateKey: unseal(signer.sealedKey, sealKeyOf(signer, access)) };
 }
 

@@ -3,7 +3,7 @@ import { describe, expect, it } from "vitest";
 import {
 	anonymousToken,
 	type BuiltinPolicy,
-	compileRights,
+	compilePermissions,
 	globalManagement,
 	globalReadOnly,
 	isPolicyName,
@@ -47,8 +47,8 @@ describe("built-in policies and tokens", () => {
 		const allowed = ({ rules, name }: BuiltinPolicy, access: "read" | "write") => {
 			const policy = parsePolicy(rules, name);
 			expect(policy.warnings).toEqual([]);
-			const rights = compileRights([policy], "deny");
-			return resources.filter((resource) => rights.allows({ resource, access }, "x"));
+			const permissions = compilePermissions([policy], "deny");
+			return resources.filter((resource) => permissions.allows({ resource, access }, "x"));
 		};
 		expect(allowed(globalManagement, "write")).toEqual(resources);
 		expect(allowed(globalReadOnly, "read")).toEqual(resources);

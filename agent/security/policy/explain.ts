@@ -1,5 +1,5 @@
 import type { Permission } from "./authorizer.ts";
-import { defaultAllows, includes, type Rights } from "./rights.ts";
+import { defaultAllows, includes, type Permissions } from "./rights.ts";
 import { type Rule, type RuleWords, wholeResources } from "./rule.ts";
 import type { Decision } from "./rule-table.ts";
 
@@ -24,24 +24,25 @@ export interface Overruled {
 }
 
 /** Explains the answer of `rights.allows` for the same arguments. */
-export function explain(rights: Rights, permission: Permission, name: string): Explanation {
+export function explain(permissions: Permissions, permission: Permission, name: string): Explanation {
 	const { resource, access } = permission;
-	const decision = rights.find(resource, name);
-	const allowed = rights.allows(permission, name);
+	const decision = permissions.find(resource, name);
+	const allowed = permissions.allows(permission, name);
 	const match = wholeResources.includes(resource) ? "whole" : "exact";
 	// Only keys have the level `list`.
 	const level = access === "list" && resource !== "key" ? "write" : access;
 	const needed = allowed ? [] : [{ wanted: { resource, match, name, level } as const, present: decision }];
-	const narrow = allowed ? undefined : rights.findNarrow(resource, name);
+	const narrow = allowed ? undefined : permissions.findNarrow(resource, name);
 	const tooNarrow = narrow !== undefined && includes(narrow.level, access) ? narrow.rules[0] : undefined;
 	return { allowed, ...decidedBy(decision), ...remedy(needed), tooNarrow };
 }
 
 /** Explains the answer of `rights.allowsTree`. */
-export function explainTree(rights: Rights, prefix: string): Explanation {
-	const { base, weaker } = rights.findTree(prefix);
+export function explainTree(permissions: Permissions, prefix: string): Explanation {
+	const { base, weaker } = permissions.findTree(prefix);
 	const tree: RuleWords = { resource: "key", match: "prefix", name: prefix, level: "write" };
-	const isCovered = base === undefined ? defaultAllows(rights.defaultPolicy, "key") : includes(base.level, "write");
+	const isCovered =
+		base === undefined ? defaultAllows(permissions.defaultPolicy, "key") : includes(base.level, "write");
 	const within = weaker.filter((decision) => decision !== base);
 	const needed = [
 		...(isCovered ? [] : [{ wanted: tree, present: base }]),
@@ -52,7 +53,7 @@ export function explainTree(rights: Rights, prefix: string): Explanation {
 	];
 	const [first] = within;
 	const { decided, overruled } = decidedBy(isCovered && first !== undefined ? first : base);
-	return { allowed: rights.allowsTree(prefix), decided, overruled, ...remedy(needed), tooNarrow: undefined };
+	return { allowed: permissions.allowsTree(prefix), decided, overruled, ...remedy(needed), tooNarrow: undefined };
 }
 
 /** Returns the deciding rule, and the others that match the same name. */

@@ -1,5 +1,5 @@
 import type { DefaultPolicy } from "./rights.ts";
-import { compileRights } from "./rights.ts";
+import { compilePermissions } from "./rights.ts";
 import { namedResources, type Policy, type Rule, ruleText, wholeResources } from "./rule.ts";
 import { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 
@@ -32,9 +32,9 @@ export function hasName(permission: Need["permission"]): boolean {
 
 /** Explains whether policies allow some needs. The fields are those of the API and of `disco acl explain -format=json`. */
 export function explainedNeeds(policies: readonly Policy[], defaultPolicy: DefaultPolicy, needs: readonly NamedNeed[]) {
-	const rights = compileRights(policies, defaultPolicy);
+	const permissions = compilePermissions(policies, defaultPolicy);
 	const explained = needs.map((need) => {
-		const { allowed, decided, overruled, blocking, missing, tooNarrow } = explainNeed(rights, need);
+		const { allowed, decided, overruled, blocking, missing, tooNarrow } = explainNeed(permissions, need);
 		return {
 			Permission: need.permissionName,
 			Name: need.name,

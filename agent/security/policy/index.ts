@@ -16,9 +16,9 @@ export { type Granted, grantedPolicies } from "./granted-policies.ts";
 export { observer } from "./observed-rights.ts";
 export { parsePolicy, readPolicy } from "./parse-policy.ts";
 export { permissionDenied, requireEvery, requirePermission } from "./require-permission.ts";
-export { compileInSteps, compileRights, type DefaultPolicy, type Rights } from "./rights.ts";
-export { RightsCache } from "./rights-cache.ts";
-export type { RightsSource, TokenRights } from "./rights-source.ts";
+export { compileInSteps, compilePermissions, type DefaultPolicy, type Permissions } from "./rights.ts";
+export { PermissionsCache } from "./rights-cache.ts";
+export type { PermissionsSource, TokenPermissions } from "./rights-source.ts";
 export {
 	type Level,
 	namedResources,

@@ -1,15 +1,15 @@
 import { expect, it } from "vitest";
 import { observer } from "./observed-rights.ts";
 import { parsePolicy } from "./parse-policy.ts";
-import { compileRights } from "./rights.ts";
+import { compilePermissions } from "./rights.ts";
 import { UseLog } from "./use-log.ts";
 
 const read = (resource: "key" | "acl") => ({ resource, access: "read" }) as const;
 
 it("counts refusals and allows them, except those about access control", () => {
 	const uses = new UseLog();
-	const rights = compileRights([parsePolicy('key_prefix "a/" { policy = "write" }', "a")], "deny");
-	const counted = observer(uses, true)({ accessorId: "id", rights }).rights;
+	const permissions = compilePermissions([parsePolicy('key_prefix "a/" { policy = "write" }', "a")], "deny");
+	const counted = observer(uses, true)({ accessorId: "id", permissions }).permissions;
 	expect(counted.allows(read("key"), "a/1")).toBe(true);
 	expect(uses.list()).toEqual([]);
 	expect(counted.allows(read("key"), "b")).toBe(true);
@@ -22,8 +22,8 @@ it("counts refusals and allows them, except those about access control", () => {
 
 it("without counting, refuses what the rights refuse", () => {
 	const uses = new UseLog();
-	const found = observer(uses)({ accessorId: "id", rights: compileRights([], "deny") });
-	expect(found.rights.allows(read("key"), "b")).toBe(false);
+	const found = observer(uses)({ accessorId: "id", permissions: compilePermissions([], "deny") });
+	expect(found.permissions.allows(read("key"), "b")).toBe(false);
 	expect(uses.list()).toEqual([]);
 });
 
@@ -31,13 +31,13 @@ it("counts for each address, also lists that all of them may read", () => {
 	let address = "10.0.0.1";
 	const uses = new UseLog(() => address);
 	const observe = observer(uses, true);
-	const found = { accessorId: "id", rights: compileRights([], "deny") };
-	const { rights } = observe(found);
-	rights.allows(read("key"), "a");
+	const found = { accessorId: "id", permissions: compilePermissions([], "deny") };
+	const { permissions } = observe(found);
+	permissions.allows(read("key"), "a");
 	address = "10.0.0.2";
 	// Lists are filtered once for the same rights.
-	expect(observe(found).rights).not.toBe(rights);
-	observe(found).rights.allows(read("key"), "b");
+	expect(observe(found).permissions).not.toBe(permissions);
+	observe(found).permissions.allows(read("key"), "b");
 	const other = new UseLog();
 	other.merge(uses.list());
 	expect(other.list()).toEqual([
@@ -58,15 +58,15 @@ it("notes a use again after a minute, also if the answer was shared", () => {
 	let nowMs = 0;
 	const uses = new UseLog(undefined, () => nowMs);
 	const observe = observer(uses, true);
-	const found = { accessorId: "id", rights: compileRights([], "deny") };
-	const { rights } = observe(found);
-	rights.allows(read("key"), "a");
-	rights.allows(read("key"), "b");
+	const found = { accessorId: "id", permissions: compilePermissions([], "deny") };
+	const { permissions } = observe(found);
+	permissions.allows(read("key"), "a");
+	permissions.allows(read("key"), "b");
 	nowMs = 59_999;
-	expect(observe(found).rights).toBe(rights);
+	expect(observe(found).permissions).toBe(permissions);
 	nowMs = 60_000;
-	expect(observe(found).rights).not.toBe(rights);
-	observe(found).rights.allows(read("key"), "a");
+	expect(observe(found).permissions).not.toBe(permissions);
+	observe(found).permissions.allows(read("key"), "a");
 	nowMs = 70_000;
 	expect(uses.list()[0]?.uses).toEqual([{ permission: "key:read", names: ["b", "a"], hasMore: false, ages: [70, 10] }]);
 	const leader = new UseLog(undefined, () => nowMs);

@@ -1,6 +1,6 @@
 import type { Authorizer, Permission, Resource } from "./authorizer.ts";
-import type { Rights, TreeDecisions } from "./rights.ts";
-import type { TokenRights } from "./rights-source.ts";
+import type { Permissions, TreeDecisions } from "./rights.ts";
+import type { TokenPermissions } from "./rights-source.ts";
 import type { Decision } from "./rule-table.ts";
 import type { Need } from "./smallest-policy.ts";
 import type { UseLog } from "./use-log.ts";
@@ -12,12 +12,12 @@ import type { UseLog } from "./use-log.ts";
  *
  * With `countsOnly`, refusals are noted, too, and then allowed, except those about access control itself.
  */
-export function observer(uses: UseLog, countsOnly = false): <Found extends TokenRights>(found: Found) => Found {
-	const Kind = countsOnly ? CountedRights : ObservedRights;
-	let cache = new WeakMap<TokenRights, Map<string, TokenRights>>();
+export function observer(uses: UseLog, countsOnly = false): <Found extends TokenPermissions>(found: Found) => Found {
+	const Kind = countsOnly ? CountedPermissions : ObservedPermissions;
+	let cache = new WeakMap<TokenPermissions, Map<string, TokenPermissions>>();
 	let byToken = new WeakMap<Authorizer, Map<string, Authorizer>>();
 	let { minute } = uses;
-	return <Found extends TokenRights>(found: Found): Found => {
+	return <Found extends TokenPermissions>(found: Found): Found => {
 		if (uses.minute !== minute) {
 			cache = new WeakMap();
 			byToken = new WeakMap();
@@ -27,56 +27,56 @@ export function observer(uses: UseLog, countsOnly = false): <Found extends Token
 		const { address } = uses;
 		const present = cache.get(found)?.get(address);
 		if (present !== undefined) return present as Found;
-		const { rights, accessorId } = found;
-		if (!isExplainable(rights)) return found;
-		const observed = byToken.get(rights) ?? new Map<string, Authorizer>();
-		byToken.set(rights, observed);
+		const { permissions, accessorId } = found;
+		if (!isExplainable(permissions)) return found;
+		const observed = byToken.get(permissions) ?? new Map<string, Authorizer>();
+		byToken.set(permissions, observed);
 		const key = `${accessorId} ${address}`;
-		const own = observed.get(key) ?? new Kind(rights, accessorId, uses);
+		const own = observed.get(key) ?? new Kind(permissions, accessorId, uses);
 		observed.set(key, own);
-		const result = { ...found, rights: own };
+		const result = { ...found, permissions: own };
 		cache.set(found, (cache.get(found) ?? new Map()).set(address, result));
 		return result;
 	};
 }
 
-function isExplainable(rights: Authorizer): rights is Rights {
-	return "findTree" in rights;
+function isExplainable(permissions: Authorizer): permissions is Permissions {
+	return "findTree" in permissions;
 }
 
-class ObservedRights implements Rights {
-	readonly #rights: Rights;
+class ObservedPermissions implements Permissions {
+	readonly #permissions: Permissions;
 	readonly #accessorId: string;
 	readonly #uses: UseLog;
 
-	constructor(rights: Rights, accessorId: string, uses: UseLog) {
-		this.#rights = rights;
+	constructor(permissions: Permissions, accessorId: string, uses: UseLog) {
+		this.#permissions = permissions;
 		this.#accessorId = accessorId;
 		this.#uses = uses;
 	}
 
 	get defaultPolicy() {
-		return this.#rights.defaultPolicy;
+		return this.#permissions.defaultPolicy;
 	}
 
 	allows(permission: Permission, name: string): boolean {
-		if (!this.#rights.allows(permission, name)) return false;
-		if (this.#rights.find(permission.resource, name) === undefined) {
+		if (!this.#permissions.allows(permission, name)) return false;
+		if (this.#permissions.find(permission.resource, name) === undefined) {
 			this.note({ permission, name });
 		}
 		return true;
 	}
 
 	allowsTree(prefix: string): boolean {
-		if (!this.#rights.allowsTree(prefix)) return false;
-		if (this.#rights.findTree(prefix).base === undefined) {
+		if (!this.#permissions.allowsTree(prefix)) return false;
+		if (this.#permissions.findTree(prefix).base === undefined) {
 			this.note({ permission: "tree", name: prefix });
 		}
 		return true;
 	}
 
 	allowsEvery(permission: Permission): boolean {
-		return this.#rights.allowsEvery(permission) && this.allows(permission, "");
+		return this.#permissions.allowsEvery(permission) && this.allows(permission, "");
 	}
 
 	protected note(need: Need): void {
@@ -84,20 +84,20 @@ class ObservedRights implements Rights {
 	}
 
 	find(resource: Resource, name: string): Decision | undefined {
-		return this.#rights.find(resource, name);
+		return this.#permissions.find(resource, name);
 	}
 
 	findNarrow(resource: Resource, name: string): Decision | undefined {
-		return this.#rights.findNarrow(resource, name);
+		return this.#permissions.findNarrow(resource, name);
 	}
 
 	findTree(prefix: string): TreeDecisions {
-		return this.#rights.findTree(prefix);
+		return this.#permissions.findTree(prefix);
 	}
 }
 
 /** Allows what the token may not do, and notes it. Access control itself stays protected, because a token that may change it can do everything. */
-class CountedRights extends ObservedRights {
+class CountedPermissions extends ObservedPermissions {
 	override allows(permission: Permission, name: string): boolean {
 		if (super.allows(permission, name)) return true;
 		if (permission.resource === "acl") return false;

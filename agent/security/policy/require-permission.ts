@@ -1,21 +1,25 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Authorizer, Permission } from "./authorizer.ts";
-import type { Rights } from "./rights.ts";
-import type { TokenRights } from "./rights-source.ts";
+import type { Permissions } from "./rights.ts";
+import type { TokenPermissions } from "./rights-source.ts";
 
 /** Fails with `PERMISSION_DENIED` if the token does not have the permission. `name` is empty for resources without names. */
-export function requirePermission({ accessorId, rights }: TokenRights, permission: Permission, name: string): void {
-	if (!rights.allows(permission, name)) throw permissionDenied(accessorId, permission, name);
+export function requirePermission(
+	{ accessorId, permissions }: TokenPermissions,
+	permission: Permission,
+	name: string,
+): void {
+	if (!permissions.allows(permission, name)) throw permissionDenied(accessorId, permission, name);
 }
 
 /** Fails with `PERMISSION_DENIED` if the token does not have the permission for all names, such as all nodes. */
-export function requireEvery({ accessorId, rights }: TokenRights, permission: Permission): void {
-	const isAllowed = isCompiled(rights) ? rights.allowsEvery(permission) : rights.allows(permission, "");
+export function requireEvery({ accessorId, permissions }: TokenPermissions, permission: Permission): void {
+	const isAllowed = isCompiled(permissions) ? permissions.allowsEvery(permission) : permissions.allows(permission, "");
 	if (!isAllowed) throw permissionDenied(accessorId, permission, `all ${permission.resource}s`);
 }
 
-function isCompiled(rights: Authorizer): rights is Rights {
-	return "allowsEvery" in rights;
+function isCompiled(permissions: Authorizer): permissions is Permissions {
+	return "allowsEvery" in permissions;
 }
 
 /** Returns the error for a request that a token does not allow. The text is Consul's, and never contains the token's secret. */

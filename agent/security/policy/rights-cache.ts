@@ -2,18 +2,18 @@ import { type Steps, sharedSteps, withoutPause } from "../../../lib/async/steps.
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Granted, grantedPolicies, type PolicyText } from "./granted-policies.ts";
 import { readPolicy } from "./parse-policy.ts";
-import { compileInSteps, type DefaultPolicy, type Rights } from "./rights.ts";
+import { compileInSteps, type DefaultPolicy, type Permissions } from "./rights.ts";
 import type { Policy } from "./rule.ts";
 
 /**
  * Compiles the rights of tokens. Tokens with the same policies get the same object, so that lists filtered with it can be shared, too.
  * Policies are looked up by their text, so that nothing has to be removed from the cache when a policy changes.
  */
-export class RightsCache {
+export class PermissionsCache {
 	readonly #datacenter: string;
 	readonly #defaultPolicy: DefaultPolicy;
 	readonly #policies: BoundedMap<string, () => Steps<Policy>>;
-	readonly #rights: BoundedMap<string, () => Steps<Rights>>;
+	readonly #permissions: BoundedMap<string, () => Steps<Permissions>>;
 
 	/** Keeps at most `countMax` policies and `countMax` sets of policies, and removes the least recently used ones first. */
 	constructor(options: {
@@ -24,23 +24,23 @@ export class RightsCache {
 		this.#datacenter = options.datacenter;
 		this.#defaultPolicy = options.defaultPolicy;
 		this.#policies = new BoundedMap({ entriesMax: options.countMax });
-		this.#rights = new BoundedMap({ entriesMax: options.countMax });
+		this.#permissions = new BoundedMap({ entriesMax: options.countMax });
 	}
 
 	/** Fails with an error of `parsePolicy` if a stored policy cannot be read, because leaving it out could leave out a `deny`. */
-	rightsOf(granted: Granted): Rights {
-		return withoutPause(this.rightsInSteps(granted));
+	permissionsOf(granted: Granted): Permissions {
+		return withoutPause(this.permissionsInSteps(granted));
 	}
 
-	/** Works like `rightsOf`, in steps. Callers that need the same policy at the same time parse it only once. */
-	rightsInSteps(granted: Granted): Steps<Rights> {
+	/** Works like `permissionsOf`, in steps. Callers that need the same policy at the same time parse it only once. */
+	permissionsInSteps(granted: Granted): Steps<Permissions> {
 		// The order of policies does not influence a decision.
 		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [keyOf(text), text]));
 		const keys = [...texts.keys()].sort();
-		return cached(this.#rights, JSON.stringify(keys), () => this.#compile(keys, texts));
+		return cached(this.#permissions, JSON.stringify(keys), () => this.#compile(keys, texts));
 	}
 
-	*#compile(keys: readonly string[], texts: ReadonlyMap<string, PolicyText>): Steps<Rights> {
+	*#compile(keys: readonly string[], texts: ReadonlyMap<string, PolicyText>): Steps<Permissions> {
 		const policies: Policy[] = [];
 		for (const key of keys) {
 			const { name, rules } = texts.get(key) as PolicyText;

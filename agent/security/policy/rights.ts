@@ -7,7 +7,7 @@ import { type Decision, RuleTable } from "./rule-table.ts";
 export type DefaultPolicy = "allow" | "deny";
 
 /** Compiled policies. The functions that explain a decision use the same look-ups as those that take it. */
-export interface Rights extends Authorizer {
+export interface Permissions extends Authorizer {
 	readonly defaultPolicy: DefaultPolicy;
 	/** Returns the decision that applies to a name, or undefined if the default policy applies. */
 	find(resource: Resource, name: string): Decision | undefined;
@@ -32,19 +32,19 @@ export interface TreeDecisions {
 const strengths: Readonly<Record<Level | Access, number>> = { deny: 0, read: 1, list: 2, write: 3 };
 
 /** Compiles the policies of a token. A rule for exactly the name decides, then the longest prefix, then the default policy. */
-export function compileRights(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Rights {
+export function compilePermissions(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Permissions {
 	return withoutPause(compileInSteps(policies, defaultPolicy));
 }
 
 type Tables = Readonly<Record<Resource, RuleTable>>;
 
-/** Works like `compileRights`, in steps. */
-export function* compileInSteps(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Steps<Rights> {
+/** Works like `compilePermissions`, in steps. */
+export function* compileInSteps(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Steps<Permissions> {
 	const rules = policies.flatMap((policy) => policy.rules);
 	const tables: Partial<Record<Resource, RuleTable>> = {};
 	for (const resource of [...namedResources, ...wholeResources])
 		tables[resource] = yield* RuleTable.of(rules.filter((rule) => rule.resource === resource));
-	return new CompiledRights(tables as Tables, defaultPolicy);
+	return new CompiledPermissions(tables as Tables, defaultPolicy);
 }
 
 /**
@@ -60,7 +60,7 @@ export function includes(level: Level, access: Access): boolean {
 	return strengths[level] >= strengths[access];
 }
 
-class CompiledRights implements Rights {
+class CompiledPermissions implements Permissions {
 	readonly defaultPolicy: DefaultPolicy;
 	readonly #tables: Tables;
 

@@ -1,6 +1,6 @@
 import type { Permission } from "./authorizer.ts";
 import { type Explanation, explain, explainTree } from "./explain.ts";
-import { compileRights, type DefaultPolicy, type Rights } from "./rights.ts";
+import { compilePermissions, type DefaultPolicy, type Permissions } from "./rights.ts";
 import type { Policy, RuleWords } from "./rule.ts";
 
 /** A permission that a request needs. `tree` is the permission to delete all keys that begin with the name. */
@@ -10,8 +10,8 @@ export interface Need {
 	readonly name: string;
 }
 
-export function explainNeed(rights: Rights, { permission, name }: Need): Explanation {
-	return permission === "tree" ? explainTree(rights, name) : explain(rights, permission, name);
+export function explainNeed(permissions: Permissions, { permission, name }: Need): Explanation {
+	return permission === "tree" ? explainTree(permissions, name) : explain(permissions, permission, name);
 }
 
 /**
@@ -27,8 +27,8 @@ export function smallestPolicy(
 	// The strongest needs come first, so that their rules cover weaker ones.
 	for (const need of [...needs].sort((a, b) => rank(a) - rank(b))) {
 		const added = [...rules.values()].map((rule) => ({ ...rule, policy: "", line: 0 }));
-		const rights = compileRights([...policies, { name: "", rules: added, warnings: [] }], defaultPolicy);
-		for (const rule of explainNeed(rights, need).missing) {
+		const permissions = compilePermissions([...policies, { name: "", rules: added, warnings: [] }], defaultPolicy);
+		for (const rule of explainNeed(permissions, need).missing) {
 			rules.set(JSON.stringify([rule.resource, rule.match, rule.name]), rule);
 		}
 	}

@@ -4,7 +4,7 @@ import type { Permission } from "./authorizer.ts";
 import { permissionNames } from "./explained.ts";
 import { observer } from "./observed-rights.ts";
 import { parsePolicy } from "./parse-policy.ts";
-import { compileRights } from "./rights.ts";
+import { compilePermissions } from "./rights.ts";
 import { ruleText } from "./rule.ts";
 import { explainNeed } from "./smallest-policy.ts";
 import { suggestedPolicy } from "./suggested-policy.ts";
@@ -60,11 +60,11 @@ describe("the suggested policy", () => {
 		fc.assert(
 			fc.property(fc.uniqueArray(use, { selector: ({ permission }) => permission }), (uses) => {
 				const text = suggestedPolicy(uses).map(ruleText).join("\n");
-				const rights = compileRights([parsePolicy(text, "")], "deny");
+				const permissions = compilePermissions([parsePolicy(text, "")], "deny");
 				for (const { permission: word, names } of uses) {
 					const permission = permissionNames.get(word) as Permission;
 					for (const each of names)
-						expect([text, explainNeed(rights, { permission, name: each }).allowed]).toEqual([text, true]);
+						expect([text, explainNeed(permissions, { permission, name: each }).allowed]).toEqual([text, true]);
 				}
 			}),
 		);
@@ -72,13 +72,13 @@ describe("the suggested policy", () => {
 });
 
 it("notes only what the default policy alone allows, for each token", () => {
-	const rights = compileRights([parsePolicy('key_prefix "a/" { policy = "read" }', "")], "allow");
+	const permissions = compilePermissions([parsePolicy('key_prefix "a/" { policy = "read" }', "")], "allow");
 	const log = new UseLog();
 	const observe = observer(log);
-	const first = { accessorId: "1", rights };
-	const { rights: observed } = observe(first);
-	expect(observe(first).rights).toBe(observed);
-	expect(observe({ accessorId: "2", rights }).rights).not.toBe(observed);
+	const first = { accessorId: "1", permissions };
+	const { permissions: observed } = observe(first);
+	expect(observe(first).permissions).toBe(observed);
+	expect(observe({ accessorId: "2", permissions }).permissions).not.toBe(observed);
 	expect(observed.allows({ resource: "key", access: "read" }, "a/b")).toBe(true);
 	expect(observed.allows({ resource: "key", access: "write" }, "a/b")).toBe(false);
 	expect(observed.allows({ resource: "acl", access: "read" }, "")).toBe(false);

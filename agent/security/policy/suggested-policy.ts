@@ -6,7 +6,7 @@ import type { PermissionUse } from "./use-log.ts";
 /** Names below this number get a rule each. More of them get a rule for a prefix. */
 const exactMax = 5;
 /** Keys of one folder: so many of them become a rule for the folder. */
-const folderMin = 4;
+const dirMin = 4;
 
 const accesses: readonly Access[] = ["write", "list", "read"];
 
@@ -54,19 +54,17 @@ function generalised(resource: Resource, access: Access, names: readonly string[
 	if (names.length === 0) return [];
 	const everything = [{ match: "prefix", name: "" }] as const;
 	if (hasMore || (resource === "node" && access === "read")) return everything;
-	if (resource === "key") return folders(names);
+	if (resource === "key") return dirs(names);
 	return names.length > exactMax ? everything : names.map((name) => ({ match: "exact", name }));
 }
 
 /** Replaces keys by their folder, and folders by the one above, as long as a folder has several of them. */
-function folders(keys: readonly string[]): readonly Place[] {
+function dirs(keys: readonly string[]): readonly Place[] {
 	let places: readonly Place[] = keys.map((name) => ({ match: "exact", name }));
 	for (;;) {
 		const counts = new Map<string, number>();
 		for (const { name } of places) counts.set(parent(name), (counts.get(parent(name)) ?? 0) + 1);
-		const [full] = [...counts]
-			.filter(([folder, count]) => folder !== "" && count >= folderMin)
-			.map(([folder]) => folder);
+		const [full] = [...counts].filter(([dir, count]) => dir !== "" && count >= dirMin).map(([dir]) => dir);
 		if (full === undefined) return places;
 		places = [...places.filter(({ name }) => !name.startsWith(full)), { match: "prefix", name: full }];
 	}

@@ -1,12 +1,12 @@
 import { describe, expect, it } from "vitest";
-import { compileRights, isIdentityName, nodeIdentityRules, parsePolicy, policyTemplates } from "./index.ts";
+import { compilePermissions, isIdentityName, nodeIdentityRules, parsePolicy, policyTemplates } from "./index.ts";
 
-function rightsOf(template: string, name = "") {
+function permissionsOf(template: string, name = "") {
 	const found = policyTemplates.find((each) => each.name === template);
 	if (found === undefined) throw new Error(`no template ${template}`);
 	const policy = parsePolicy(found.rules(name), template);
 	expect(policy.warnings).toEqual([]);
-	return compileRights([policy], "deny");
+	return compilePermissions([policy], "deny");
 }
 
 const read = { access: "read" } as const;
@@ -14,15 +14,15 @@ const write = { access: "write" } as const;
 
 describe("templated policies", () => {
 	it("let a service register itself and its proxy, and find the others", () => {
-		const rights = rightsOf("builtin/service", "web");
+		const permissions = permissionsOf("builtin/service", "web");
 		const service = { resource: "service" } as const;
 		expect(
-			["web", "web-sidecar-proxy", "web-2", "db"].map((name) => rights.allows({ ...service, ...write }, name)),
+			["web", "web-sidecar-proxy", "web-2", "db"].map((name) => permissions.allows({ ...service, ...write }, name)),
 		).toEqual([true, true, false, false]);
-		expect(rights.allows({ ...service, ...read }, "db")).toBe(true);
-		expect(rights.allows({ resource: "node", ...read }, "n1")).toBe(true);
-		expect(rights.allows({ resource: "node", ...write }, "n1")).toBe(false);
-		expect(rights.allows({ resource: "key", ...read }, "a")).toBe(false);
+		expect(permissions.allows({ ...service, ...read }, "db")).toBe(true);
+		expect(permissions.allows({ resource: "node", ...read }, "n1")).toBe(true);
+		expect(permissions.allows({ resource: "node", ...write }, "n1")).toBe(false);
+		expect(permissions.allows({ resource: "key", ...read }, "a")).toBe(false);
 	});
 
 	it("have the same text as in Consul, where clients see it in expanded tokens", () => {
@@ -32,14 +32,17 @@ describe("templated policies", () => {
 	});
 
 	it("let an agent register its own node only", () => {
-		const rights = rightsOf("builtin/node", "n1");
-		expect(["n1", "n12"].map((name) => rights.allows({ resource: "node", ...write }, name))).toEqual([true, false]);
-		expect(rights.allows({ resource: "service", ...read }, "web")).toBe(true);
+		const permissions = permissionsOf("builtin/node", "n1");
+		expect(["n1", "n12"].map((name) => permissions.allows({ resource: "node", ...write }, name))).toEqual([
+			true,
+			false,
+		]);
+		expect(permissions.allows({ resource: "service", ...read }, "web")).toBe(true);
 	});
 
 	it("give write access to ACLs only to Nomad's servers, and for copying tokens", () => {
 		const managing = policyTemplates.filter(({ name }) =>
-			rightsOf(name, "x").allows({ resource: "acl", ...write }, ""),
+			permissionsOf(name, "x").allows({ resource: "acl", ...write }, ""),
 		);
 		expect(managing.map(({ name }) => name)).toEqual(["builtin/nomad-server", "disco/replication"]);
 	});

@@ -1,16 +1,16 @@
 import { permissionNames } from "./explained.ts";
-import type { Rights } from "./rights.ts";
+import type { Permissions } from "./rights.ts";
 import { explainNeed } from "./smallest-policy.ts";
 import type { PermissionUse } from "./use-log.ts";
 
 /** Returns the uses that these rights do not allow. The default policy of the rights must be `deny`. */
-export function usesWithoutRule(uses: readonly PermissionUse[], rights: Rights): readonly PermissionUse[] {
+export function usesWithoutRule(uses: readonly PermissionUse[], permissions: Permissions): readonly PermissionUse[] {
 	return uses.flatMap((use) => {
 		const permission = permissionNames.get(use.permission);
 		// A newer agent may have reported it.
 		if (permission === undefined) return [use];
 		const missing = [...use.names.keys()].filter(
-			(at) => !explainNeed(rights, { permission, name: use.names[at] ?? "" }).allowed,
+			(at) => !explainNeed(permissions, { permission, name: use.names[at] ?? "" }).allowed,
 		);
 		if (missing.length === 0) return [];
 		return [{ ...use, names: missing.map((at) => use.names[at] ?? ""), ages: missing.map((at) => use.ages[at] ?? 0) }];

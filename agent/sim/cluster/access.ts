@@ -1,10 +1,10 @@
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { AclTokenInput, Endpoints, ReadOptions } from "../../endpoints/index.ts";
-import { answerFilters } from "../../http/answer-filters.ts";
+import { responseFilters } from "../../http/answer-filters.ts";
 import type { AclSettings } from "../../security/authorization/acl/family.ts";
-import type { ServerRights } from "../../security/authorization/guard/found-rights.ts";
+import type { ServerPermissions } from "../../security/authorization/guard/found-rights.ts";
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
-import { createServerRights } from "../../security/authorization/guard/server-rights.ts";
+import { createServerPermissions } from "../../security/authorization/guard/server-rights.ts";
 import { type AskedServer, type AskedWorld, Client, notLeading } from "./clients.ts";
 import type { Guest, StartedServer } from "./guests.ts";
 import { comparable } from "./judge-stores.ts";
@@ -29,7 +29,7 @@ const settings: AclSettings = {
 
 /** Mistakes in access control, to see whether the simulation finds them. */
 export interface AccessSabotage {
-	readonly rights?: (rights: ServerRights, parts: StartedServer) => ServerRights;
+	readonly permissions?: (permissions: ServerPermissions, parts: StartedServer) => ServerPermissions;
 	/** Lets a new leader check rights before it has applied the changes of the former one. */
 	readonly trustsNewLeaders?: boolean;
 	/** Called when the administrator learns that a right was revoked. */
@@ -120,15 +120,15 @@ class Access implements Guest {
 
 	readonly started = (parts: StartedServer & { readonly endpoints: Endpoints }): void => {
 		const { store, clock, endpoints, leadership, log, server } = parts;
-		const found = createServerRights({
+		const found = createServerPermissions({
 			tables: () => store.acl,
 			hash: String,
 			datacenter: "dc1",
 			defaultPolicy: "deny",
 			clock,
 		});
-		const rights = this.#sabotage.rights?.(found, parts) ?? found;
-		const guard = { rights, datacenter: "dc1", state: store, filters: answerFilters, keyListPolicy: false };
+		const permissions = this.#sabotage.permissions?.(found, parts) ?? found;
+		const guard = { permissions, datacenter: "dc1", state: store, filters: responseFilters, keyListPolicy: false };
 		const guarded = guardEndpoints(endpoints, guard) as Guarded;
 		this.#stores.set(server, store);
 		// Like `rpc/forward/route.ts`, which asks another server if this one does not lead.
@@ -290,9 +290,9 @@ class Access implements Guest {
 }
 
 /** Returns false if the request was denied. */
-async function notDenied<Value>(answer: Promise<Value>): Promise<Value | false> {
+async function notDenied<Value>(response: Promise<Value>): Promise<Value | false> {
 	try {
-		return await answer;
+		return await response;
 	} catch (error) {
 		if (["PERMISSION_DENIED", "ACL_NOT_FOUND"].includes(errorCode(error) ?? "")) return false;
 		throw error;

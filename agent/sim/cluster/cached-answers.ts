@@ -3,7 +3,7 @@ import { type AskedServer, type AskedWorld, Client, KeyHistories, keyClient } fr
 import type { Guest, StartedServer } from "./guests.ts";
 import { type CacheSabotage, HttpApi } from "./http-api.ts";
 
-const folder = "/v1/kv/cached/";
+const dir = "/v1/kv/cached/";
 const keys = ["cached/a", "cached/b"] as const;
 const readerCount = 3;
 /** Reads of the same URL in a row. Answers are cached when their question is repeated. */
@@ -19,7 +19,7 @@ interface Served {
 	readonly api: HttpApi;
 	readonly store: StartedServer["store"];
 	/** The highest index in answers to each URL, and the one before it. */
-	readonly seen: Map<string, { readonly last: number; readonly former: number }>;
+	readonly seen: Map<string, { readonly last: number; readonly previous: number }>;
 }
 
 interface Question {
@@ -32,14 +32,14 @@ interface Question {
  * Reads keys through the HTTP API's cache. A repeated answer must be the one that the state would give,
  * to the byte, no client may see an older answer than another one before it, and a former leader must soon stop repeating what others have changed.
  */
-export function cachedAnswersGuest(
+export function cachedResponsesGuest(
 	world: AskedWorld,
 	sabotage: CacheSabotage = {},
 ): Guest & { readonly repeated: number } {
-	return new CachedAnswers(world, sabotage);
+	return new CachedResponses(world, sabotage);
 }
 
-class CachedAnswers implements Guest {
+class CachedResponses implements Guest {
 	readonly #world: AskedWorld;
 	readonly #sabotage: CacheSabotage;
 	readonly #served = new WeakMap<AskedServer, Served>();
@@ -55,7 +55,7 @@ class CachedAnswers implements Guest {
 
 	readonly started = (parts: StartedServer & { readonly endpoints: Endpoints }): void => {
 		const endpoints = openToAll(parts.endpoints);
-		const api = new HttpApi(this.#world, { ...parts, endpoints, rights: undefined, sabotage: this.#sabotage });
+		const api = new HttpApi(this.#world, { ...parts, endpoints, permissions: undefined, sabotage: this.#sabotage });
 		this.#served.set(parts.server, { api, store: parts.store, seen: new Map() });
 	};
 
@@ -74,14 +74,14 @@ class CachedAnswers implements Guest {
 			const served = server?.isUp === true ? this.#served.get(server) : undefined;
 			if (server === undefined || served === undefined) continue;
 			const key = world.pick(keys);
-			const url = world.pick([`/v1/kv/${key}`, `/v1/kv/${key}`, `${folder}?recurse`, `${folder}?keys`]);
+			const url = world.pick([`/v1/kv/${key}`, `/v1/kv/${key}`, `${dir}?recurse`, `${dir}?keys`]);
 			if (world.chance(0.3)) {
 				await this.#waitTogether(server, served, key);
 				continue;
 			}
 			for (let count = world.between(1, readsMax); count > 0 && server.isUp; count--) {
-				const { last = 0, former = 0 } = served.seen.get(url) ?? {};
-				const index = world.chance(0.2) ? world.pick([last, former]) : 0;
+				const { last = 0, previous = 0 } = served.seen.get(url) ?? {};
+				const index = world.chance(0.2) ? world.pick([last, previous]) : 0;
 				await this.#readOnce(server, served, { url, index });
 				await world.sleep(world.between(1, 60));
 			}
@@ -92,14 +92,14 @@ class CachedAnswers implements Guest {
 	async #waitTogether(server: AskedServer, served: Served, key: string): Promise<void> {
 		const world = this.#world;
 		const url = `/v1/kv/${key}`;
-		const index = served.seen.get(url)?.former ?? 0;
-		const answers: Promise<void>[] = [];
+		const index = served.seen.get(url)?.previous ?? 0;
+		const responses: Promise<void>[] = [];
 		for (let count = 0; count < togetherMax && server.isUp; count++) {
 			await this.#readOnce(server, served, { url, index: 0 });
-			answers.push(this.#readOnce(server, served, { url, index }));
+			responses.push(this.#readOnce(server, served, { url, index }));
 			await world.sleep(world.between(1, 40));
 		}
-		await Promise.all(answers);
+		await Promise.all(responses);
 	}
 
 	/** Checks that no client has seen a newer answer of any server long before this one was requested. */
@@ -129,23 +129,23 @@ class CachedAnswers implements Guest {
 		const waits = index > 0;
 		const query = `${url.includes("?") ? "&" : "?"}index=${index}&wait=${waitMs}ms`;
 		const isSameLife = () => this.#served.get(server)?.api === api;
-		const answer = isSameLife() ? await api.read(waits ? url + query : url, timeoutMs) : undefined;
-		if (answer === undefined || !isSameLife() || (answer.status !== 200 && answer.status !== 404)) return;
-		if (answer.index < seenBefore)
+		const response = isSameLife() ? await api.read(waits ? url + query : url, timeoutMs) : undefined;
+		if (response === undefined || !isSameLife() || (response.status !== 200 && response.status !== 404)) return;
+		if (response.index < seenBefore)
 			world.invariants.broken(
-				`cached answers: ${server.id} went back from ${seenBefore} to ${answer.index} for ${url}`,
+				`cached answers: ${server.id} went back from ${seenBefore} to ${response.index} for ${url}`,
 			);
 		const { last } = seen.get(url) ?? { last: 0 };
-		if (answer.index > last) seen.set(url, { last: answer.index, former: last });
+		if (response.index > last) seen.set(url, { last: response.index, previous: last });
 		const isFromLeader = world.invariants.lastLeader === server.id;
 		// A former leader may answer from its old state for longer, if it was stalled.
-		if (isFromLeader) this.#judgeAge(server, url, { index: answer.index, invokedMs });
-		if (!answer.isRepeated) return;
+		if (isFromLeader) this.#judgeAge(server, url, { index: response.index, invokedMs });
+		if (!response.isRepeated) return;
 		this.repeated++;
 		const { changes } = store;
 		const state = await api.readState(url);
 		if (store.changes !== changes || !server.isUp) return;
-		if (state?.head !== answer.head || state.body !== answer.body)
+		if (state?.head !== response.head || state.body !== response.body)
 			world.invariants.broken(`cached answers: ${server.id} repeated an old answer to ${url}`);
 	}
 }

@@ -61,8 +61,8 @@ export async function restoreConfiguration(world: Cluster): Promise<void> {
 		const isVoter = () => configured().some(({ id, voter }) => id === peer.id && voter);
 		for (let tries = 0; tries < 40 && !isVoter(); tries++) {
 			// A server that lost its data replaces the former one at its address.
-			const former = configured().find(({ id, address }) => address === peer.address && id !== peer.id);
-			if (former !== undefined) await changeAtLeader(world, { kind: "remove", id: former.id });
+			const previous = configured().find(({ id, address }) => address === peer.address && id !== peer.id);
+			if (previous !== undefined) await changeAtLeader(world, { kind: "remove", id: previous.id });
 			await changeAtLeader(world, { kind: "add-voter", ...peer });
 			await world.sleep(100);
 		}

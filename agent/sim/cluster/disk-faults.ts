@@ -55,11 +55,11 @@ export async function loseData(world: Cluster, server: SimulatedServer): Promise
 	if (!mayDamage(world)) return;
 	const keepsId = world.options.seed % 2 === 0;
 	server.isInRepair = true;
-	const former = server.peer.id;
+	const previous = server.peer.id;
 	server.replaceDisk({ keepsId });
 	server.boot();
-	if (keepsId) while (server.isCatchingUp && !isRemoved(world, former)) await world.sleep(100);
-	else await removeForCertain(world, former);
+	if (keepsId) while (server.isCatchingUp && !isRemoved(world, previous)) await world.sleep(100);
+	else await removeForCertain(world, previous);
 	server.isInRepair = false;
 	await changeAtLeader(world, { kind: "add-voter", ...server.peer });
 }

@@ -1,5 +1,5 @@
 import { accessGuest } from "./access.ts";
-import { cachedAnswersGuest } from "./cached-answers.ts";
+import { cachedResponsesGuest } from "./cached-answers.ts";
 import type { Cluster } from "./cluster.ts";
 import type { MakeGuest } from "./guests.ts";
 import { memberChangesGuest } from "./member-changes.ts";
@@ -8,7 +8,7 @@ import { transfersGuest } from "./transfers.ts";
 /** For servers with any log. Most of them make a run half as expensive again, so a seed has only one. */
 const guests: readonly MakeGuest[] = [
 	(world) => accessGuest(world),
-	(world) => cachedAnswersGuest(world),
+	(world) => cachedResponsesGuest(world),
 	(world) => transfersGuest(world),
 ];
 

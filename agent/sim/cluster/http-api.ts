@@ -2,13 +2,13 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import type { GuardedEndpoints } from "../../endpoints/index.ts";
 import { createReadCache, type ReadCache, type Take, Versions } from "../../http/cache/index.ts";
 import type { CacheOptions, HttpServerOptions } from "../../http/handler/options.ts";
-import { QuickConnection, type QuickParts } from "../../http/quick/quick-connection.ts";
+import { QuickConnection, type QuickDependencies } from "../../http/quick/quick-connection.ts";
 import { createDispatcher, createQuickTake } from "../../http/server/listener.ts";
 import { createOpenRequests } from "../../http/server/open-requests.ts";
-import type { ServerRights } from "../../security/authorization/guard/found-rights.ts";
+import type { ServerPermissions } from "../../security/authorization/guard/found-rights.ts";
 import type { AskedWorld } from "./clients.ts";
 import type { StartedServer } from "./guests.ts";
-import { type HttpAnswer, SimulatedSocket } from "./simulated-socket.ts";
+import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";
 
 /** Mistakes in the caches, to see whether the simulation finds them. */
 export interface CacheSabotage {
@@ -18,7 +18,7 @@ export interface CacheSabotage {
 }
 
 /** An answer, and whether it was repeated without asking the server's state. */
-interface ApiAnswer extends HttpAnswer {
+interface ApiResponse extends HttpResponse {
 	readonly isRepeated: boolean;
 }
 
@@ -27,16 +27,16 @@ const turnMsMax = { idle: 2, busy: 200 };
 const waits = { waitDefaultMs: 300_000, waitMaxMs: 600_000 };
 
 /** The functions of connections that never move to node:http. No request is refused because of too much work. */
-const connectionEnds: Omit<QuickParts, "take"> = {
+const connectionEnds: Omit<QuickDependencies, "take"> = {
 	handOver: () => undefined,
 	gone: () => undefined,
 	headEnd: SimulatedSocket.headEnd,
 	rest: () => undefined,
 };
 
-interface HttpApiParts extends StartedServer {
+interface HttpApiDependencies extends StartedServer {
 	readonly endpoints: GuardedEndpoints;
-	readonly rights: ServerRights | undefined;
+	readonly permissions: ServerPermissions | undefined;
 	readonly sabotage: CacheSabotage;
 }
 
@@ -46,7 +46,7 @@ export class HttpApi {
 	readonly #take: Take;
 	readonly #cache: ReadCache;
 
-	constructor(world: AskedWorld, parts: HttpApiParts) {
+	constructor(world: AskedWorld, parts: HttpApiDependencies) {
 		this.#world = world;
 		const { clock, sabotage } = parts;
 		const versions = Object.assign(new Versions(sabotagedStore(parts)), sabotage.versions);
@@ -70,7 +70,7 @@ export class HttpApi {
 	}
 
 	/** Reads through the cache. Returns undefined if the server does not answer in time. */
-	async read(url: string, timeoutMs: number): Promise<ApiAnswer | undefined> {
+	async read(url: string, timeoutMs: number): Promise<ApiResponse | undefined> {
 		let isRepeated = false;
 		const socket = new SimulatedSocket();
 		new QuickConnection(socket.socket, {
@@ -81,7 +81,7 @@ export class HttpApi {
 				return isRepeated;
 			},
 		});
-		const answer = await new Promise<HttpAnswer | undefined>((resolve) => {
+		const response = await new Promise<HttpResponse | undefined>((resolve) => {
 			const timer = this.#world.clock.after(timeoutMs, () => {
 				socket.onAnswer = undefined;
 				socket.emit("close");
@@ -93,11 +93,11 @@ export class HttpApi {
 			};
 			socket.request(url, "");
 		});
-		return answer && { ...answer, isRepeated };
+		return response && { ...response, isRepeated };
 	}
 
 	/** Returns the answer of the state, without any cache. */
-	readState(url: string): Promise<HttpAnswer | undefined> {
+	readState(url: string): Promise<HttpResponse | undefined> {
 		const socket = new SimulatedSocket();
 		new QuickConnection(socket.socket, { ...connectionEnds, take: this.#take });
 		return new Promise((resolve) => {
@@ -107,7 +107,7 @@ export class HttpApi {
 	}
 }
 
-function sabotagedStore({ store, clock, sabotage: { countsAfterMs } }: HttpApiParts): CacheOptions["store"] {
+function sabotagedStore({ store, clock, sabotage: { countsAfterMs } }: HttpApiDependencies): CacheOptions["store"] {
 	if (countsAfterMs === undefined) return store;
 	return {
 		get changes() {
@@ -123,11 +123,19 @@ function dispatcherOf(options: HttpServerOptions): ReturnType<typeof createDispa
 	return createDispatcher(options, createOpenRequests(), () => ({ rpc: undefined, https: undefined }));
 }
 
-function optionsOf({ endpoints, rights, store, clock, leadership, log, server }: HttpApiParts): OptionsWithCache {
+function optionsOf({
+	endpoints,
+	permissions,
+	store,
+	clock,
+	leadership,
+	log,
+	server,
+}: HttpApiDependencies): OptionsWithCache {
 	return {
 		config: { listen: [], nodeName: server.id, datacenter: "dc1", pretty: false, scriptChecks: false, compat: false },
 		endpoints,
-		rights,
+		permissions,
 		// Requests for the agent itself are not simulated.
 		local: {} as HttpServerOptions["local"],
 		self: () => ({}),
@@ -137,16 +145,16 @@ function optionsOf({ endpoints, rights, store, clock, leadership, log, server }:
 			store,
 			mayAnswer: () => log.state().knownLeader && log.state().isLeaseOver !== true && leadership.leads(),
 			onLeadership: (changed) => leadership.observe(changed),
-			hasLastingRights: (token) => rights === undefined || isLasting(rights, token),
+			hasLastingPermissions: (token) => permissions === undefined || isLasting(permissions, token),
 		},
 		logger: silentLogger,
 		clock,
 	};
 }
 
-function isLasting(rights: ServerRights, token: string): boolean {
+function isLasting(permissions: ServerPermissions, token: string): boolean {
 	try {
-		const found = rights.rightsOf(token);
+		const found = permissions.permissionsOf(token);
 		return !(found instanceof Promise) && found.expiresMs === Number.POSITIVE_INFINITY;
 	} catch {
 		return false;

@@ -3,7 +3,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { RaftTransport } from "../../raft/index.ts";
 import type { Call, Inhabitant, World } from "./world.ts";
 
-type Answer = Awaited<ReturnType<RaftTransport["call"]>>;
+type Response = Awaited<ReturnType<RaftTransport["call"]>>;
 
 /** Delay before a message is sent again after a loss or during a partition. */
 const retryMs = 400;
@@ -23,11 +23,11 @@ export function simulatedTransport(world: World, from: Inhabitant, clock: Clock)
 		call: (call, state) =>
 			new Promise((resolve, reject) => {
 				const to = world.inhabitants.get(call.to.address);
-				if (to === undefined) return reject(noAnswer("no such server"));
+				if (to === undefined) return reject(noResponse("no such server"));
 				const life = to.life;
 				const timeoutMs = call.timeoutMs + (state === undefined ? 0 : state.sizeBytes / 100);
-				const timer = clock.after(timeoutMs, () => reject(noAnswer("time is over")));
-				const answer = (given: Answer) => {
+				const timer = clock.after(timeoutMs, () => reject(noResponse("time is over")));
+				const response = (given: Response) => {
 					travel(world, { from: to.id, to: from.id }, arrivals, `${call.to.id} back ${laneOf(call)}`, clock, () => {
 						timer.cancel();
 						resolve(given);
@@ -35,16 +35,16 @@ export function simulatedTransport(world: World, from: Inhabitant, clock: Clock)
 				};
 				const isOther = to.peer.id !== call.to.id && world.options.sabotage?.trustsAddresses !== true;
 				// Most answers come from the server that was asked, so they need no name and no copy.
-				const named = (given: Answer) => (isOther ? { ...given, from: to.peer.id } : given);
+				const named = (given: Response) => (isOther ? { ...given, from: to.peer.id } : given);
 				const broken = () => {
 					timer.cancel();
-					reject(noAnswer("the connection broke"));
+					reject(noResponse("the connection broke"));
 				};
 				const pieces = state === undefined ? undefined : [...state.pieces].map((piece) => piece.slice());
 				const deliver = () => {
 					if (to.life !== life || !to.isUp) return broken();
 					const chunks = pieces === undefined ? undefined : chunksOf(world, from, to, pieces);
-					to.handle(call.request, chunks).then((given) => answer(named(given)), broken);
+					to.handle(call.request, chunks).then((given) => response(named(given)), broken);
 				};
 				const path = { from: from.id, to: to.id };
 				travel(world, path, arrivals, `${call.to.id} ${laneOf(call)}`, to.gatedClock, deliver);
@@ -97,11 +97,11 @@ async function* chunksOf(
 		for (let at = 0; at < piece.length; at += chunkBytes) {
 			await world.sleep(1);
 			if (from.life !== life || world.weather.stream(from.id, to.id) === undefined)
-				throw noAnswer("the connection broke");
+				throw noResponse("the connection broke");
 			yield piece.subarray(at, at + chunkBytes);
 		}
 }
 
-function noAnswer(why: string): DiscoError {
+function noResponse(why: string): DiscoError {
 	return new DiscoError("CONNECTION_LOST", why, { retryable: true });
 }

@@ -144,8 +144,8 @@ function forwarded(disk: Disk): Disk {
 		writeAtomic: (path, content) => disk.writeAtomic(path, content),
 		rename: (from, to) => disk.rename(from, to),
 		openAppend: (path) => disk.openAppend(path),
-		list: (folder) => disk.list(folder),
-		makeFolder: (folder) => disk.makeFolder(folder),
+		list: (dir) => disk.list(dir),
+		makeDir: (dir) => disk.makeDir(dir),
 		remove: (path) => disk.remove(path),
 	};
 }

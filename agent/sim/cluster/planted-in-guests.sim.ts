@@ -1,9 +1,9 @@
 import { describe, expect, it } from "vitest";
 import { raftRules } from "../../raft/index.ts";
-import type { ServerRights } from "../../security/authorization/guard/found-rights.ts";
+import type { ServerPermissions } from "../../security/authorization/guard/found-rights.ts";
 import type { StateStore } from "../../state/index.ts";
 import { accessGuest } from "./access.ts";
-import { cachedAnswersGuest } from "./cached-answers.ts";
+import { cachedResponsesGuest } from "./cached-answers.ts";
 import type { Cluster } from "./cluster.ts";
 import type { StartedServer } from "./guests.ts";
 import { rivalChanges } from "./member-changes.ts";
@@ -23,7 +23,7 @@ const bugs: readonly {
 }[] = [
 	{
 		name: "access control uses rights for two more seconds after they have changed",
-		run: { guests: [(world) => accessGuest(world, { rights: rememberRights })] },
+		run: { guests: [(world) => accessGuest(world, { permissions: rememberPermissions })] },
 		found: /^access: .* was allowed without the right/,
 	},
 	{
@@ -41,7 +41,11 @@ const bugs: readonly {
 			guests: [
 				(world) =>
 					accessGuest(world, {
-						rights: (rights) => ({ ...rights, isCurrent: () => true, whenChanged: () => () => undefined }),
+						permissions: (permissions) => ({
+							...permissions,
+							isCurrent: () => true,
+							whenChanged: () => () => undefined,
+						}),
 					}),
 			],
 		},
@@ -51,12 +55,12 @@ const bugs: readonly {
 	{
 		name: "a change ends cached answers only after the writer was answered",
 		firstSeed: 2,
-		run: { guests: [(world) => cachedAnswersGuest(world, { countsAfterMs: 5 })] },
+		run: { guests: [(world) => cachedResponsesGuest(world, { countsAfterMs: 5 })] },
 		found: /^cached answers: /,
 	},
 	{
 		name: "a client gets the answer to a shared blocking query although it has seen a newer one",
-		run: { guests: [(world) => cachedAnswersGuest(world, { versions: { changesNow: () => 0 } })] },
+		run: { guests: [(world) => cachedResponsesGuest(world, { versions: { changesNow: () => 0 } })] },
 		found: /^cached answers: .* went back/,
 	},
 	{
@@ -88,15 +92,18 @@ describe("the simulator finds that", () => {
 	});
 });
 
-function rememberRights(rights: ServerRights, { clock }: StartedServer): ServerRights {
-	const known = new Map<string, { readonly untilMs: number; readonly found: ReturnType<ServerRights["rightsOf"]> }>();
+function rememberPermissions(permissions: ServerPermissions, { clock }: StartedServer): ServerPermissions {
+	const known = new Map<
+		string,
+		{ readonly untilMs: number; readonly found: ReturnType<ServerPermissions["permissionsOf"]> }
+	>();
 	return {
-		...rights,
+		...permissions,
 		isCurrent: () => true,
-		rightsOf(secret) {
+		permissionsOf(secret) {
 			const before = known.get(secret);
 			if (before !== undefined && before.untilMs > clock.monotonicMs()) return before.found;
-			const found = rights.rightsOf(secret);
+			const found = permissions.permissionsOf(secret);
 			known.set(secret, { untilMs: clock.monotonicMs() + 2_000, found });
 			return found;
 		},

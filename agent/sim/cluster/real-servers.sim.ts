@@ -11,7 +11,7 @@ import { timings } from "./world.ts";
 /** Number of runs. These servers are not simulated: they run the same code on real disks and sockets, in one process. */
 const killsMax = process.env["DISCO_EXPLORE"] === undefined ? 3 : 100;
 
-async function startServer(folder: string, id: string) {
+async function startServer(dir: string, id: string) {
 	const applied: string[] = [];
 	const machine: StateMachine<number> = {
 		apply: (_, command) => applied.push(new TextDecoder().decode(command)),
@@ -38,7 +38,7 @@ async function startServer(folder: string, id: string) {
 		self,
 		clock: nodeClock,
 		disk: nodeDisk,
-		folder: join(folder, id),
+		dir: join(dir, id),
 		random: nodeRandom,
 		machine,
 		transport,
@@ -77,8 +77,8 @@ async function writeSomewhere(servers: readonly Server[], command: string): Prom
 it("servers on real disks and sockets elect again after their leader is gone", { timeout: 1_800_000 }, async () => {
 	const resumedMs: number[] = [];
 	for (let kill = 0; kill < killsMax; kill++) {
-		const folder = await mkdtemp(join(tmpdir(), "disco-raft-test-"));
-		const servers = await Promise.all(["a", "b", "c"].map((id) => startServer(folder, id)));
+		const dir = await mkdtemp(join(tmpdir(), "disco-raft-test-"));
+		const servers = await Promise.all(["a", "b", "c"].map((id) => startServer(dir, id)));
 		const configuration = { servers: servers.map(({ self }) => ({ ...self, voter: true })) };
 		for (const { log } of servers) log.bootstrap(configuration);
 		await writeSomewhere(servers, "first");
@@ -92,7 +92,7 @@ it("servers on real disks and sockets elect again after their leader is gone", {
 		const states = left.map(({ applied }) => applied);
 		expect(states.some((applied) => applied.includes("first") && applied.includes("second"))).toBe(true);
 		await Promise.all(left.map(({ stop }) => stop()));
-		await rm(folder, { recursive: true, force: true });
+		await rm(dir, { recursive: true, force: true });
 	}
 	resumedMs.sort((a, b) => a - b);
 	process.stdout.write(`writes again after a leader was gone, ms: ${resumedMs.join(" ")}\n`);

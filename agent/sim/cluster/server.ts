@@ -207,7 +207,7 @@ export class SimulatedServer implements Inhabitant {
 			self: this.peer,
 			clock,
 			disk: sabotage?.disk?.(this.#disk, clock) ?? this.#disk,
-			folder: "raft",
+			dir: "raft",
 			random: world.random,
 			machine: this.#watched(stateMachine(store)),
 			transport: simulatedTransport(world, this, clock),

@@ -2,7 +2,7 @@ import { EventEmitter } from "node:events";
 import type { Socket } from "node:net";
 
 /** An answer on a simulated connection. */
-export interface HttpAnswer {
+export interface HttpResponse {
 	readonly status: number;
 	/** The first lines up to the headers that change with the time. */
 	readonly head: string;
@@ -20,7 +20,7 @@ export class SimulatedSocket extends EventEmitter {
 	readonly readable = true;
 	readonly writableNeedDrain = false;
 	readonly writableLength = 0;
-	onAnswer: ((answer: HttpAnswer | undefined) => void) | undefined;
+	onAnswer: ((response: HttpResponse | undefined) => void) | undefined;
 
 	/** Returns the end of each answer's head. */
 	static readonly headEnd = (): string => headEnd;

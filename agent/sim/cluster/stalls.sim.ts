@@ -32,7 +32,7 @@ it("lets a stalled leader answer no read until a majority has confirmed it", asy
 	leader.resume();
 	await world.run(10);
 	expect(leader.log?.state()).toMatchObject({ role: "leader", isLeaseOver: true });
-	const answer = leader.endpoints?.kv.get("key", read).catch((error: unknown) => error);
+	const response = leader.endpoints?.kv.get("key", read).catch((error: unknown) => error);
 	await world.run(1_500);
-	expect(await answer).toMatchObject({ code: "NO_LEADER" });
+	expect(await response).toMatchObject({ code: "NO_LEADER" });
 });

@@ -3,8 +3,8 @@ import type { StateStore, TxnOperation } from "../../state/index.ts";
 import { type AskedWorld, Client, write } from "./clients.ts";
 import type { Guest } from "./guests.ts";
 
-const folder = "transfers/";
-const accounts = ["a", "b", "c", "d"].map((name) => folder + name);
+const dir = "transfers/";
+const accounts = ["a", "b", "c", "d"].map((name) => dir + name);
 const initialSum = 100;
 /** No record gets this index. */
 const neverIndex = 2 ** 40;
@@ -25,7 +25,7 @@ export function transfersGuest(world: AskedWorld, sabotage: TransferSabotage = {
 	const stores = new Map<string, StateStore>();
 	const judge = () => {
 		for (const [id, store] of stores) {
-			const { value } = withoutPause(store.kvList(folder));
+			const { value } = withoutPause(store.kvList(dir));
 			const sum = value.reduce((total, record) => total + amountOf(record.value), 0);
 			if (value.length > 0 && sum !== accounts.length * initialSum)
 				world.invariants.broken(`transactions: the sum at ${id} is ${sum}`);
@@ -58,7 +58,7 @@ async function transfer(client: Client): Promise<void> {
 	const to = world.pick(accounts.filter((each) => each !== from));
 	const amount = world.between(1, 20);
 	const isWrong = world.chance(0.3);
-	const { value: records } = await client.ask((endpoints) => endpoints.kv.list(folder, reads));
+	const { value: records } = await client.ask((endpoints) => endpoints.kv.list(dir, reads));
 	const operations =
 		records.length === 0
 			? accounts.map((key) => cas(key, initialSum, 0))

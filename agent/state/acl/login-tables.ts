@@ -36,8 +36,8 @@ class KeyedTable<Content, Value extends Content & Indexed> {
 
 	/** Creates or replaces a record. */
 	set(index: number, content: Content): void {
-		const former = this.table.get(tableKey(this.#keyOf(content)));
-		this.load({ ...content, createIndex: former?.createIndex ?? index, modifyIndex: index } as Value);
+		const previous = this.table.get(tableKey(this.#keyOf(content)));
+		this.load({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index } as Value);
 		this.table.changed(index);
 	}
 

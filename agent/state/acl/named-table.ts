@@ -56,9 +56,9 @@ export class AclNamedTable<Value extends Named> {
 			const text = `A ${this.#kind} with name "${name}" already exists`;
 			throw new DiscoError("ACL_NAME_TAKEN", text);
 		}
-		const former = this.#byId(id);
-		if (former !== undefined) this.#table.delete(nameKey(former.name));
-		this.load({ ...content, createIndex: former?.createIndex ?? index, modifyIndex: index } as Value);
+		const previous = this.#byId(id);
+		if (previous !== undefined) this.#table.delete(nameKey(previous.name));
+		this.load({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index } as Value);
 		this.#table.changed(index);
 	}
 

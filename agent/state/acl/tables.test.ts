@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { RightsCache } from "../../security/policy/index.ts";
+import { PermissionsCache } from "../../security/policy/index.ts";
 import { Journal } from "../journal.ts";
 import { WatchSet } from "../watch-set.ts";
 import { Watches } from "../watches.ts";
@@ -190,12 +190,12 @@ it("what a token grants compiles into its rights", () => {
 	tables.tokens.set(1, token("a", { roles: ["r"] }), 0);
 	const found = tables.tokens.withSecret("secret of a").value;
 	if (found === undefined) throw new Error("no token");
-	const rights = new RightsCache({ datacenter: "dc1", defaultPolicy: "deny", countMax: 10 }).rightsOf(
+	const permissions = new PermissionsCache({ datacenter: "dc1", defaultPolicy: "deny", countMax: 10 }).permissionsOf(
 		tables.resolve(found),
 	);
-	expect(rights.allows({ resource: "key", access: "write" }, "app/a")).toBe(true);
-	expect(rights.allows({ resource: "service", access: "write" }, "web")).toBe(true);
-	expect(rights.allows({ resource: "service", access: "write" }, "db")).toBe(false);
+	expect(permissions.allows({ resource: "key", access: "write" }, "app/a")).toBe(true);
+	expect(permissions.allows({ resource: "service", access: "write" }, "web")).toBe(true);
+	expect(permissions.allows({ resource: "service", access: "write" }, "db")).toBe(false);
 });
 
 describe("bootstrap", () => {
@@ -296,11 +296,11 @@ it("tokens are found by secret and expiry after any changes", () => {
 							continue;
 						}
 						const { accessorId, secretId, expiresMs } = each;
-						const former = model.get(accessorId);
+						const previous = model.get(accessorId);
 						const isRefused =
-							former === undefined
+							previous === undefined
 								? [...model.values()].some((other) => other.secretId === secretId)
-								: former.secretId !== secretId;
+								: previous.secretId !== secretId;
 						const set = () =>
 							tables.tokens.set(
 								index,

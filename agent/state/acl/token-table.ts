@@ -72,17 +72,17 @@ export class AclTokenTable {
 	 * Errors: `ACL_SECRET_TAKEN` if another token has the secret, `ACL_SECRET_FIXED` if the secret of an existing token differs.
 	 */
 	set(index: number, content: AclTokenContent, expectedIndex: number): boolean {
-		const former = this.#table.get(accessorKey(content.accessorId));
-		if ((former?.modifyIndex ?? 0) !== expectedIndex) return false;
+		const previous = this.#table.get(accessorKey(content.accessorId));
+		if ((previous?.modifyIndex ?? 0) !== expectedIndex) return false;
 		const holder = this.#keys.get(this.#hash(content.secretId));
-		if (former === undefined && holder !== undefined) {
+		if (previous === undefined && holder !== undefined) {
 			throw new DiscoError("ACL_SECRET_TAKEN", "SecretID is used by another token; choose another one");
 		}
-		if (former !== undefined && former.secretId !== content.secretId) {
+		if (previous !== undefined && previous.secretId !== content.secretId) {
 			throw new DiscoError("ACL_SECRET_FIXED", "The SecretID of a token cannot change; create another token");
 		}
-		if (former !== undefined) this.#unindex(former);
-		this.load({ ...content, createIndex: former?.createIndex ?? index, modifyIndex: index });
+		if (previous !== undefined) this.#unindex(previous);
+		this.load({ ...content, createIndex: previous?.createIndex ?? index, modifyIndex: index });
 		this.#table.changed(index);
 		return true;
 	}

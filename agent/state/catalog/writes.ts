@@ -115,14 +115,15 @@ function nodeRecord(
 	});
 }
 
-function renameNode(tables: CatalogTables, index: number, former: NodeRecord, registration: Registration): void {
+function renameNode(tables: CatalogTables, index: number, previous: NodeRecord, registration: Registration): void {
 	const node = tables.node(registration.node)?.node ?? registration.node;
 	// Add the new records first, so that no service is without an instance in between.
-	tables.putNode(index, nodeRecord(registration, node, former)(index));
-	for (const service of tables.servicesOfNode(former.node))
+	tables.putNode(index, nodeRecord(registration, node, previous)(index));
+	for (const service of tables.servicesOfNode(previous.node))
 		putService(tables, index, { ...service, node, modifyIndex: index });
-	for (const check of tables.checksOfNode(former.node)) tables.putCheck(index, { ...check, node, modifyIndex: index });
-	removeNode(tables, index, former.node);
+	for (const check of tables.checksOfNode(previous.node))
+		tables.putCheck(index, { ...check, node, modifyIndex: index });
+	removeNode(tables, index, previous.node);
 }
 
 /** Writes a service of an existing node. Does nothing if the same content is stored. */

@@ -136,11 +136,11 @@ export class KvHistory {
 		if (most === 0) return;
 		const orderKey = byteOrderKey(revision.key);
 		const known = this.#revisions.get(orderKey) ?? nothing;
-		const { kept, former, forgotten } = extended(known, most, revision, before);
+		const { kept, previous, forgotten } = extended(known, most, revision, before);
 		this.#revisions.set(orderKey, kept);
-		if (former !== undefined) this.#ages.add(former);
+		if (previous !== undefined) this.#ages.add(previous);
 		this.#ages.add(revision);
-		let addedBytes = sizeOf(revision) + (former === undefined ? 0 : sizeOf(former));
+		let addedBytes = sizeOf(revision) + (previous === undefined ? 0 : sizeOf(previous));
 		for (const each of forgotten) {
 			addedBytes -= sizeOf(each);
 			this.#ages.forget(each);
@@ -235,17 +235,17 @@ function extended(
 	before: KvRecord | undefined,
 ): {
 	readonly kept: readonly KvRevision[];
-	readonly former: KvRevision | undefined;
+	readonly previous: KvRevision | undefined;
 	readonly forgotten: readonly KvRevision[];
 } {
 	const isFirst = known.length === 0 && most > 1 && before !== undefined && before.modifyIndex < revision.index;
-	const former = isFirst ? formerState(before, revision.index) : undefined;
+	const previous = isFirst ? previousState(before, revision.index) : undefined;
 	const end = known.at(-1)?.index === revision.index ? known.length - 1 : known.length;
 	const start = Math.max(0, end + 1 - most);
 	Object.freeze(revision);
-	const kept = former === undefined ? appended(known, start, end, revision) : [former, revision];
+	const kept = previous === undefined ? appended(known, start, end, revision) : [previous, revision];
 	const isWhole = start === 0 && end === known.length;
-	return { kept, former, forgotten: isWhole ? nothing : known.filter((_, at) => at < start || at >= end) };
+	return { kept, previous, forgotten: isWhole ? nothing : known.filter((_, at) => at < start || at >= end) };
 }
 
 /** Returns a part of a list and one more revision. `push` would reserve room for 16 more, and `concat` takes several times as long. */
@@ -256,7 +256,7 @@ function appended(known: readonly KvRevision[], start: number, end: number, last
 	return list;
 }
 
-function formerState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: number): KvRevision {
+function previousState({ key, modifyIndex, value, flags }: KvRecord, replacedAt: number): KvRevision {
 	return Object.freeze({ key, index: modifyIndex, value, flags, timeMs: 0, author: "", replacedAt });
 }
 

@@ -305,16 +305,16 @@ export class Model {
 	}
 
 	private putNode(row: NodeRow, always: boolean): void {
-		const former = this.nodes.find((other) => same(other.node, row.node));
-		if (former !== undefined && !always && unchanged(former, row)) return;
-		this.nodes = [...this.nodes.filter((other) => other !== former), row];
+		const previous = this.nodes.find((other) => same(other.node, row.node));
+		if (previous !== undefined && !always && unchanged(previous, row)) return;
+		this.nodes = [...this.nodes.filter((other) => other !== previous), row];
 	}
 
 	private putService(row: ServiceRow, always: boolean): void {
-		const former = this.services.find((other) => same(other.node, row.node) && same(other.id, row.id));
-		if (former !== undefined && !always && unchanged(former, row)) return;
-		this.services = [...this.services.filter((other) => other !== former), row];
-		if (former === undefined || former.service === row.service) return;
+		const previous = this.services.find((other) => same(other.node, row.node) && same(other.id, row.id));
+		if (previous !== undefined && !always && unchanged(previous, row)) return;
+		this.services = [...this.services.filter((other) => other !== previous), row];
+		if (previous === undefined || previous.service === row.service) return;
 		const moved = { serviceId: row.id, serviceName: row.service, serviceTags: row.tags, modifyIndex: this.now };
 		this.checks = this.checks.map((check) =>
 			same(check.node, row.node) && same(check.serviceId, row.id) ? { ...check, ...moved } : check,
@@ -322,9 +322,9 @@ export class Model {
 	}
 
 	private putCheck(row: CheckRow, always: boolean): void {
-		const former = this.checks.find((other) => same(other.node, row.node) && same(other.checkId, row.checkId));
-		if (former !== undefined && !always && unchanged(former, row)) return;
-		this.checks = [...this.checks.filter((other) => other !== former), row];
+		const previous = this.checks.find((other) => same(other.node, row.node) && same(other.checkId, row.checkId));
+		if (previous !== undefined && !always && unchanged(previous, row)) return;
+		this.checks = [...this.checks.filter((other) => other !== previous), row];
 	}
 
 	private now = 0;
@@ -435,6 +435,6 @@ export class Model {
 	}
 }
 
-function unchanged<Row extends { readonly modifyIndex: number }>(former: Row, row: Row): boolean {
-	return JSON.stringify({ ...former, modifyIndex: 0 }) === JSON.stringify({ ...row, modifyIndex: 0 });
+function unchanged<Row extends { readonly modifyIndex: number }>(previous: Row, row: Row): boolean {
+	return JSON.stringify({ ...previous, modifyIndex: 0 }) === JSON.stringify({ ...row, modifyIndex: 0 });
 }

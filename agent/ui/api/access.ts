@@ -39,8 +39,8 @@ export async function readEditable(kind: Kind, id: string | undefined, signal: A
 	const path = id === undefined ? lists.policy : `v1/acl/${kind}/${encodeURIComponent(id)}`;
 	const [{ value, index }, policies, roles] = await Promise.all([
 		ask<AclObject>(path, signal),
-		kind === "policy" ? [] : ask<readonly AclLink[]>(lists.policy, signal).then((answer) => answer.value),
-		kind === "token" ? ask<readonly AclLink[]>(lists.role, signal).then((answer) => answer.value) : [],
+		kind === "policy" ? [] : ask<readonly AclLink[]>(lists.policy, signal).then((response) => response.value),
+		kind === "token" ? ask<readonly AclLink[]>(lists.role, signal).then((response) => response.value) : [],
 	]);
 	const object = id === undefined ? undefined : withoutSecret(value);
 	return { value: { object, policies, roles }, watched: { path, index }, isPartial: false };

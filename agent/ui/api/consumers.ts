@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import type { Consumer } from "../../../lib/api/index.ts";
 import { failureOf, isVisible, type Live, pause, unread } from "./live.ts";
-import { type Answer, ask } from "./request.ts";
+import { ask, type Reply } from "./request.ts";
 
 /** What clients may depend on. `prefix` means all keys that begin with it. */
 export type Subject =
@@ -19,12 +19,12 @@ const slowPollMsMax = 10_000;
 /** Permissions rarely change, and the agent logs each refusal. */
 const refusedPollMs = 60_000;
 
-export function readConsumers(subject: Subject, signal: AbortSignal): Promise<Answer<readonly Consumer[]>> {
+export function readConsumers(subject: Subject, signal: AbortSignal): Promise<Reply<readonly Consumer[]>> {
 	return ask(`v1/disco/consumers?${new URLSearchParams({ ...subject })}`, signal);
 }
 
 /** Reads data every few seconds while the tab is visible. Give the component a `key` if `read` depends on its properties. */
-export function usePolled<T>(read: (signal: AbortSignal) => Promise<Answer<T>>, pollMs = pollMsDefault): Live<T> {
+export function usePolled<T>(read: (signal: AbortSignal) => Promise<Reply<T>>, pollMs = pollMsDefault): Live<T> {
 	const state = useSignal<Live<T>>(unread);
 	const visible = isVisible.value;
 	useEffect(() => {

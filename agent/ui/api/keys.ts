@@ -46,8 +46,8 @@ function withQuery(path: string, parameters: Parameters): string {
 /** Reads one page of a folder, which follows the name `after`. */
 export async function readFolder(folder: string, after: string, signal: AbortSignal): Promise<Page<KvPage>> {
 	const path = keyPath("disco/keys", folder, { limit: pageLength, after: after || undefined });
-	const { index, ...answer } = await ask<KvPage>(path, signal);
-	return { ...answer, watched: { path, index } };
+	const { index, ...response } = await ask<KvPage>(path, signal);
+	return { ...response, watched: { path, index } };
 }
 
 /** Finds keys below a folder whose names contain all words, or with `isInValues` also their values. */

@@ -15,8 +15,8 @@ export function openLogin(): void {
 
 /** Returns the token that belongs to a secret. Fails if it does not exist. */
 export async function readToken(secret: string): Promise<AclToken> {
-	const answer = await request("v1/acl/token/self", AbortSignal.timeout(10_000), { "X-Consul-Token": secret });
-	return (await answer.json()) as AclToken;
+	const response = await request("v1/acl/token/self", AbortSignal.timeout(10_000), { "X-Consul-Token": secret });
+	return (await response.json()) as AclToken;
 }
 
 /** Keeps `tokenName` current. `expired` is called if the token was deleted or has expired; the browser then forgets it. */

@@ -23,8 +23,8 @@ export function followVersion(): void {
 
 async function compare(): Promise<void> {
 	try {
-		const answer = await fetch(linkTo(""), { signal: AbortSignal.timeout(10_000) });
-		if (answer.ok) isOutdated.value = !(await answer.text()).includes(script);
+		const response = await fetch(linkTo(""), { signal: AbortSignal.timeout(10_000) });
+		if (response.ok) isOutdated.value = !(await response.text()).includes(script);
 	} catch {
 		// The next interruption ends with another comparison.
 	}

@@ -47,12 +47,12 @@ export async function tryQuery(idOrName: string, name: string, near: string): Pr
 	const { datacenter } = place.peek();
 	// This agent's DNS server finds the queries of other datacenters by longer names.
 	const domain = datacenter === settings.datacenter ? "query" : `query.${datacenter}`;
-	const [answer, dns] = await Promise.all([
+	const [response, dns] = await Promise.all([
 		ask<PreparedQueryAnswer>(
 			`v1/query/${encodeURIComponent(idOrName)}/execute?near=${encodeURIComponent(near)}`,
 			signal,
 		),
 		ask<DnsAnswer>(`v1/disco/dns/${encodeURIComponent(name)}.${domain}?type=SRV`, signal),
 	]);
-	return { answer: answer.value, dns: dns.value };
+	return { answer: response.value, dns: dns.value };
 }

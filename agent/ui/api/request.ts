@@ -23,7 +23,7 @@ export function messageOf(error: unknown): string {
 	return error instanceof Error ? error.message : String(error);
 }
 
-export interface Answer<T> {
+export interface Reply<T> {
 	readonly value: T;
 	/** The index for blocking queries and streams; 0 if the endpoint has none. */
 	readonly index: number;
@@ -37,7 +37,7 @@ const errorTextMax = 500;
 const answerMaxMs = 30_000;
 
 /** Reads JSON from the agent's API. `path` starts with `v1/`. */
-export async function ask<T>(path: string, signal: AbortSignal): Promise<Answer<T>> {
+export async function ask<T>(path: string, signal: AbortSignal): Promise<Reply<T>> {
 	const limited = AbortSignal.any([signal, AbortSignal.timeout(answerMaxMs)]);
 	const response = await request(path, limited, { Accept: "application/json" });
 	return { value: (await response.json()) as T, index: indexOf(response), isPartial: isPartial(response) };

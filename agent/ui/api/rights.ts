@@ -20,10 +20,10 @@ const questionsMax = 64;
 
 const noWrites = signal(settings.readOnly);
 const allowed = signal(undefined);
-const answers = new BoundedMap<string, Signal<string | undefined>>({ entriesMax: answersMax });
+const responses = new BoundedMap<string, Signal<string | undefined>>({ entriesMax: answersMax });
 let waiting: Right[] = [];
 
-session.subscribe(() => answers.clear());
+session.subscribe(() => responses.clear());
 
 /**
  * Returns why the page may not do something, or undefined if it may. Pass the value to `Button`, as `refusal`. Until the server has
@@ -33,13 +33,13 @@ export function refusalOf(right: Right): ReadonlySignal<string | undefined> {
 	if (settings.readOnly !== "" && right.Access === "write") return noWrites;
 	if (!settings.acls) return allowed;
 	const key = keyOf(right, place.peek().datacenter);
-	const cached = answers.get(key);
+	const cached = responses.get(key);
 	if (cached !== undefined) return cached;
-	const answer = signal<string | undefined>(undefined);
-	answers.set(key, answer);
+	const response = signal<string | undefined>(undefined);
+	responses.set(key, response);
 	if (waiting.length === 0) queueMicrotask(() => void askAll());
 	waiting.push(right);
-	return answer;
+	return response;
 }
 
 /** Each datacenter may decide differently. The server omits an empty name. */
@@ -53,19 +53,19 @@ async function askAll(): Promise<void> {
 	for (let start = 0; start < all.length; start += questionsMax) await askSome(all.slice(start, start + questionsMax));
 }
 
-async function askSome(rights: readonly Right[]): Promise<void> {
+async function askSome(permissions: readonly Right[]): Promise<void> {
 	const { datacenter } = place.peek();
 	try {
-		const options = { method: "POST", body: JSON.stringify(rights) };
+		const options = { method: "POST", body: JSON.stringify(permissions) };
 		const response = await request("v1/internal/acl/authorize", AbortSignal.timeout(10_000), {}, options);
 		const decisions = (await response.json()) as readonly (Right & { readonly Allow: boolean })[];
 		for (const { Allow: isAllowed, ...right } of decisions) {
-			const answer = answers.get(keyOf(right, datacenter));
-			if (answer !== undefined && !isAllowed) answer.value = missing(right);
+			const response = responses.get(keyOf(right, datacenter));
+			if (response !== undefined && !isAllowed) response.value = missing(right);
 		}
 	} catch {
 		// The page stays usable, because the server decides again. Ask again the next time.
-		for (const right of rights) answers.delete(keyOf(right, datacenter));
+		for (const right of permissions) responses.delete(keyOf(right, datacenter));
 	}
 }
 

@@ -6,7 +6,7 @@ import { lostOf, routesOf, servicesOf } from "../situation.ts";
 import { usePolled } from "./consumers.ts";
 import { failureOf, interruption, isVisible, type Live, unread } from "./live.ts";
 import { useLiveList } from "./live-list.ts";
-import { type Answer, ask } from "./request.ts";
+import { ask, type Reply } from "./request.ts";
 import { isAnonymous } from "./token.ts";
 
 // The data that every page needs for the navigation, the alarm and the tab's title. It is read once for all pages.
@@ -52,9 +52,9 @@ export const headline = computed((): { readonly state: State; readonly text: str
 /** The verdict is read more often than other lists, because every page shows it. */
 const verdictPollMs = 1_500;
 
-async function readVerdict(ended: AbortSignal): Promise<Answer<Verdict>> {
-	const answer = await ask<Verdict>(paths.verdict, ended);
-	return { ...answer, isPartial: answer.value.Counts["token-limited"] !== undefined };
+async function readVerdict(ended: AbortSignal): Promise<Reply<Verdict>> {
+	const response = await ask<Verdict>(paths.verdict, ended);
+	return { ...response, isPartial: response.value.Counts["token-limited"] !== undefined };
 }
 
 const paths = {

@@ -40,7 +40,7 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
 });
 
 /** Tries to bootstrap. If it was done before, writes the index from the refusal where the leader looks for it, and tries again. */
-async function reset(client: Client, folder: string | undefined, create: () => Promise<AclToken>): Promise<AclToken> {
+async function reset(client: Client, dir: string | undefined, create: () => Promise<AclToken>): Promise<AclToken> {
 	const index = await create().then(
 		(token) => token,
 		(error: unknown) => {
@@ -50,10 +50,10 @@ async function reset(client: Client, folder: string | undefined, create: () => P
 		},
 	);
 	if (typeof index !== "string") return index;
-	if (folder === undefined) {
+	if (dir === undefined) {
 		throw new DiscoError("ARGUMENT_INVALID", "-reset needs -data-dir, the data directory of the leader");
 	}
-	const path = join(folder, resetFile);
+	const path = join(dir, resetFile);
 	await writeFileAtomic(path, index, { mode: 0o600 }).catch((error: unknown) => {
 		throw new DiscoError("FILE_UNWRITABLE", `cannot write ${path}: ${fileReason(error)}`);
 	});

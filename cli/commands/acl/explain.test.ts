@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { afterAll, describe, expect, it } from "vitest";
 import { runCommandLine } from "../../command-line.ts";
 
-const folder = mkdtempSync(join(tmpdir(), "acl-explain-"));
-afterAll(() => rmSync(folder, { recursive: true, force: true }));
+const dir = mkdtempSync(join(tmpdir(), "acl-explain-"));
+afterAll(() => rmSync(dir, { recursive: true, force: true }));
 
 const files = {
 	base: 'key_prefix "" { policy = "write" }\nnode_prefix "" { policy = "read" }\n',
@@ -28,20 +28,20 @@ service "web" { policy = "write" }
 	empty: "# nothing yet\n",
 	typo: 'service_prefx "" { policy = "read" }',
 };
-for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
+for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
 
 /** Runs `disco acl explain`. `+web` stands for `-rules FOLDER/web`, and FOLDER is removed from the output, too. */
 async function explain(line: string, stdin = "", env: Readonly<Record<string, string>> = {}) {
 	const args = line
 		.split(" ")
-		.flatMap((word) => (word.startsWith("+") ? ["-rules", join(folder, word.slice(1))] : [word]));
+		.flatMap((word) => (word.startsWith("+") ? ["-rules", join(dir, word.slice(1))] : [word]));
 	const output = { stdout: "", stderr: "" };
 	const exitCode = await runCommandLine(["acl", "explain", ...args], {
 		stdout: (text) => {
-			output.stdout += text.toString().replaceAll(`${folder}/`, "");
+			output.stdout += text.toString().replaceAll(`${dir}/`, "");
 		},
 		stderr: (text) => {
-			output.stderr += text.replaceAll(`${folder}/`, "");
+			output.stderr += text.replaceAll(`${dir}/`, "");
 		},
 		stdin: async () => Buffer.from(stdin),
 		// Nothing listens at this address.
@@ -109,7 +109,7 @@ Allowed with
 
 	it("reads rules from the command line and files behind @, as acl policy create does", async () => {
 		const { exitCode, stdout } = await explain(
-			`-rules operator="read" -rules @${folder}/web operator:read service:write web`,
+			`-rules operator="read" -rules @${dir}/web operator:read service:write web`,
 		);
 		expect(exitCode).toBe(0);
 		expect(stdout).toContain('operator = "read"\n    -rules, line 1\n');
@@ -189,7 +189,7 @@ Allowed with
 
 describe("disco acl explain with an agent", () => {
 	/** Explains a line with an agent that gives these answers, by method and path, and returns the bodies that it received, too. */
-	async function ask(line: string, answers: Readonly<Record<string, unknown>>) {
+	async function ask(line: string, responses: Readonly<Record<string, unknown>>) {
 		const bodies: unknown[] = [];
 		const server = createServer((request, response) => {
 			let body = "";
@@ -197,9 +197,9 @@ describe("disco acl explain with an agent", () => {
 				body += piece.toString();
 			});
 			request.on("end", () => {
-				const answer = answers[`${request.method} ${request.url}`];
+				const reply = responses[`${request.method} ${request.url}`];
 				if (body !== "") bodies.push(JSON.parse(body));
-				response.writeHead(answer === undefined ? 404 : 200).end(JSON.stringify(answer));
+				response.writeHead(reply === undefined ? 404 : 200).end(JSON.stringify(reply));
 			});
 		});
 		await new Promise<void>((resolve) => void server.listen(0, "127.0.0.1", resolve));
@@ -212,7 +212,7 @@ describe("disco acl explain with an agent", () => {
 	}
 
 	it("explains the request of another token, and lists what its answer hides", async () => {
-		const answer = {
+		const response = {
 			Allowed: true,
 			Smallest: "",
 			DefaultPolicy: "deny",
@@ -222,7 +222,7 @@ describe("disco acl explain with an agent", () => {
 		};
 		const { exitCode, stdout, bodies } = await ask("-accessor 7090 get /v1/kv/app/?recurse", {
 			"GET /v1/acl/tokens": [{ AccessorID: "7090591a-1" }],
-			"POST /v1/acl/explain": answer,
+			"POST /v1/acl/explain": response,
 		});
 		expect(bodies).toEqual([{ AccessorID: "7090591a-1", Method: "GET", Path: "/v1/kv/app/?recurse" }]);
 		expect(exitCode).toBe(0);

@@ -104,20 +104,20 @@ async function ask(client: Client, question: AclExplainRequest, needs: readonly 
 }
 
 async function authorized({ acl }: Client, needs: readonly NamedNeed[]): Promise<AclExplanation> {
-	const answers = await acl.authorize(
+	const responses = await acl.authorize(
 		needs.map(({ permission, name }) => {
 			if (permission === "tree") throw new DiscoError("ARGUMENT_INVALID", "this agent cannot explain key:write-prefix");
 			return { Resource: permission.resource, Access: permission.access, Segment: name };
 		}),
 	);
 	return {
-		Allowed: answers.every(({ Allow }) => Allow),
+		Allowed: responses.every(({ Allow }) => Allow),
 		Smallest: "",
 		DefaultPolicy: "",
 		Needs: needs.map(({ permissionName, name }, at) => ({
 			Permission: permissionName,
 			Name: name,
-			Allowed: answers[at]?.Allow ?? false,
+			Allowed: responses[at]?.Allow ?? false,
 			Rule: null,
 			Overruled: [],
 			Blocking: [],

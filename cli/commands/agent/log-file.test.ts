@@ -5,23 +5,23 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { FakeClock } from "../../../lib/env/testing/fake-clock.ts";
 import { openLogFile } from "./log-file.ts";
 
-let folder: string;
+let dir: string;
 beforeEach(() => {
-	folder = mkdtempSync(join(tmpdir(), "disco-log-"));
+	dir = mkdtempSync(join(tmpdir(), "disco-log-"));
 });
-afterEach(() => rmSync(folder, { recursive: true, force: true }));
+afterEach(() => rmSync(dir, { recursive: true, force: true }));
 
 const parts = (clock: FakeClock) => ({ clock, onProblem: (text: string) => expect.unreachable(text) });
 
 /** Returns the contents of the log files by name. Times in the names are replaced by `TIME`. */
 const contents = () =>
-	readdirSync(folder)
+	readdirSync(dir)
 		.sort()
-		.map((name) => [name.replace(/\d{19}/, "TIME"), readFileSync(join(folder, name), "utf8")]);
+		.map((name) => [name.replace(/\d{19}/, "TIME"), readFileSync(join(dir, name), "utf8")]);
 
 function writeLines(compat: boolean): void {
 	const clock = new FakeClock(Date.now());
-	const settings = { path: join(folder, "agent.log"), sizeBytesMax: 8, ageMsMax: 1000, filesMax: 1 };
+	const settings = { path: join(dir, "agent.log"), sizeBytesMax: 8, ageMsMax: 1000, filesMax: 1 };
 	const log = openLogFile(settings, { ...parts(clock), compat });
 	for (const [line, laterMs] of [
 		["first\n", 1],
@@ -37,7 +37,7 @@ function writeLines(compat: boolean): void {
 }
 
 it("keeps the newest lines under the plain name, and so many old files", () => {
-	writeFileSync(join(folder, "agent-notes.log"), "stays");
+	writeFileSync(join(dir, "agent-notes.log"), "stays");
 	writeLines(false);
 	expect(contents()).toEqual([
 		["agent-TIME.log", "full\n"],
@@ -55,8 +55,8 @@ it("gives every file a time with -compat", () => {
 });
 
 it("goes on in the file of an earlier run", () => {
-	writeFileSync(join(folder, "agent.log"), "before\n");
-	const settings = { path: join(folder, "agent.log"), sizeBytesMax: 0, ageMsMax: 86_400_000, filesMax: 0 };
+	writeFileSync(join(dir, "agent.log"), "before\n");
+	const settings = { path: join(dir, "agent.log"), sizeBytesMax: 0, ageMsMax: 86_400_000, filesMax: 0 };
 	const log = openLogFile(settings, parts(new FakeClock(Date.now())));
 	log.write("after\n");
 	log.close();
@@ -65,10 +65,10 @@ it("goes on in the file of an earlier run", () => {
 
 it("begins a new file when another program has moved or removed it", () => {
 	const clock = new FakeClock(Date.now());
-	const settings = { path: join(folder, "agent"), sizeBytesMax: 0, ageMsMax: 86_400_000, filesMax: 0 };
+	const settings = { path: join(dir, "agent"), sizeBytesMax: 0, ageMsMax: 86_400_000, filesMax: 0 };
 	const log = openLogFile(settings, parts(clock));
 	log.write("one\n");
-	renameSync(join(folder, "agent.log"), join(folder, "agent.log.1"));
+	renameSync(join(dir, "agent.log"), join(dir, "agent.log.1"));
 	clock.advance(2000);
 	log.write("two\n");
 	log.close();
@@ -79,6 +79,6 @@ it("begins a new file when another program has moved or removed it", () => {
 });
 
 it("says which folder is missing", () => {
-	const settings = { path: join(folder, "none", "agent.log"), sizeBytesMax: 0, ageMsMax: 1000, filesMax: 0 };
+	const settings = { path: join(dir, "none", "agent.log"), sizeBytesMax: 0, ageMsMax: 1000, filesMax: 0 };
 	expect(() => openLogFile(settings, parts(new FakeClock()))).toThrow(/log_file .*none.* cannot be written/);
 });

@@ -14,7 +14,7 @@ export interface LogFile {
 	close(): void;
 }
 
-interface LogFileParts {
+interface LogFileDependencies {
 	readonly clock: Clock;
 	readonly onProblem: (text: string) => void;
 	/** Whether every file has a time in its name, including the current one, as with Consul. */
@@ -38,11 +38,11 @@ interface OpenFile {
  * they were replaced, in nanoseconds (`disco-1690000000000000000.log`), and the oldest of them are removed. Fails with
  * `LOG_FILE_UNUSABLE`.
  */
-export function openLogFile(settings: Settings, { clock, onProblem, compat = false }: LogFileParts): LogFile {
-	const folder = dirname(settings.path);
+export function openLogFile(settings: Settings, { clock, onProblem, compat = false }: LogFileDependencies): LogFile {
+	const dir = dirname(settings.path);
 	const ending = extname(settings.path) || ".log";
 	const stem = basename(settings.path, extname(settings.path));
-	const plainPath = join(folder, `${stem}${ending}`);
+	const plainPath = join(dir, `${stem}${ending}`);
 	let current: OpenFile | undefined;
 	let hasFailed = false;
 
@@ -50,7 +50,7 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	function timedPath(): string {
 		const nowMs = clock.nowMs();
 		for (let count = 0; ; count++) {
-			const path = join(folder, oldFileName(stem, ending, nowMs, count));
+			const path = join(dir, oldFileName(stem, ending, nowMs, count));
 			if (statSync(path, { throwIfNoEntry: false }) === undefined) return path;
 		}
 	}
@@ -75,9 +75,9 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	/** Removes all but the newest `filesMax` old files. */
 	function removeOld(): void {
 		if (settings.filesMax === 0) return;
-		const names = oldFileNames(readdirSync(folder), stem, ending);
+		const names = oldFileNames(readdirSync(dir), stem, ending);
 		const keep = Math.max(0, settings.filesMax) + (compat ? 1 : 0);
-		for (const name of names.slice(0, Math.max(0, names.length - keep))) unlinkSync(join(folder, name));
+		for (const name of names.slice(0, Math.max(0, names.length - keep))) unlinkSync(join(dir, name));
 	}
 
 	/** Returns whether the open file was moved or replaced by another program. */

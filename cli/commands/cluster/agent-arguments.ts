@@ -40,11 +40,11 @@ export function agentArguments(
 	const args = inOrder.filter(({ name }) => !Object.hasOwn(own, name)).map(({ name, text }) => `-${name}=${text}`);
 	try {
 		const config = load(args, io);
-		if (config.dataFolder !== "") return { args, config };
+		if (config.dataDir !== "") return { args, config };
 	} catch (error) {
 		if (!(error instanceof DiscoError) || !error.message.startsWith("data_dir is missing")) throw error;
 	}
-	const complete = [...args, `-data-dir=${defaultDataFolder(io)}`];
+	const complete = [...args, `-data-dir=${defaultDataDir(io)}`];
 	return { args: complete, config: load(complete, io) };
 }
 
@@ -70,7 +70,7 @@ export function requireNodeName(node: string): void {
 	if (!isIdentityName(node)) throw new DiscoError("ARGUMENT_INVALID", nodeNameInvalid(node));
 }
 
-export function defaultDataFolder({ env }: CommandIo): string {
+export function defaultDataDir({ env }: CommandIo): string {
 	if (process.getuid?.() === 0) return "/var/lib/disco";
 	return join(env["XDG_DATA_HOME"] || join(homedir(), ".local", "share"), "disco");
 }

@@ -14,8 +14,8 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { firstServer, requireNewServer } from "./first-server.ts";
 import {
-	type FormerCluster,
-	formerCluster,
+	type PreviousCluster,
+	previousCluster,
 	readBackup,
 	requireFreeName,
 	requireLostServers,
@@ -43,44 +43,44 @@ export async function beginCluster(
 		readonly balancers?: boolean | undefined;
 	},
 ): Promise<void> {
-	const { dataFolder, identity: present } = config;
+	const { dataDir, identity: present } = config;
 	if (present !== undefined && present.founding?.isRestoring !== true) return;
-	const { restore: backup, "restore-identity": formerIdentity } = values;
+	const { restore: backup, "restore-identity": previousIdentity } = values;
 	const routes = values.balancers === true ? { routesKey: createSealKey() } : {};
 	if (backup === undefined) {
-		if (formerIdentity !== undefined) throw new DiscoError("ARGUMENT_INVALID", "-restore-identity needs -restore");
-		if (present === undefined) await writeIdentity(dataFolder, newCluster(config, routes));
+		if (previousIdentity !== undefined) throw new DiscoError("ARGUMENT_INVALID", "-restore-identity needs -restore");
+		if (present === undefined) await writeIdentity(dataDir, newCluster(config, routes));
 		// Otherwise the agent does not start, and says why.
 		return;
 	}
 	const snapshot = await readBackup(backup);
-	const former = formerIdentity === undefined ? undefined : await formerCluster(formerIdentity, snapshot);
-	const keepsAgents = former !== undefined;
+	const previous = previousIdentity === undefined ? undefined : await previousCluster(previousIdentity, snapshot);
+	const keepsAgents = previous !== undefined;
 	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
-	if (keepsAgents && values.force !== true) await requireLostServers(former);
-	const identity = present ?? newCluster(config, routes, former, { isRestoring: true });
-	if (present === undefined) await writeIdentity(dataFolder, identity);
+	if (keepsAgents && values.force !== true) await requireLostServers(previous);
+	const identity = present ?? newCluster(config, routes, previous, { isRestoring: true });
+	if (present === undefined) await writeIdentity(dataDir, identity);
 	await restoreCluster(config, { snapshot, nodeId: identity.nodeId, keepsAgents });
-	await changeIdentity(dataFolder, ({ founding, ...others }) => {
+	await changeIdentity(dataDir, ({ founding, ...others }) => {
 		const { isRestoring: _, ...restored } = founding ?? { managementToken: "" };
 		return { ...others, founding: restored };
 	});
 }
 
-/** Creates all keys and tokens of a new cluster. With `former`, its authority and its gossip key are those of a cluster that was lost. */
+/** Creates all keys and tokens of a new cluster. With `previous`, its authority and its gossip key are those of a cluster that was lost. */
 function newCluster(
 	config: RuntimeConfig,
 	routes: Pick<Identity, "routesKey">,
-	former?: FormerCluster,
+	previous?: PreviousCluster,
 	founding: Pick<Founding, "isRestoring"> = {},
 ): Identity {
 	requireNewServer(config, "that was started without disco cluster init");
-	const { join, servers: _, ...shared } = former ?? createdCluster(config);
+	const { join, servers: _, ...shared } = previous ?? createdCluster(config);
 	const managementToken = uuid(nodeRandom);
 	return { ...firstServer(config, { ...routes, ...shared, founding: { managementToken, ...founding } }), join };
 }
 
-function createdCluster({ datacenter, dns }: RuntimeConfig): FormerCluster {
+function createdCluster({ datacenter, dns }: RuntimeConfig): PreviousCluster {
 	const signer = createSigner(`disco ${datacenter}`, { nowMs: nodeClock.nowMs(), servers: {} });
 	return {
 		datacenter,

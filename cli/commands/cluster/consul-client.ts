@@ -6,7 +6,7 @@ import { withClient } from "../../input/client-flags.ts";
 import { jsonText, wantsJson } from "../../output/format.ts";
 import { consulFiles, installScript } from "./consul-configuration.ts";
 
-const folderDefault = "/etc/consul.d";
+const dirDefault = "/etc/consul.d";
 
 /** Admits a client agent of Consul, and prints a script that writes its configuration. */
 export async function createConsulClient(
@@ -21,25 +21,25 @@ export async function createConsulClient(
 	},
 	io: CommandIo,
 ): Promise<number> {
-	const { node, ttl, uses, "config-dir": given = folderDefault } = values;
+	const { node, ttl, uses, "config-dir": given = dirDefault } = values;
 	if (kind !== "client") throw invalid("only client agents of Consul can join this cluster; write client");
 	if (node === undefined) throw invalid("name the node of the Consul agent: -node=NAME");
 	if (ttl !== undefined || uses !== undefined) throw invalid("options -ttl and -uses have no meaning with -consul");
 	if (!isAbsolute(given)) throw invalid(`option -config-dir: "${given}" is not an absolute path`);
-	const folder = given.replace(/(?<=.)\/+$/, "");
+	const dir = given.replace(/(?<=.)\/+$/, "");
 	const isAsking = values["auto-encrypt"] === true;
 	const isJson = wantsJson(values.format);
 	// The private key is created here, so that the servers never have it.
 	const keys = isAsking ? undefined : createKeyPair();
 	const agent = { Node: node, ...(keys === undefined ? {} : { PublicKey: keys.publicKey }) };
 	const admission = await withClient(values, io, ({ membership }) => membership.admitConsulAgent(agent));
-	const files = consulFiles(admission, { folder, privateKey: keys?.privateKey });
+	const files = consulFiles(admission, { dir, privateKey: keys?.privateKey });
 	io.stdout(
 		isJson
 			? jsonText({
-					Files: Object.fromEntries(Object.entries(files).map(([name, text]) => [`${folder}/${name}`, text])),
+					Files: Object.fromEntries(Object.entries(files).map(([name, text]) => [`${dir}/${name}`, text])),
 				})
-			: installScript(files, { folder, node }),
+			: installScript(files, { dir, node }),
 	);
 	return 0;
 }

@@ -23,22 +23,22 @@ const admission = {
 };
 
 it("writes the files into any folder, readable only for its owner, and keeps an existing data folder", () => {
-	const folder = join(base, `it's $HOME "here"`);
-	const script = installScript(consulFiles(admission, { folder, privateKey: "private\n" }), { folder, node: "web1" });
+	const dir = join(base, `it's $HOME "here"`);
+	const script = installScript(consulFiles(admission, { dir, privateKey: "private\n" }), { dir, node: "web1" });
 	const run = () => spawnSync("sh", ["-c", script], { encoding: "utf8" });
-	expect(run()).toMatchObject({ status: 0, stderr: "", stdout: expect.stringContaining(folder) });
-	expect(readFileSync(join(folder, "disco", "agent-key.pem"), "utf8")).toBe("private\n");
-	expect(statSync(join(folder, "disco.hcl")).mode & 0o777).toBe(0o600);
-	expect(readFileSync(join(folder, "disco-data.hcl"), "utf8")).toContain("/opt/consul");
-	rmSync(join(folder, "disco-data.hcl"));
-	writeFileSync(join(folder, "consul.hcl"), 'data_dir = "/srv"');
+	expect(run()).toMatchObject({ status: 0, stderr: "", stdout: expect.stringContaining(dir) });
+	expect(readFileSync(join(dir, "disco", "agent-key.pem"), "utf8")).toBe("private\n");
+	expect(statSync(join(dir, "disco.hcl")).mode & 0o777).toBe(0o600);
+	expect(readFileSync(join(dir, "disco-data.hcl"), "utf8")).toContain("/opt/consul");
+	rmSync(join(dir, "disco-data.hcl"));
+	writeFileSync(join(dir, "consul.hcl"), 'data_dir = "/srv"');
 	expect(run().status).toBe(0);
-	expect(() => statSync(join(folder, "disco-data.hcl"))).toThrow();
+	expect(() => statSync(join(dir, "disco-data.hcl"))).toThrow();
 });
 
 it("uses other ports and domains, and lets plain gossip in while the cluster is on its way", () => {
 	const settingsOf = (given: object) => {
-		const files = consulFiles({ ...admission, ...given }, { folder: "/etc/consul.d", privateKey: undefined });
+		const files = consulFiles({ ...admission, ...given }, { dir: "/etc/consul.d", privateKey: undefined });
 		return parseHcl(files["disco.hcl"] ?? "", "disco.hcl");
 	};
 	const settings = JSON.stringify(settingsOf({}));

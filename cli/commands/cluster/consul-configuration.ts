@@ -6,7 +6,7 @@ export type ConsulFiles = Readonly<Record<string, string>>;
 
 const serverPortDefault = 8300;
 /** The folder of HashiCorp's packages. Consul does not start without one. */
-const dataFolder = "/opt/consul";
+const dataDir = "/opt/consul";
 /** Consul warns about files of other kinds in its folder, but ignores folders in it. */
 const names = {
 	settings: "disco.hcl",
@@ -19,21 +19,21 @@ const names = {
 /** Returns the complete configuration of a client agent. Without a private key, the agent asks the servers for its certificate. */
 export function consulFiles(
 	admission: ConsulAgentAdmission,
-	{ folder, privateKey }: { readonly folder: string; readonly privateKey: string | undefined },
+	{ dir, privateKey }: { readonly dir: string; readonly privateKey: string | undefined },
 ): ConsulFiles {
-	const { Authorities: authorities, Certificate: certificate } = admission;
+	const { Authorities: caCerts, Certificate: certificate } = admission;
 	return {
-		[names.settings]: settingsOf(admission, folder, privateKey !== undefined),
-		[names.data]: `data_dir = "${dataFolder}"\n`,
-		[names.ca]: authorities.join(""),
+		[names.settings]: settingsOf(admission, dir, privateKey !== undefined),
+		[names.data]: `data_dir = "${dataDir}"\n`,
+		[names.ca]: caCerts.join(""),
 		...(privateKey === undefined ? {} : { [names.cert]: certificate, [names.key]: privateKey }),
 	};
 }
 
-function settingsOf(admission: ConsulAgentAdmission, folder: string, hasCertificate: boolean): string {
+function settingsOf(admission: ConsulAgentAdmission, dir: string, hasCertificate: boolean): string {
 	const { Node: node, Datacenter: datacenter, Domain: domain, GossipKey: gossipKey, Tokens: tokens } = admission;
 	const { CertificateExpires: expires, Join: join, Servers: servers } = admission;
-	const path = (name: string) => JSON.stringify(`${folder}/${name}`);
+	const path = (name: string) => JSON.stringify(`${dir}/${name}`);
 	const serverPort = Number(/:(\d+)$/.exec(servers[0] ?? "")?.[1] ?? serverPortDefault);
 	const renewal = `disco cluster token create -consul -node=${node} client`;
 	return [
@@ -86,7 +86,7 @@ function gossipLines({ Stage: stage }: ConsulAgentAdmission): readonly string[] 
 /** Returns a shell script that writes the files into the folder. The data folder of an existing configuration stays. */
 export function installScript(
 	files: ConsulFiles,
-	{ folder, node }: { readonly folder: string; readonly node: string },
+	{ dir, node }: { readonly dir: string; readonly node: string },
 ): string {
 	const { [names.data]: data = "", ...others } = files;
 	return [
@@ -96,15 +96,15 @@ export function installScript(
 		"# It contains secrets.",
 		"set -eu",
 		"umask 077",
-		`mkdir -p ${quoted(`${folder}/disco`)}`,
-		`cd ${quoted(folder)}`,
+		`mkdir -p ${quoted(`${dir}/disco`)}`,
+		`cd ${quoted(dir)}`,
 		...Object.entries(others).map(([name, text]) => fileLines(name, text)),
 		"if ! grep -qs data_dir -- *.hcl *.json; then",
 		fileLines(names.data, data),
 		"fi",
 		"# The agent may run as the user to whom the folder belongs.",
 		'owner=$(stat -c %u:%g . 2>/dev/null) && chown -R "$owner" disco*',
-		`echo "Written to ${folder.replaceAll(/["$`\\]/g, "\\$&")}. Now restart the agent, for example with: systemctl restart consul"`,
+		`echo "Written to ${dir.replaceAll(/["$`\\]/g, "\\$&")}. Now restart the agent, for example with: systemctl restart consul"`,
 		"",
 	].join("\n");
 }

@@ -17,11 +17,11 @@ export function firstServer(
 }
 
 /** Fails with `CLUSTER_EXISTS` if the data folder has a server's data, or with `ARGUMENT_INVALID` if the node's name cannot be used. */
-export function requireNewServer({ dataFolder, nodeName }: RuntimeConfig, owner: string): void {
-	if (existsSync(join(dataFolder, "raft")))
+export function requireNewServer({ dataDir, nodeName }: RuntimeConfig, owner: string): void {
+	if (existsSync(join(dataDir, "raft")))
 		throw new DiscoError(
 			"CLUSTER_EXISTS",
-			`${dataFolder} has the data of a server ${owner}; choose another one with -data-dir`,
+			`${dataDir} has the data of a server ${owner}; choose another one with -data-dir`,
 		);
 	requireNodeName(nodeName);
 }

@@ -2,8 +2,8 @@ import { createReadStream } from "node:fs";
 import { readFile } from "node:fs/promises";
 import { reachableServers, type SnapshotContent, savedServers, snapshotContent } from "../../../agent/runtime/index.ts";
 import {
-	authorityId,
-	authorityKeyOf,
+	caId,
+	caKeyOf,
 	type Identity,
 	ownSigner,
 	parseIdentity,
@@ -17,7 +17,7 @@ import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { fileReason } from "../../output/file-reason.ts";
 
 /** What `disco cluster init -restore` takes over from the identity file of a lost server. */
-export interface FormerCluster
+export interface PreviousCluster
 	extends Pick<
 		Identity,
 		"authorities" | "gossipKey" | "datacenter" | "domain" | "join" | "servers" | "routesKey" | "incarnation"
@@ -40,11 +40,11 @@ export async function readBackup(file: string): Promise<SnapshotContent> {
 }
 
 /** Reads the identity file of a server of the former cluster. Fails with `IDENTITY_INVALID`; with `mustMatch` also if it is of another cluster. */
-export async function formerCluster(
+export async function previousCluster(
 	file: string,
 	snapshot: SnapshotContent,
 	{ mustMatch = false } = {},
-): Promise<FormerCluster> {
+): Promise<PreviousCluster> {
 	const { records } = snapshot;
 	const text = await readFile(file, "utf8").catch((error: unknown) => {
 		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${fileReason(error)}`);
@@ -60,15 +60,15 @@ export async function formerCluster(
 	const stored = records.find(({ kind }) => kind === "membership");
 	const content = stored?.kind === "membership" ? stored.value : undefined;
 	const isListed = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
-	const trusted = new Set(identity.authorities.map(authorityId));
-	if (mustMatch && !isListed && content?.authorities?.some((each) => trusted.has(authorityId(each))) !== true)
+	const trusted = new Set(identity.authorities.map(caId));
+	if (mustMatch && !isListed && content?.authorities?.some((each) => trusted.has(caId(each))) !== true)
 		throw new DiscoError(
 			"IDENTITY_INVALID",
 			`${file} does not belong to the cluster of this snapshot; copy that of one of its servers`,
 		);
 	// The authority may have been replaced after the identity file or the snapshot was written.
 	const signer = content?.signer !== undefined && isOpen(content.signer, access) ? content.signer : own;
-	const { sealKey } = authorityKeyOf(signer, access);
+	const { sealKey } = caKeyOf(signer, access);
 	const { datacenter, domain, gossipKey } = identity;
 	const routesKey = unsealRoutesKey(content?.routesKey, access) ?? identity.routesKey;
 	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
@@ -86,7 +86,7 @@ export async function formerCluster(
 }
 
 /** Fails with `SERVERS_ALIVE` if a server of the former cluster can be reached, because its agents would then see two clusters. */
-export async function requireLostServers({ servers }: FormerCluster): Promise<void> {
+export async function requireLostServers({ servers }: PreviousCluster): Promise<void> {
 	const [first] = await reachableServers(servers, nodeNetwork);
 	if (first === undefined) return;
 	throw new DiscoError(

@@ -48,7 +48,7 @@ export const init: Command = {
 		const managementToken = identity?.founding?.managementToken || undefined;
 		const keepsProfile = values["no-profile"] !== true;
 		if (values.prepare === true) {
-			io.stdout(`The server is prepared. Run it with: disco agent -data-dir=${config.dataFolder}\n`);
+			io.stdout(`The server is prepared. Run it with: disco agent -data-dir=${config.dataDir}\n`);
 			if (managementToken === undefined) return 0;
 			const { addresses, port } = config.http;
 			const http = addresses.filter((host) => !host.startsWith("unix://")).map((host) => ({ host, port }));
@@ -88,7 +88,7 @@ async function complete(
 		if (io.env[edgeQuietVariable] !== "single" || isShown)
 			io.stdout(`\n${[name, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
 		// This comes last, so that the tokens are printed again if the command was killed before.
-		await changeIdentity(config.dataFolder, ({ founding: _, ...founded }) => founded);
+		await changeIdentity(config.dataDir, ({ founding: _, ...founded }) => founded);
 	} finally {
 		client.close();
 	}

@@ -7,16 +7,16 @@ import { createServer, type Server } from "node:tls";
 import { afterAll, afterEach, beforeAll, expect, it } from "vitest";
 import { read, startServer, write } from "../../../agent/datacenter/testing/test-server.ts";
 import { storedServers } from "../../../agent/raft/index.ts";
-import { authorityHash, encodeJoinToken, joinProtocol, readIdentity } from "../../../agent/security/identity/index.ts";
+import { caHash, encodeJoinToken, joinProtocol, readIdentity } from "../../../agent/security/identity/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeDisk, nodeRandom } from "../../../lib/node/index.ts";
-import { createAuthority, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCertificate } from "../../../lib/x509/index.ts";
 import type { Command, CommandIo } from "../../command.ts";
 import { init } from "./init.ts";
 import { join } from "./join.ts";
 
 const host = "127.0.138.20";
-const folder = mkdtempSync(joinPath(tmpdir(), "disco-interrupted-"));
+const dir = mkdtempSync(joinPath(tmpdir(), "disco-interrupted-"));
 const real = { rename: fs.promises.rename, rm: fs.promises.rm };
 /** Number of steps until the command is interrupted. */
 let stepsLeft = Number.POSITIVE_INFINITY;
@@ -40,11 +40,11 @@ function interruptible<Given extends readonly unknown[], Result>(act: (...given:
 /** Starts a server that admits only the first agent that asks, however often it does. */
 async function startAdmitting() {
 	const validity = { days: 90, nowMs: Date.now() };
-	const authority = createAuthority({ commonName: "disco dc1" }, validity);
+	const ca = createCa({ commonName: "disco dc1" }, validity);
 	const keys = createKeyPair();
 	const subject = { commonName: "s1", dnsNames: ["server.dc1.consul"] };
-	const certificate = signCertificate(authority, { publicKey: keys.publicKey, subject, ...validity });
-	const options = { cert: certificate + authority.certificate, key: keys.privateKey, ALPNProtocols: [joinProtocol] };
+	const certificate = signCertificate(ca, { publicKey: keys.publicKey, subject, ...validity });
+	const options = { cert: certificate + ca.certificate, key: keys.privateKey, ALPNProtocols: [joinProtocol] };
 	const admitted = new Map<string, string>();
 	server = createServer(options, (socket) => {
 		socket.on("error", () => undefined);
@@ -52,12 +52,12 @@ async function startAdmitting() {
 			const { node, nodeId, publicKey } = JSON.parse(line.toString());
 			const isKnown = (admitted.get(node) ?? publicKey) === publicKey;
 			admitted.set(node, publicKey);
-			const own = signCertificate(authority, { publicKey, subject: { commonName: nodeId }, ...validity });
+			const own = signCertificate(ca, { publicKey, subject: { commonName: nodeId }, ...validity });
 			const admission = {
 				kind: "client",
 				datacenter: "dc1",
 				domain: "consul",
-				authorities: [authority.certificate],
+				authorities: [ca.certificate],
 				certificate: own,
 				gossipKey: "a".repeat(43),
 				join: [],
@@ -74,7 +74,7 @@ async function startAdmitting() {
 		secret: Buffer.alloc(16, 7),
 		datacenter: "dc1",
 		domain: "consul",
-		authorityHash: authorityHash(authority.certificate),
+		authorityHash: caHash(ca.certificate),
 		servers: [`${host}:${(server.address() as AddressInfo).port}`],
 	});
 }
@@ -91,49 +91,49 @@ afterAll(() => {
 	Object.assign(fs.promises, real);
 	syncBuiltinESMExports();
 	server.close();
-	rmSync(folder, { recursive: true });
+	rmSync(dir, { recursive: true });
 });
 
 /** Runs a command with `-prepare`, interrupts it at every step in turn, and then runs it again. `check` looks at the result. */
 async function interrupted(command: Command, words: readonly string[], check: (place: Place) => Promise<void> | void) {
 	for (let steps = 1; ; steps++) {
 		const name = `${words[0]?.replaceAll(/\W/g, "").slice(0, 8)}-${steps}`;
-		const dataFolder = joinPath(folder, name);
+		const dataDir = joinPath(dir, name);
 		const io: CommandIo = {
 			stdout: () => undefined,
 			stderr: () => undefined,
 			stdin: async () => Buffer.alloc(0),
-			env: { HOME: joinPath(folder, `home-${name}`) },
+			env: { HOME: joinPath(dir, `home-${name}`) },
 		};
 		const run = () =>
-			command.run([...words, "-prepare", `-data-dir=${dataFolder}`, `-node=${name}`, `-bind=${host}`], io, "disco");
+			command.run([...words, "-prepare", `-data-dir=${dataDir}`, `-node=${name}`, `-bind=${host}`], io, "disco");
 		stepsLeft = steps;
 		const first = await run().catch((error: Error) => error);
 		stepsLeft = Number.POSITIVE_INFINITY;
 		if (first instanceof Error) expect(first.message).toContain("killed");
 		expect(await run()).toBe(0);
-		await check({ dataFolder, home: io.env["HOME"] ?? "" });
+		await check({ dataDir, home: io.env["HOME"] ?? "" });
 		if (!(first instanceof Error)) return steps;
 	}
 }
 
 interface Place {
-	readonly dataFolder: string;
+	readonly dataDir: string;
 	readonly home: string;
 }
 
 it("continues an interrupted init, and keeps the management token that it has shown", async () => {
-	const steps = await interrupted(init, ["-datacenter=dc1"], ({ dataFolder, home }) => {
+	const steps = await interrupted(init, ["-datacenter=dc1"], ({ dataDir, home }) => {
 		const { token } = JSON.parse(fs.readFileSync(joinPath(home, ".config/disco/profile.json"), "utf8"));
-		expect(readIdentity(dataFolder)?.founding).toEqual({ managementToken: token });
+		expect(readIdentity(dataDir)?.founding).toEqual({ managementToken: token });
 	});
 	expect(steps).toBeGreaterThan(4);
 });
 
 it("continues an interrupted join, whose token admits only one agent", async () => {
-	const steps = await interrupted(join, [joinToken], ({ dataFolder }) => {
-		expect(readIdentity(dataFolder)).toMatchObject({ kind: "client", tokens: { agent: "a" } });
-		expect(existsSync(joinPath(dataFolder, "cluster", "new-agent.json"))).toBe(false);
+	const steps = await interrupted(join, [joinToken], ({ dataDir }) => {
+		expect(readIdentity(dataDir)).toMatchObject({ kind: "client", tokens: { agent: "a" } });
+		expect(existsSync(joinPath(dataDir, "cluster", "new-agent.json"))).toBe(false);
 	});
 	expect(steps).toBeGreaterThan(6);
 });
@@ -143,12 +143,12 @@ it("continues an interrupted restore, and never runs with a part of the data", a
 	await endpoints.kv.write({ operation: "set", key: "a", flags: 0n, value: Buffer.from("1") }, write);
 	const pieces: Uint8Array[] = [];
 	for await (const piece of (await endpoints.snapshot.save(read)).archive) pieces.push(piece);
-	const backup = joinPath(folder, "backup.snap");
+	const backup = joinPath(dir, "backup.snap");
 	writeFileSync(backup, Buffer.concat(pieces));
-	const steps = await interrupted(init, [`-restore=${backup}`], async ({ dataFolder }) => {
-		const identity = readIdentity(dataFolder);
+	const steps = await interrupted(init, [`-restore=${backup}`], async ({ dataDir }) => {
+		const identity = readIdentity(dataDir);
 		expect(identity?.founding).toEqual({ managementToken: expect.any(String) });
-		const options = { disk: nodeDisk, folder: joinPath(dataFolder, "raft"), random: nodeRandom };
+		const options = { disk: nodeDisk, dir: joinPath(dataDir, "raft"), random: nodeRandom };
 		const servers = await storedServers({ ...options, onRepaired: (text) => silentLogger.error(text) });
 		expect(servers).toMatchObject([{ id: identity?.nodeId, address: `${host}:8300`, voter: true }]);
 	});

@@ -55,17 +55,17 @@ export const join: Command = {
 			const text = await tokenText(token, values["token-file"], io);
 			if (values.prepare !== true && !isForDatacenter(text) && (await joinRunningAgent(text, config, io))) return 0;
 			const identity = await admitted(text, config);
-			await writeIdentity(config.dataFolder, identity);
+			await writeIdentity(config.dataDir, identity);
 			io.stdout(portsNote({ ...config, identity }, io.env) + (isForDatacenter(text) ? "" : secondServerNote(identity)));
 		}
-		await forgetNewAgent(config.dataFolder);
+		await forgetNewAgent(config.dataDir);
 		if (values.prepare === true) {
-			io.stdout(`The agent is prepared. Run it with: disco agent -data-dir=${config.dataFolder}\n`);
+			io.stdout(`The agent is prepared. Run it with: disco agent -data-dir=${config.dataDir}\n`);
 			return 0;
 		}
 		return runAgent(args, io, path, async (running) => {
-			await completeDatacenter(running, config.dataFolder, io);
-			await keepReadingProfile(running, config.dataFolder, io);
+			await completeDatacenter(running, config.dataDir, io);
+			await keepReadingProfile(running, config.dataDir, io);
 			if (!isNew) return;
 			// The identity changes the configuration.
 			const lines = machineLines(running, agentArguments(inOrder, own, io).config);
@@ -96,7 +96,7 @@ async function admitted(text: string, config: RuntimeConfig): Promise<Identity> 
 	const token = decodeJoinToken(text);
 	requireNewServer(config, "of another cluster");
 	if (token.kind === "datacenter") return newDatacenter(token, config);
-	const { dataFolder, nodeName, nodeId } = config;
-	const agent = await keptNewAgent(dataFolder, nodeId);
+	const { dataDir, nodeName, nodeId } = config;
+	const agent = await keptNewAgent(dataDir, nodeId);
 	return joinedIdentity(nodeName, agent, await askToJoin(token, { node: nodeName, ...agent }));
 }

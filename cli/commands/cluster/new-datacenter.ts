@@ -22,7 +22,7 @@ import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first
  * private key never leaves this machine.
  */
 export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Promise<Identity> {
-	const { nodeId, privateKey } = await keptNewAgent(config.dataFolder, "", "datacenter");
+	const { nodeId, privateKey } = await keptNewAgent(config.dataDir, "", "datacenter");
 	const node = datacenterEntry(token.newDatacenter ?? "");
 	const admission = await askToJoin(token, { node, nodeId, privateKey });
 	const { datacenter, domain, authorities, certificate, gossipKey, primary, tokens } = admission;
@@ -47,8 +47,8 @@ export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Pr
  * On the first server of a new datacenter, prints how other machines join it. This is possible when the datacenter has the tokens of the primary
  * one; until then it refuses all requests, so the command also reports if they do not arrive.
  */
-export async function completeDatacenter(running: RunningAgent, dataFolder: string, io: CommandIo): Promise<void> {
-	const { datacenter, primary, tokens, founding } = readIdentity(dataFolder) ?? {};
+export async function completeDatacenter(running: RunningAgent, dataDir: string, io: CommandIo): Promise<void> {
+	const { datacenter, primary, tokens, founding } = readIdentity(dataDir) ?? {};
 	if (primary === undefined || founding === undefined) return;
 	const client = createClient({ address: localAddress(running), token: tokens?.replication ?? "" });
 	try {
@@ -60,7 +60,7 @@ export async function completeDatacenter(running: RunningAgent, dataFolder: stri
 		];
 		io.stdout(`\n${lines.join("\n")}\n\n`);
 		// This comes last, so that the lines are printed again if the command was killed before.
-		await changeIdentity(dataFolder, ({ founding: _, ...founded }) => founded);
+		await changeIdentity(dataDir, ({ founding: _, ...founded }) => founded);
 	} catch (error) {
 		io.stderr(
 			`Datacenter ${datacenter} has no tokens yet, because it has not reached ${primary.datacenter}: ${errorMessage(error)}. The server keeps trying. Servers of different datacenters need ports 8300 (TCP) and 8302 (TCP and UDP).\n`,

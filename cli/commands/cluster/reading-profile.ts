@@ -11,8 +11,8 @@ import { localAddress } from "./first-start.ts";
  * Lets the user of an agent that has joined a cluster run commands that show nodes and services, unless this user has a profile already. The
  * token is that of the agent's DNS server, which may only read these, or that of the machine's balancer, so that `disco routes` works.
  */
-export async function keepReadingProfile(running: RunningAgent, dataFolder: string, io: CommandIo): Promise<void> {
-	const { tokens, authorities, kind } = readIdentity(dataFolder) ?? {};
+export async function keepReadingProfile(running: RunningAgent, dataDir: string, io: CommandIo): Promise<void> {
+	const { tokens, authorities, kind } = readIdentity(dataDir) ?? {};
 	if (tokens === undefined || tokens.dns === "") return;
 	try {
 		// A copied profile may belong to root, so that this user cannot read it.

@@ -42,7 +42,7 @@ export const recover: Command = {
 					];
 		io.stdout(`${lines.join("\n")}\n`);
 		if (values.prepare !== true) return runAgent(args, io, path);
-		io.stdout(`Run it with: disco agent -data-dir=${config.dataFolder}\n`);
+		io.stdout(`Run it with: disco agent -data-dir=${config.dataDir}\n`);
 		return 0;
 	},
 };

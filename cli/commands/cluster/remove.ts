@@ -42,7 +42,7 @@ datacenter dc2 with all its agents.`,
 			await releaseNames(client, node, io);
 			await deleteLoginToken(client, node, io);
 			await warnAboutToken(client, node, io);
-			await warnAboutAuthority(client, node, io);
+			await warnAboutCa(client, node, io);
 		});
 		io.stdout(`Removed: ${node}\n`);
 		return 0;
@@ -126,7 +126,7 @@ async function replaceKey(client: Client, node: string, io: CommandIo): Promise<
 	}
 }
 
-async function warnAboutAuthority({ membership }: Client, node: string, io: CommandIo): Promise<void> {
+async function warnAboutCa({ membership }: Client, node: string, io: CommandIo): Promise<void> {
 	if (!(await membership.agents()).some((each) => each.Node === node && each.Kind === "server")) return;
 	io.stderr(
 		`"${node}" was a server, and has the key that signs certificates. If its data may be in other hands, run disco cluster rotate ca -now\n`,

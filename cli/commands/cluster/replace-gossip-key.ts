@@ -66,7 +66,7 @@ async function reasonForGossip({ agent, catalog, membership }: Client): Promise<
 }
 
 /** Repeats a question or a change until all agents have answered. A change has no effect on agents that have made it before. */
-async function patiently<Answer>(ask: () => Promise<Answer>): Promise<Answer> {
+async function patiently<Response>(ask: () => Promise<Response>): Promise<Response> {
 	for (let attempt = 1; ; attempt++) {
 		try {
 			return await ask();

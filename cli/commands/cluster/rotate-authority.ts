@@ -4,7 +4,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
-import { followAuthorities } from "../profile.ts";
+import { followCaCerts } from "../profile.ts";
 import { progressText } from "./authority-progress.ts";
 
 const pauseMs = 1_000;
@@ -13,7 +13,7 @@ const waitMsMax = 300_000;
 /** Questions in a row that may fail, for example because the leader changes. */
 const failuresMax = 30;
 
-export const rotateAuthority = simpleCommand({
+export const rotateCa = simpleCommand({
 	usage: "[options]",
 	about: `Replace the CA that signs the agents' certificates, and the key with which the servers protect it. The agents learn the new CA and get new
 certificates without an interruption. The old CA is removed when no agent needs it any more; agents that are off renew their certificates
@@ -29,10 +29,10 @@ connection with the old one, agents that are off have to join again, and all joi
 		requireArguments(rest, 0, 0, "options only");
 		const isUrgent = values.now === true;
 		const last = await withClient(values, io, async (client) => {
-			const keepAuthorities = await followAuthorities(client, io.env);
+			const keepCaCerts = await followCaCerts(client, io.env);
 			await client.membership.rotateAuthority({ Now: isUrgent });
 			const status = await untilReady(client);
-			await keepAuthorities();
+			await keepCaCerts();
 			return status;
 		});
 		io.stdout(

@@ -63,8 +63,8 @@ function findKeyFile(paths: readonly string[]): Promise<string> {
 }
 
 function belongsToAgent(keyFile: string): boolean {
-	const dataFolder = dirname(dirname(keyFile));
-	return routesKeyPath(dataFolder) === keyFile && readIdentity(dataFolder)?.routesKey !== undefined;
+	const dataDir = dirname(dirname(keyFile));
+	return routesKeyPath(dataDir) === keyFile && readIdentity(dataDir)?.routesKey !== undefined;
 }
 
 async function sendToAgents(key: string, keyFile: string, { membership }: Client): Promise<void> {

@@ -90,20 +90,20 @@ async function begin(
 	const pem = async (path: string) => (await dataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
 	if (keyFile !== undefined && caFile === undefined)
 		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file is the key of that authority");
-	const authority =
+	const ca =
 		keyFile === undefined || caFile === undefined
 			? {}
 			: { Authority: await pem(caFile), AuthorityKey: await pem(keyFile) };
 	const token = randomUUID();
-	const former = readProfile(io.env);
+	const previous = readProfile(io.env);
 	// This comes first: if the command is killed or gets no answer, the authority may exist, and nobody else knows the token.
 	const path = await writeProfile(io.env, { address: addressOf(given, io), token });
 	try {
-		await client.membership.secure({ ManagementToken: token, ...authority });
+		await client.membership.secure({ ManagementToken: token, ...ca });
 	} catch (error) {
 		// Other answers mean that the authority is not stored yet.
 		const isRefused = isHttpStatus(error, 409) || isHttpStatus(error, 400) || isHttpStatus(error, 403);
-		if (isRefused && former !== undefined) await writeProfile(io.env, former);
+		if (isRefused && previous !== undefined) await writeProfile(io.env, previous);
 		else if (isRefused) await rm(path, { force: true });
 		throw error;
 	}

@@ -11,13 +11,13 @@ const pauseMs = 50;
 export async function answersSoon({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
 	const endMs = nodeClock.monotonicMs() + waitMsMax;
 	while (!stopped.aborted && nodeClock.monotonicMs() < endMs) {
-		if (await answers(address, proxyPort)) return true;
+		if (await responses(address, proxyPort)) return true;
 		await pause(pauseMs, nodeClock, stopped);
 	}
 	return false;
 }
 
-function answers(host: string, port: number): Promise<boolean> {
+function responses(host: string, port: number): Promise<boolean> {
 	return new Promise((resolve) => {
 		get({ host, port, agent: false, signal: AbortSignal.timeout(1_000) }, (response) => {
 			response.resume();

@@ -6,7 +6,7 @@ import { describe, expect, it } from "vitest";
 import { startChild } from "./child.ts";
 import { startGuard } from "./guard.ts";
 
-const folder = () => join(mkdtempSync(join(tmpdir(), "disco-dev-")), ".disco");
+const dir = () => join(mkdtempSync(join(tmpdir(), "disco-dev-")), ".disco");
 const guardOf = (path: string) => startGuard({ data: join(path, "data"), removable: [path] });
 
 /** Returns the state of a process: `Z` if it has ended but its parent has not noticed, and an empty text if it does not exist. */
@@ -21,7 +21,7 @@ function state(pid: number): string {
 
 describe("children of disco dev", () => {
 	it("end even when they ignore SIGTERM, with what they started", async () => {
-		const guard = guardOf(folder());
+		const guard = guardOf(dir());
 		const lines: string[] = [];
 		const child = startChild({
 			command: "/bin/sh",
@@ -37,7 +37,7 @@ describe("children of disco dev", () => {
 	});
 
 	it("are reported when they cannot be started", () => {
-		const guard = guardOf(folder());
+		const guard = guardOf(dir());
 		const lines: string[] = [];
 		const options = { command: "/nonexistent", args: [], guard, onLine: (line: string) => void lines.push(line) };
 		expect(startChild(options)).toBeUndefined();
@@ -50,7 +50,7 @@ describe("children of disco dev", () => {
 
 describe("guard", () => {
 	it("ends what it was told of and removes the files when its pipe ends", async () => {
-		const path = folder();
+		const path = dir();
 		mkdirSync(path);
 		for (const name of ["haproxy.cfg", "pid", "data"]) writeFileSync(join(path, name), "x");
 		const guard = guardOf(path);

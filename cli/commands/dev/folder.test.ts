@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { takeFolder } from "./folder.ts";
+import { takeDir } from "./folder.ts";
 
 let root: string;
 beforeEach(() => {
@@ -15,7 +15,7 @@ afterEach(() => {
 
 it("puts the balancer's data into a private temporary folder, and leaves nothing behind", () => {
 	vi.stubEnv("TMPDIR", root);
-	const { data, release } = takeFolder(join(root, "a", "b"));
+	const { data, release } = takeDir(join(root, "a", "b"));
 	expect(dirname(data)).toBe(root);
 	expect(statSync(data).mode & 0o777).toBe(0o700);
 	release();
@@ -24,16 +24,16 @@ it("puts the balancer's data into a private temporary folder, and leaves nothing
 
 it("puts the balancer's data next to the rendered file if there is no temporary folder", () => {
 	vi.stubEnv("TMPDIR", join(root, "missing"));
-	const folder = join(root, "a");
-	const { data, release } = takeFolder(folder);
-	expect(dirname(data)).toBe(folder);
+	const dir = join(root, "a");
+	const { data, release } = takeDir(dir);
+	expect(dirname(data)).toBe(dir);
 	release();
-	expect(existsSync(folder)).toBe(false);
+	expect(existsSync(dir)).toBe(false);
 });
 
 it.each(["x".repeat(100), "a,b c"])("avoids the temporary folder %s, in which HAProxy cannot have a socket", (name) => {
 	vi.stubEnv("TMPDIR", join(root, name));
-	const { data, release } = takeFolder(join(root, "a"));
+	const { data, release } = takeDir(join(root, "a"));
 	release();
 	expect(dirname(data)).toBe("/tmp");
 });

@@ -2,13 +2,13 @@ import { mkdtempSync, readFileSync, rmdirSync, rmSync, unlinkSync, writeFileSync
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
-import { makeFolders } from "../../../lib/node/index.ts";
+import { makeDirs } from "../../../lib/node/index.ts";
 
 /**
  * A folder that this process uses. `removable` lists the folders to remove at the end: this one and the parents that were created for it,
  * innermost first.
  */
-export interface TakenFolder {
+export interface TakenDirectory {
 	readonly removable: readonly string[];
 	/** The balancer's data folder. It is a private temporary one, because the paths of its sockets must be short. */
 	readonly data: string;
@@ -20,16 +20,16 @@ export interface TakenFolder {
  *
  * Errors: `FOLDER_UNUSABLE`, `FOLDER_IN_USE` (another `disco dev` renders into it).
  */
-export function takeFolder(folder: string): TakenFolder {
-	const mark = join(folder, "pid");
+export function takeDir(dir: string): TakenDirectory {
+	const mark = join(dir, "pid");
 	let first: string | undefined;
 	try {
-		first = makeFolders(folder);
+		first = makeDirs(dir);
 		const holder = Number(readOr(mark, "0"));
 		if (holder > 0 && holder !== process.pid && isRunning(holder)) {
 			throw new DiscoError(
 				"FOLDER_IN_USE",
-				`folder ${folder} is used by another disco dev (process id ${holder}); stop it, or give another -folder`,
+				`folder ${dir} is used by another disco dev (process id ${holder}); stop it, or give another -folder`,
 			);
 		}
 		writeFileSync(mark, `${process.pid}\n`);
@@ -37,12 +37,12 @@ export function takeFolder(folder: string): TakenFolder {
 		if (error instanceof DiscoError) throw error;
 		throw new DiscoError(
 			"FOLDER_UNUSABLE",
-			`folder ${folder} cannot be used: ${errorMessage(error)}; give another -folder`,
+			`folder ${dir} cannot be used: ${errorMessage(error)}; give another -folder`,
 		);
 	}
-	const data = dataFolder(folder);
-	const files = [join(folder, "haproxy.cfg"), mark];
-	const removable = [folder, ...madeAbove(folder, first)];
+	const data = dataDir(dir);
+	const files = [join(dir, "haproxy.cfg"), mark];
+	const removable = [dir, ...madeAbove(dir, first)];
 	return {
 		removable,
 		data,
@@ -56,7 +56,7 @@ export function takeFolder(folder: string): TakenFolder {
 }
 
 /** Creates a temporary folder. Uses `fallback` as its parent if that is impossible, for example in a read-only container. */
-function dataFolder(fallback: string): string {
+function dataDir(fallback: string): string {
 	try {
 		return mkdtempSync(join(/^[\w./-]{1,55}$/.test(tmpdir()) ? tmpdir() : "/tmp", "disco-dev-"));
 	} catch {
@@ -65,10 +65,10 @@ function dataFolder(fallback: string): string {
 }
 
 /** Returns the parents of the folder that were created, up to the first one. */
-function madeAbove(folder: string, first: string | undefined): string[] {
+function madeAbove(dir: string, first: string | undefined): string[] {
 	const made: string[] = [];
 	if (first === undefined) return made;
-	for (let each = folder; each !== first && dirname(each) !== each; ) {
+	for (let each = dir; each !== first && dirname(each) !== each; ) {
 		each = dirname(each);
 		made.push(each);
 	}

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import type { TakenFolder } from "./folder.ts";
+import type { TakenDirectory } from "./folder.ts";
 
 /**
  * Ends the children if this process ends without a chance to clean up (kill -9). A shell reads the IDs of their process groups from a
@@ -39,7 +39,7 @@ exit 0
 `;
 
 /** Starts the shell. At the end, it removes the balancer's data and the files in the first folder, and then all of the folders that are empty. */
-export function startGuard({ data, removable }: Pick<TakenFolder, "data" | "removable">): Guard {
+export function startGuard({ data, removable }: Pick<TakenDirectory, "data" | "removable">): Guard {
 	const shell: ChildProcess = spawn("/bin/sh", ["-c", script, "disco-dev-guard", data, ...removable], {
 		// The shell gets its own process group, so that Ctrl-C in the terminal does not end it before it has cleaned up.
 		detached: true,

@@ -11,14 +11,14 @@ export async function tellHealth(
 	signal: AbortSignal,
 ): Promise<void> {
 	const up = new Map<string, string>();
-	const answers = watch((query) => client.health.service(service, query), {
+	const responses = watch((query) => client.health.service(service, query), {
 		clock: nodeClock,
 		random: nodeRandom,
 		signal,
 		onError: () => "retry",
 	});
 	try {
-		for await (const { value } of answers) {
+		for await (const { value } of responses) {
 			const passing = new Map(
 				value
 					.filter(({ Checks }) => Checks.every(({ Status }) => Status === "passing"))

@@ -15,7 +15,7 @@ export const devFlags = {
 	"dns-port": { kind: "int", usage: "Port of the agent's DNS (default: 8600)", placeholder: "port" },
 	"proxy-port": { kind: "int", usage: "Port of HAProxy (default: 8080)", placeholder: "port" },
 	template: { kind: "string", usage: "Template of HAProxy's file (default: the balancer's)", placeholder: "path" },
-	folder: {
+	dir: {
 		kind: "string",
 		usage: "Directory for the rendered file, removed at the end (default: .disco)",
 		placeholder: "path",
@@ -35,7 +35,7 @@ export interface DevOptions {
 	readonly proxyPort: number;
 	readonly template: string | undefined;
 	/** An absolute path. */
-	readonly folder: string;
+	readonly dir: string;
 	readonly haproxy: string;
 	/** Path of `dist/disco-template.js`. */
 	readonly templateProgram: string;
@@ -60,7 +60,7 @@ export function parseDevOptions(
 		dnsPort: port("dns-port", values["dns-port"] ?? 8600),
 		proxyPort: port("proxy-port", values["proxy-port"] ?? 8080),
 		template: values.template && present("template", resolve(values.template), "check -template"),
-		folder: resolve(values.folder ?? ".disco"),
+		dir: resolve(values.dir ?? ".disco"),
 		haproxy: values.haproxy ?? findHaproxy(path),
 		templateProgram: present("program", join(dist, "disco-template.js"), "run npm run build"),
 		serviceProgram: present("sample service", join(examples, "dev", "api.mjs"), "it comes with disco's package"),
@@ -69,9 +69,9 @@ export function parseDevOptions(
 
 /** Returns the program to run. Distributions install HAProxy in folders that only root has on the PATH. */
 function findHaproxy(path: string): string {
-	const has = (folder: string) => existsSync(join(folder, "haproxy"));
-	const folder = path.split(delimiter).some(has) ? undefined : ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(has);
-	return folder === undefined ? "haproxy" : join(folder, "haproxy");
+	const has = (dir: string) => existsSync(join(dir, "haproxy"));
+	const dir = path.split(delimiter).some(has) ? undefined : ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(has);
+	return dir === undefined ? "haproxy" : join(dir, "haproxy");
 }
 
 function port(flag: string, value: number): number {

@@ -16,13 +16,13 @@ export type DevProxy = ReturnType<typeof createProxy>;
 const restartDelay = { firstMs: 500, maxMs: 10_000 };
 
 /** Runs `disco-template balancer`, and reports the events in its log. Without HAProxy, it only renders the file. */
-export function createProxy(options: DevOptions, dataFolder: string, guard: Guard, journal: Journal) {
-	const file = join(options.folder, "haproxy.cfg");
+export function createProxy(options: DevOptions, dataDir: string, guard: Guard, journal: Journal) {
+	const file = join(options.dir, "haproxy.cfg");
 	const address = hostPort(options.address, options.proxyPort);
 	const version = haproxyVersion(options.haproxy);
 	const installed = version !== "";
 	const args = [
-		...[options.templateProgram, "balancer", "-names-only", `-data-dir=${dataFolder}`, `-destination=${file}`],
+		...[options.templateProgram, "balancer", "-names-only", `-data-dir=${dataDir}`, `-destination=${file}`],
 		...[`-bind=${options.address}`, `-http-port=${options.proxyPort}`, `-program=${options.haproxy}`],
 		...[`-consul-addr=${hostPort(options.address, options.httpPort)}`, "-log-level=info", `-no-commands=${!installed}`],
 		...(options.template === undefined ? [] : [`-source=${options.template}`]),

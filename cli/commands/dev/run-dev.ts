@@ -10,7 +10,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { untilFatalSignals } from "../../signals.ts";
 import { answersSoon } from "./answers.ts";
-import { takeFolder } from "./folder.ts";
+import { takeDir } from "./folder.ts";
 import { startGuard } from "./guard.ts";
 import { tellHealth } from "./health-lines.ts";
 import { createInstances, hostInUrl, type Instances } from "./instances.ts";
@@ -46,9 +46,9 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopped: AbortSignal): Promise<void> {
 	const startedAtMs = nodeClock.monotonicMs();
 	const journal = createJournal(io);
-	const folder = takeFolder(options.folder);
-	opened.push(() => folder.release());
-	const guard = startGuard(folder);
+	const dir = takeDir(options.dir);
+	opened.push(() => dir.release());
+	const guard = startGuard(dir);
 	opened.push(() => guard.close());
 
 	let instances: Instances | undefined;
@@ -63,7 +63,7 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopp
 	const client = createClient({ address: httpAddress });
 	opened.push(() => client.close());
 
-	proxy = createProxy(options, folder.data, guard, journal);
+	proxy = createProxy(options, dir.data, guard, journal);
 	if (proxy.installed) await requireFreePort(options);
 	instances = createInstances({ ids: ["api-1", "api-2"], options, client, guard, journal });
 	const watching = new AbortController();
@@ -138,7 +138,7 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 				? `http://${host}:${options.proxyPort}/`
 				: `${options.haproxy} is not installed; the web UI shows the rendered file`,
 		],
-		["File", `${options.folder}/haproxy.cfg`],
+		["File", `${options.dir}/haproxy.cfg`],
 	];
 	const tries = [
 		...(proxy.installed ? [`curl http://${host}:${options.proxyPort}/`] : []),

@@ -53,7 +53,7 @@ export async function readCatalog(
 		balancers,
 		knowsAllTools: tools?.filteredByAcls === false,
 		routes: mergeRoutes(balancers),
-		isFiltered: [services, ...(checks ?? [])].some((answer) => answer?.filteredByAcls === true),
+		isFiltered: [services, ...(checks ?? [])].some((response) => response?.filteredByAcls === true),
 	};
 }
 

@@ -3,7 +3,7 @@ import type { AgentMember } from "../../../lib/api/index.ts";
 import type { ClockFact } from "../../../lib/api/verdict/facts.ts";
 import { inTurns } from "./in-turns.ts";
 
-const answerMsMax = 1_000;
+const responseMsMax = 1_000;
 /** Limits the number of servers whose clocks are read. More would not help. */
 const serversMax = 9;
 
@@ -36,8 +36,8 @@ export async function serverClocks(
 	const found = await inTurns(others.slice(0, serversMax), async ({ Name, Addr }): Promise<ClockFact | undefined> => {
 		const client = createClient({
 			address: `http://${Addr.includes(":") ? `[${Addr}]` : Addr}:${port}`,
-			connectTimeoutMs: answerMsMax,
-			timeoutMs: answerMsMax,
+			connectTimeoutMs: responseMsMax,
+			timeoutMs: responseMsMax,
 			idleConnectionMs: 0,
 		});
 		try {

@@ -35,7 +35,7 @@ export interface GatherOptions {
 }
 
 /** Longest wait for one answer. */
-const answerMsMax = 5_000;
+const responseMsMax = 5_000;
 
 /** Reads the facts through the HTTP API, which also works with Consul and older agents, and returns their verdict. */
 export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
@@ -71,7 +71,7 @@ function readCertificate(file: string): CertificateFact {
 }
 
 async function gather(client: Client, options: GatherOptions): Promise<Facts> {
-	const limit = { timeoutMs: answerMsMax };
+	const limit = { timeoutMs: responseMsMax };
 	const askedAtMs = options.nowMs();
 	const { leader, date } = await askLeader(client, limit);
 	const ownClock = clockAhead(date, askedAtMs, options.nowMs());
@@ -85,8 +85,8 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		client.agent.members(limit),
 	]);
 	const own = selfFacts(self);
-	const { dataFolder, domain } = own;
-	const runningHere = dataFolder === "" ? undefined : await processOf(dataFolder);
+	const { dataDir, domain } = own;
+	const runningHere = dataDir === "" ? undefined : await processOf(dataDir);
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 	const gaps = new Gaps();
@@ -104,7 +104,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 			: await nodesOf(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []));
 	if (options.isThorough)
 		gaps.unchecked.push(
-			...uncheckedHere(self, { members, clocks, isHere: dataFolder === "" || runningHere !== undefined }),
+			...uncheckedHere(self, { members, clocks, isHere: dataDir === "" || runningHere !== undefined }),
 		);
 	const stats = self.Stats ?? {};
 	return {
@@ -135,7 +135,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		unchecked: gaps.unchecked,
 		closedPorts: options.isThorough ? await closedPorts(services, self.Member.Addr) : [],
 		nodes,
-		disk: dataFolder === "" ? undefined : await diskOf(dataFolder),
+		disk: dataDir === "" ? undefined : await diskOf(dataDir),
 		process: runningHere,
 		certificates: [...certificates, ...options.certificates.map(readCertificate)],
 	};
@@ -143,7 +143,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 
 /** Reads the gossip keys. The tokens of a machine that has joined may not. */
 function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
-	return gatherKeyrings(client, { timeoutMs: answerMsMax }).catch((error: unknown) => {
+	return gatherKeyrings(client, { timeoutMs: responseMsMax }).catch((error: unknown) => {
 		if (!isHttpStatus(error, 403)) return gaps.note("gossip-keys-unknown", "the gossip keys of the members", [])(error);
 		gaps.unchecked.push("the gossip keys, which need a token with keyring:read");
 		return [];
@@ -256,7 +256,7 @@ async function servedCertificates(
 /** Reads the certificate that an agent shows to servers. Consul's agents do not report it, which is noted in `gaps` if the servers use TLS. */
 async function ownCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
 	const source = `the certificate that ${node} shows to servers`;
-	const certificates = await client.agent.certificates({ timeoutMs: answerMsMax }).catch((error: unknown) => {
+	const certificates = await client.agent.certificates({ timeoutMs: responseMsMax }).catch((error: unknown) => {
 		gaps?.unchecked.push(source);
 		return ifUnanswered([])(error);
 	});

@@ -19,7 +19,7 @@ const etcd = {
 	hasNoSpace: false,
 };
 const disk = (change: Partial<NonNullable<Facts["disk"]>>) => ({
-	disk: { folder: "/data", freeBytes: 1e12, freeFiles: 1e6, isWritable: true, mode: 0o700, ...change },
+	disk: { dir: "/data", freeBytes: 1e12, freeFiles: 1e6, isWritable: true, mode: 0o700, ...change },
 });
 const announced = (tags: Record<string, string>) => ({ members: [serverMember("n1", 1, tags)] });
 const certificate = (notBeforeMs: number, notAfterMs: number) => ({

@@ -26,9 +26,9 @@ no other client changed it in the meantime.`,
 			const present = (await client.kv.get(key)).value;
 			const before = present === undefined ? Buffer.alloc(0) : kvBytes(present);
 			// Only this user may read the folder, because a value may be a secret.
-			const folder = await mkdtemp(join(tmpdir(), "disco-edit-"));
+			const dir = await mkdtemp(join(tmpdir(), "disco-edit-"));
 			// Keep the name, because editors choose the highlighting by it.
-			const file = join(folder, key.replace(/^.*\//, "").replace(/[^\w.-]/g, "_") || "value");
+			const file = join(dir, key.replace(/^.*\//, "").replace(/[^\w.-]/g, "_") || "value");
 			let isDone = false;
 			try {
 				await writeFile(file, before, { mode: 0o600 });
@@ -52,7 +52,7 @@ no other client changed it in the meantime.`,
 				if (!isDone) io.stderr(`Your text is kept in ${file}\n`);
 				throw error;
 			} finally {
-				if (isDone) await rm(folder, { recursive: true, force: true });
+				if (isDone) await rm(dir, { recursive: true, force: true });
 			}
 		});
 	},

@@ -7,8 +7,8 @@ import type { CommandIo } from "../../command.ts";
 import { writeProfile } from "../profile.ts";
 import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
 
-const configFolder = "/data/agent/config";
-const profileFile = `${configFolder}/disco/profile.json`;
+const configDir = "/data/agent/config";
+const profileFile = `${configDir}/disco/profile.json`;
 const timeoutMs = 30_000;
 const retryMs = 500;
 
@@ -47,7 +47,7 @@ async function requireEdge(container: string, io: CommandIo): Promise<void> {
 	);
 	const { State, Config, HostConfig } = JSON.parse(text) as Inspected;
 
-	if (!Config.Env?.includes(`XDG_CONFIG_HOME=${configFolder}`))
+	if (!Config.Env?.includes(`XDG_CONFIG_HOME=${configDir}`))
 		throw failed(`container "${container}" is not disco-edge; name the right one with -container`);
 	if (!State.Running) throw failed(`container "${container}" is not running; run: docker start ${container}`);
 	if (HostConfig.NetworkMode !== "host")

@@ -6,24 +6,24 @@ import { createClient, type Profile, readProfile } from "../../../client/index.t
 import { DiscoError } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";
 import { fileReason } from "../../output/file-reason.ts";
-import { defaultDataFolder } from "../cluster/agent-arguments.ts";
+import { defaultDataDir } from "../cluster/agent-arguments.ts";
 import { writeProfile } from "../profile.ts";
 import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
 
-const edgeDataFolder = "/data/agent";
+const edgeDataDir = "/data/agent";
 
 /** Stores a management token of the server on this machine in the user's profile, unless the profile has one already. */
 export async function loginAtServer(
-	givenFolder: string | undefined,
+	givenDir: string | undefined,
 	givenAddress: string | undefined,
 	io: CommandIo,
 ): Promise<number> {
-	const folder = givenFolder ?? (existsSync(`${edgeDataFolder}/cluster`) ? edgeDataFolder : defaultDataFolder(io));
-	const identity = readIdentity(folder);
+	const dir = givenDir ?? (existsSync(`${edgeDataDir}/cluster`) ? edgeDataDir : defaultDataDir(io));
+	const identity = readIdentity(dir);
 	if (identity === undefined)
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			`${folder} does not belong to a secure cluster; give -data-dir, or with disco-edge run disco login -docker`,
+			`${dir} does not belong to a secure cluster; give -data-dir, or with disco-edge run disco login -docker`,
 		);
 	if (identity.kind !== "server")
 		throw new DiscoError(
@@ -43,21 +43,21 @@ export async function loginAtServer(
 		);
 
 		const address = givenAddress || io.env["CONSUL_HTTP_ADDR"] || present?.address || "127.0.0.1:8500";
-		const token = await requestToken(folder, { address, authorities });
+		const token = await requestToken(dir, { address, authorities });
 		await writeProfile(io.env, { address, token, authorities, login });
 	}
 	reportLogin(io);
 	return 0;
 }
 
-async function requestToken(folder: string, { address, authorities = [] }: Omit<Profile, "token">): Promise<string> {
+async function requestToken(dir: string, { address, authorities = [] }: Omit<Profile, "token">): Promise<string> {
 	const client = createClient({ address, tls: { moreAuthorities: authorities } });
 	const proof = randomUUID();
-	const path = loginProofPath(folder, proof);
+	const path = loginProofPath(dir, proof);
 	await writeFile(path, "", { mode: 0o600, flag: "wx" }).catch((error: unknown) => {
 		throw new DiscoError(
 			"FILE_UNWRITABLE",
-			`cannot write to ${folder}: ${fileReason(error)}; run this as the agent's user`,
+			`cannot write to ${dir}: ${fileReason(error)}; run this as the agent's user`,
 		);
 	});
 

@@ -47,9 +47,9 @@ async function tried({
 	readonly savedIndexes?: string[];
 }) {
 	const done: string[] = [];
-	const answers = [...leaders];
+	const responses = [...leaders];
 	const fromClient = {
-		status: { leader: async () => answers.shift() ?? "" },
+		status: { leader: async () => responses.shift() ?? "" },
 		snapshot: {
 			save: async () => ({ headers: { "x-consul-index": savedIndexes.shift() ?? "9" }, body: [Buffer.from("state")] }),
 		},

@@ -147,10 +147,10 @@ async function copy(parts: Move): Promise<Saved> {
 
 async function save({ from, to, fromClient }: Move): Promise<Saved> {
 	const format = !from.isConsul && to.isConsul ? ({ format: "consul-before-join" } as const) : {};
-	const answer = await fromClient.snapshot.save({ stale: true, ...format });
+	const response = await fromClient.snapshot.save({ stale: true, ...format });
 	const pieces: Buffer[] = [];
-	for await (const piece of answer.body) pieces.push(piece);
-	const index = answer.headers["x-consul-index"];
+	for await (const piece of response.body) pieces.push(piece);
+	const index = response.headers["x-consul-index"];
 	return { snapshot: Buffer.concat(pieces), index: typeof index === "string" ? index : undefined };
 }
 
@@ -168,7 +168,7 @@ async function restore(parts: Move, clients: readonly Client[], snapshot: Uint8A
 }
 
 /** Repeats a request while the new servers have no leader, as on busy machines, or do not know the moved tokens yet. */
-async function patiently<Answer>({ clock }: Move, ask: () => Promise<Answer>): Promise<Answer> {
+async function patiently<Response>({ clock }: Move, ask: () => Promise<Response>): Promise<Response> {
 	const endMs = clock.monotonicMs() + newServersMsMax;
 	for (;;) {
 		try {

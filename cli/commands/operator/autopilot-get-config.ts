@@ -9,10 +9,10 @@ export const autopilotGetConfig = simpleCommand({
 	flags: { ...serverFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
-		const answer = await withClient(values, io, (client) =>
+		const response = await withClient(values, io, (client) =>
 			client.call({ path: autopilotConfigPath, query: { stale: values.stale } }),
 		);
-		const config = JSON.parse(answer.body.toString("utf8")) as AutopilotConfig;
+		const config = JSON.parse(response.body.toString("utf8")) as AutopilotConfig;
 		const rows: readonly (readonly [string, unknown])[] = [
 			["CleanupDeadServers", config.CleanupDeadServers],
 			["LastContactThreshold", config.LastContactThreshold],

@@ -47,8 +47,8 @@ export const autopilotSetConfig = simpleCommand({
 		});
 		return withClient(values, io, async (client) => {
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {
-				const answer = await client.call({ path: autopilotConfigPath });
-				const current = JSON.parse(answer.body.toString("utf8")) as AutopilotConfig;
+				const response = await client.call({ path: autopilotConfigPath });
+				const current = JSON.parse(response.body.toString("utf8")) as AutopilotConfig;
 				const written = await client.call({
 					method: "PUT",
 					path: autopilotConfigPath,

@@ -40,10 +40,10 @@ export const autopilotState = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
-		const answer = await withClient(values, io, (client) =>
+		const response = await withClient(values, io, (client) =>
 			client.call({ path: "/v1/operator/autopilot/state", query: { stale: values.stale } }),
 		);
-		const state = JSON.parse(answer.body.toString("utf8")) as AutopilotState;
+		const state = JSON.parse(response.body.toString("utf8")) as AutopilotState;
 		io.stdout(json ? `${JSON.stringify(state, null, "   ")}\n` : pretty(state));
 		return 0;
 	},

@@ -32,8 +32,8 @@ export const usageInstances = simpleCommand({
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
 		const query = { global: values["all-datacenters"], stale: values.stale };
-		const answer = await withClient(values, io, (client) => client.call({ path: "/v1/operator/usage", query }));
-		const { Usage } = JSON.parse(answer.body.toString("utf8")) as {
+		const response = await withClient(values, io, (client) => client.call({ path: "/v1/operator/usage", query }));
+		const { Usage } = JSON.parse(response.body.toString("utf8")) as {
 			readonly Usage: Readonly<Record<string, ServiceUsage>>;
 		};
 		if (json) {

@@ -48,7 +48,7 @@ async function leavePool(
 
 /** Makes the cluster forget a lost server, and returns whether the node was one. The pool may have forgotten it long ago. */
 async function forgetLostServer(client: Client, node: string, io: CommandIo): Promise<boolean> {
-	const limit = { timeoutMs: answerMsMax };
+	const limit = { timeoutMs: responseMsMax };
 	const read = async () => ((await client.status.leader(limit)) === "" ? [] : readLostServers(client, limit));
 	const all = await read().catch((error: unknown) => {
 		// Members can be removed while no server answers, so this is not a failure of the command.
@@ -62,7 +62,7 @@ async function forgetLostServer(client: Client, node: string, io: CommandIo): Pr
 	return true;
 }
 
-const answerMsMax = 5_000;
+const responseMsMax = 5_000;
 const failed = 4;
 
 /** Returns the error for an unknown node. It suggests only agents that failed, so that a typing error does not remove a healthy one. */

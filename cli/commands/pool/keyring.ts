@@ -77,8 +77,8 @@ function explain(error: unknown): never {
 }
 
 async function list(client: Client, query: Parameters<Client["call"]>[0]["query"]): Promise<readonly Keyring[]> {
-	const answer = await client.call({ path, query }).catch(explain);
-	return JSON.parse(answer.body.toString("utf8")) as readonly Keyring[];
+	const response = await client.call({ path, query }).catch(explain);
+	return JSON.parse(response.body.toString("utf8")) as readonly Keyring[];
 }
 
 function shown(rings: readonly Keyring[], primary: boolean): string {

@@ -29,9 +29,9 @@ export const members = simpleCommand({
 		const json = wantsJson(values.format);
 		const status = anchored(values.status ?? ".*");
 		const query = { wan: values.wan === true ? "1" : undefined, filter: values.filter };
-		const answer = await withClient(values, io, (client) => client.call({ path: "/v1/agent/members", query }));
+		const response = await withClient(values, io, (client) => client.call({ path: "/v1/agent/members", query }));
 		// An agent that is not in the WAN pool answers null.
-		const all = (JSON.parse(answer.body.toString("utf8")) as readonly AgentMember[] | null) ?? [];
+		const all = (JSON.parse(response.body.toString("utf8")) as readonly AgentMember[] | null) ?? [];
 		const shown = all
 			.filter((member) => status.test(statusNames[member.Status] ?? "none"))
 			.map((member) => ({ member, segment: segmentOf(member) }))

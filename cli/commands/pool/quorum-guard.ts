@@ -53,10 +53,10 @@ export async function guardQuorum(
 	const lost = voters.filter(({ isAlive }) => !isAlive);
 	if (voters.length - lost.length < quorumOf(voters.length, { isOnEtcd: false })) {
 		const self = await client.agent.self(limit);
-		const dataFolder = String(self.DebugConfig?.["DataDir"] ?? "DATA_DIR");
+		const dataDir = String(self.DebugConfig?.["DataDir"] ?? "DATA_DIR");
 		throw new DiscoError(
 			"NO_LEADER",
-			`too few servers are alive to change the list of servers\n${recoveryAdvice({ servers, dataFolder, nodeId: self.Config.NodeID }, voters)}`,
+			`too few servers are alive to change the list of servers\n${recoveryAdvice({ servers, dataDir, nodeId: self.Config.NodeID }, voters)}`,
 		);
 	}
 	const after = voters.filter((server) => server !== meant);

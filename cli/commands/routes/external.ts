@@ -61,12 +61,12 @@ export async function replacing(
 ): Promise<readonly TxnOperation[]> {
 	if (names.length === 0) return operations;
 	const kept = new Set(operations.flatMap((each) => ("service" in each ? [each.service.service.ID] : [])));
-	const former = (await externalInstances(client)).filter(
+	const previous = (await externalInstances(client)).filter(
 		({ ID, Service }) => names.includes(Service) && !kept.has(ID),
 	);
 	return [
 		{ node: { verb: "set", node: { Node: externalNode, Address: "0.0.0.0", Meta: { "external-node": "true" } } } },
-		...former.map(
+		...previous.map(
 			({ ID, Service }): TxnOperation => ({
 				service: { verb: "delete", node: externalNode, service: { ID, Service } },
 			}),

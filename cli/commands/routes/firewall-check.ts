@@ -2,13 +2,13 @@ import { existsSync, readFileSync } from "node:fs";
 import { type LocalContainers, localContainersFile } from "../../../lib/catalog/container-instances.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import { type MergedRoute, parseRouteAddress } from "../../../lib/routes/index.ts";
-import { edgeBalancerFolder } from "../../../lib/routes/local-routes.ts";
+import { edgeBalancerDir } from "../../../lib/routes/local-routes.ts";
 import { dockerAddress } from "../../../registrator/docker/address.ts";
 import { dockerClient } from "../../../registrator/docker/client.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-const containersPath = `${edgeBalancerFolder}/${localContainersFile}`;
+const containersPath = `${edgeBalancerDir}/${localContainersFile}`;
 const blockedCode = 42;
 const connect = `const fail = () => process.exit(${blockedCode});
 net.connect(process.argv[2], process.argv[1], () => process.exit()).setTimeout(3000, fail).on("error", fail)`;

@@ -4,9 +4,9 @@ import type { CommandIo } from "../../command.ts";
 
 /** Returns the key file that the balancer's variables name, or else those of disco-edge, disco-all and a plain balancer. */
 export function usualKeyFiles(env: CommandIo["env"]): readonly string[] {
-	const [file, folder] = [env["DISCO_KEY_FILE"]?.trim(), env["DISCO_BALANCER_DATA_DIR"]?.trim()];
+	const [file, dir] = [env["DISCO_KEY_FILE"]?.trim(), env["DISCO_BALANCER_DATA_DIR"]?.trim()];
 	if (file) return [file];
 	const own = join(env["HOME"] || homedir(), ".local/share/disco-balancer");
-	const folders = folder ? [folder] : ["/data/agent/cluster", "/data/balancer", own, "/var/lib/disco-balancer"];
-	return folders.map((each) => join(each, "routes.key"));
+	const dirs = dir ? [dir] : ["/data/agent/cluster", "/data/balancer", own, "/var/lib/disco-balancer"];
+	return dirs.map((each) => join(each, "routes.key"));
 }

@@ -2,7 +2,7 @@ import { existsSync, readFileSync, statSync } from "node:fs";
 import { type Client, isHttpStatus } from "../../../client/index.ts";
 import { balancerCodes, type Problem } from "../../../lib/api/index.ts";
 import { balancersOf, certificateText, type MergedRoute, mergeRoutes } from "../../../lib/routes/index.ts";
-import { edgeBalancerFolder, type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
+import { edgeBalancerDir, type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-routes.ts";
 import { showInvisible } from "../../../lib/text/index.ts";
 import { type CommandIo, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, serverFlags, withClient } from "../../input/client-flags.ts";
@@ -96,7 +96,7 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 
 /** Returns what the balancer of this disco-edge reports while it has no majority. Otherwise, throws the agent's error. */
 function localRoutes(error: unknown): RoutesState {
-	const path = `${edgeBalancerFolder}/${localRoutesFile}`;
+	const path = `${edgeBalancerDir}/${localRoutesFile}`;
 	if (!existsSync(path) || Date.now() - statSync(path).mtimeMs > localRoutesAgeMsMax) throw error;
 	const own = JSON.parse(readFileSync(path, "utf8")) as LocalRoutes;
 	return { routes: mergeRoutes([own]), balancers: [own], problems: own.Causes.map(problemLines) };

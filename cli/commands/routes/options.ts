@@ -57,12 +57,12 @@ const set = simpleCommand({
 		const { problem, options: parsed } = parseSet(setText(options));
 		if (problem !== undefined) throw new DiscoError("ROUTE_INVALID", problem);
 		await withClient(values, io, async ({ kv }) => {
-			const former = decodeText((await kv.raw(key)).value ?? new Uint8Array(), key);
-			const kept = (name === defaultSet && parseSet(former).options.use?.filter((each) => imported.test(each))) || [];
+			const previous = decodeText((await kv.raw(key)).value ?? new Uint8Array(), key);
+			const kept = (name === defaultSet && parseSet(previous).options.use?.filter((each) => imported.test(each))) || [];
 			if (kept.length > 0) options.set("use", [...new Set([...kept, ...(parsed.use ?? [])])].join(","));
 			await kv.put(key, setText(options));
 			if (kept.length > 0) io.stdout(`Kept use=${kept.join(",")} from the import; to drop it, delete the set first\n`);
-			const dropped = (former.match(/^\w+(?==)/gm) ?? []).filter((option) => !options.has(option));
+			const dropped = (previous.match(/^\w+(?==)/gm) ?? []).filter((option) => !options.has(option));
 			if (dropped.length > 0) io.stderr(`Warning: the set no longer has ${dropped.join(", ")}\n`);
 		});
 		io.stdout(

@@ -59,8 +59,8 @@ export const snapshotRestore = simpleCommand({
 async function savePresent(client: Client, file: string): Promise<string> {
 	const time = new Date().toISOString().replaceAll(/[:.]/g, "-");
 	let reason = "";
-	for (const folder of [dirname(file), tmpdir()]) {
-		const path = join(folder, `before-restore-${time}.snap`);
+	for (const dir of [dirname(file), tmpdir()]) {
+		const path = join(dir, `before-restore-${time}.snap`);
 		try {
 			await saveState(client, path);
 			return `Saved the state before the restore to ${path}. To undo the restore: disco snapshot restore ${shellWord(path)}\n`;

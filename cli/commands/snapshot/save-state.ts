@@ -24,15 +24,15 @@ export async function saveState(
 	{ stale = false, format }: { readonly stale?: boolean; readonly format?: "consul" | undefined } = {},
 ): Promise<SavedState> {
 	const unfinished = `${file}.unfinished.${process.pid}`;
-	const answer = await client.snapshot.save({ stale, format });
+	const response = await client.snapshot.save({ stale, format });
 	try {
 		const handle = await open(unfinished, "w", 0o600).catch((error: unknown) => {
-			answer.cancel();
+			response.cancel();
 			throw new DiscoError("FILE_UNWRITABLE", `${file} cannot be written: ${fileReason(error)}`);
 		});
 		try {
 			const progress = createProgress("bytes saved");
-			for await (const chunk of answer.body) {
+			for await (const chunk of response.body) {
 				await handle.writeFile(chunk);
 				progress.add(chunk.length);
 			}
@@ -45,7 +45,7 @@ export async function saveState(
 		if (format === "consul" && isDiscoState(state))
 			throw new DiscoError("AGENT_OUTDATED", "the agent cannot write snapshots for Consul; upgrade it first");
 		await rename(unfinished, file);
-		const leftOut = answer.headers["x-disco-left-out"];
+		const leftOut = response.headers["x-disco-left-out"];
 		return { index: meta.Index, leftOut: typeof leftOut === "string" ? leftOut : undefined };
 	} finally {
 		await unlink(unfinished).catch(() => undefined);

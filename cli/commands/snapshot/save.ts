@@ -66,8 +66,8 @@ async function fileParts(client: Client): Promise<FileParts> {
 }
 
 /** Adds the parts to a file name: `backup.snap` becomes `backup-1.14.4-dc1.snap`. */
-function withParts(file: string, values: FileParts, parts: readonly (keyof FileParts)[]): string {
+function withParts(file: string, values: FileParts, deps: readonly (keyof FileParts)[]): string {
 	const extension = extname(file);
 	const stem = extension === "" ? file : file.slice(0, -extension.length);
-	return `${[stem, ...parts.map((part) => values[part].replaceAll("/", "_"))].join("-")}${extension}`;
+	return `${[stem, ...deps.map((part) => values[part].replaceAll("/", "_"))].join("-")}${extension}`;
 }

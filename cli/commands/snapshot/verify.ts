@@ -3,7 +3,7 @@ import { duration } from "../../../lib/api/verdict/duration.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { formerCluster, readBackup } from "../cluster/former-cluster.ts";
+import { previousCluster, readBackup } from "../cluster/former-cluster.ts";
 import { lossesText } from "./left-out.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 
@@ -28,7 +28,7 @@ export const snapshotVerify = simpleCommand({
 		io.stderr(lossesText(state));
 		const content = await readBackup(file);
 		const summary = summarizeSnapshot(content);
-		if (values.identity !== undefined) await formerCluster(values.identity, content, { mustMatch: true });
+		if (values.identity !== undefined) await previousCluster(values.identity, content, { mustMatch: true });
 		// The ID is TERM-INDEX-TIME, also in Consul.
 		const savedMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
 		const saved = Number.isNaN(savedMs) ? null : new Date(savedMs).toISOString();

@@ -50,7 +50,7 @@ export const certCreate = simpleCommand({
 				throw new DiscoError("FLAG_VALUE_INVALID", `option -additional-ipaddress: "${address}" is not an IP address`);
 			}
 		}
-		const authority = readAuthority(values.ca ?? `${domain}-agent-ca.pem`, values.key ?? `${domain}-agent-ca-key.pem`);
+		const ca = readCa(values.ca ?? `${domain}-agent-ca.pem`, values.key ?? `${domain}-agent-ca-key.pem`);
 		const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 		const name = `${kind}.${dc}.${domain}`;
 		const nodeNames = values.node === undefined ? [] : [`${values.node}.${name}`];
@@ -58,7 +58,7 @@ export const certCreate = simpleCommand({
 		const certificate = createCertificate(
 			{
 				subject: [["CN", name]],
-				issuer: authority.certificate,
+				issuer: ca.certificate,
 				publicKey,
 				days,
 				nowMs: nodeClock.nowMs(),
@@ -67,7 +67,7 @@ export const certCreate = simpleCommand({
 				// A client agent uses its certificate for its HTTPS API, too.
 				usages: kind === "cli" ? ["client"] : ["server", "client"],
 			},
-			authority.key,
+			ca.key,
 		);
 		const prefix = `${dc}-${kind}-${domain}`;
 		let number = 0;
@@ -86,7 +86,7 @@ export const certCreate = simpleCommand({
  * Reads the authority's certificate and key. Fails with `TLS_FILE_UNREADABLE` before anything is written, also if they do not belong
  * together.
  */
-function readAuthority(
+function readCa(
 	certificateFile: string,
 	keyFile: string,
 ): { readonly certificate: X509Certificate; readonly key: KeyObject } {

@@ -37,7 +37,7 @@ export function selfFacts({ Config: config, Member: member, Stats: stats = {}, D
 		nodeId: config.NodeID,
 		isServer: config.Server,
 		isDev: debug["DevMode"] === true,
-		dataFolder: String(debug["DataDir"] ?? ""),
+		dataDir: String(debug["DataDir"] ?? ""),
 		advertiseAddress: member.Addr,
 		isAddressGone: stats["serf_lan"]?.["address_gone"] === "true",
 		httpAddresses: [...texts(debug["HTTPAddrs"]), ...texts(debug["HTTPSAddrs"])],

@@ -108,7 +108,7 @@ export interface Facts {
 	readonly nodeId: string;
 	readonly isServer: boolean;
 	readonly isDev: boolean;
-	readonly dataFolder: string;
+	readonly dataDir: string;
 	readonly advertiseAddress: string;
 	/** Whether the machine had that address when the agent started, and has lost it since. */
 	readonly isAddressGone?: boolean;

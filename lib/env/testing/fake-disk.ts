@@ -23,7 +23,7 @@ const sectorSizeBytes = 512;
  */
 export class FakeDisk implements Disk {
 	readonly #files = new Map<string, File>();
-	readonly #folders = new Set<string>();
+	readonly #dirs = new Set<string>();
 	readonly #delay: (operation: DiskOperation) => Promise<void>;
 	#fault: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined;
 	readonly #inFlight = new Set<() => void>();
@@ -52,7 +52,7 @@ export class FakeDisk implements Disk {
 		for (const effect of this.#inFlight) if (random.next() < 0.5) effect();
 		const found = new FakeDisk({ delay: this.#delay });
 		for (const [path, file] of this.#files) found.#files.set(path, whatIsLeft(file, random));
-		for (const folder of this.#folders) found.#folders.add(folder);
+		for (const dir of this.#dirs) found.#dirs.add(dir);
 		found.sizeBytesMax = this.sizeBytesMax;
 		return found;
 	}
@@ -157,17 +157,17 @@ export class FakeDisk implements Disk {
 		};
 	}
 
-	list(folder: string): Promise<string[]> {
-		return this.#run("list", folder, () => {
-			const inside = normal(folder) === "" ? "" : `${normal(folder)}/`;
-			const paths = [...this.#files.keys(), ...this.#folders];
+	list(dir: string): Promise<string[]> {
+		return this.#run("list", dir, () => {
+			const inside = normal(dir) === "" ? "" : `${normal(dir)}/`;
+			const paths = [...this.#files.keys(), ...this.#dirs];
 			const names = paths.filter((path) => path.startsWith(inside)).map((path) => path.slice(inside.length));
 			return [...new Set(names.map((name) => name.split("/")[0] as string).filter((name) => name !== ""))].sort();
 		});
 	}
 
-	async makeFolder(folder: string): Promise<void> {
-		this.#folders.add(normal(folder));
+	async makeDir(dir: string): Promise<void> {
+		this.#dirs.add(normal(dir));
 	}
 
 	remove(path: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { FakeClock } from "../../env/testing/fake-clock.ts";
 import { DiscoError } from "../../errors.ts";
 import { createLogger } from "../../log/index.ts";
-import type { Answer, ConnectionSettings, Request } from "../connection.ts";
+import type { ConnectionSettings, Request, Response } from "../connection.ts";
 import { Redactor } from "../redactor.ts";
 import type { SecretRequest } from "../request.ts";
 import { type VaultConfig, vaultSettings } from "../settings.ts";
@@ -85,7 +85,7 @@ export class SimulatedVault {
 		this.#grants.delete(name ?? "");
 	}
 
-	#answer({ target, headers, body: text = "{}", method }: Request): Answer {
+	#answer({ target, headers, body: text = "{}", method }: Request): Response {
 		const path = target.slice("/v1/".length);
 		const [token, body] = [headers["X-Vault-Token"] ?? "", JSON.parse(text)];
 		this.requests.push({ path, token, body });

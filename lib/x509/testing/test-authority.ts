@@ -9,7 +9,7 @@ export interface TestPair {
 	readonly key: string;
 }
 
-export interface TestAuthority extends TestPair {
+export interface TestCa extends TestPair {
 	/** Creates a certificate signed by this authority. It is valid for two days, which began `agedDays` days ago (default: now). */
 	issue(
 		names: readonly string[],
@@ -18,7 +18,7 @@ export interface TestAuthority extends TestPair {
 }
 
 /** Creates an authority for tests, with `name` as its common name. It is self-signed, or an intermediate authority of `parent`. */
-export function testAuthority(name: string, parent?: TestPair): TestAuthority {
+export function testCa(name: string, parent?: TestPair): TestCa {
 	const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 	const pem = (key: KeyObject) => key.export({ type: "pkcs8", format: "pem" }).toString();
 	const cert = createCertificate(

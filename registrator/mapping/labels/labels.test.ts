@@ -1,6 +1,6 @@
 import { describe, expect, test } from "vitest";
 import { parseContainer } from "../../docker/container.ts";
-import { type ContainerDraft, inspectAnswer } from "../../testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../../testing/containers.ts";
 import { plainMapping } from "../../testing/mapping.ts";
 import { type MappingOptions, servicesFromContainer } from "../services-from-container.ts";
 import { parseDialects, traefikSettings } from "./index.ts";
@@ -10,7 +10,7 @@ import { table } from "./table.ts";
 /** The Meta that only balancers read is left out. */
 function map(draft: ContainerDraft, dialects = "nginx-proxy, Traefik", more: Partial<MappingOptions> = {}) {
 	const options = { ...plainMapping, internal: true, explicit: true, dialects: parseDialects(dialects), ...more };
-	const { services, warnings } = servicesFromContainer(parseContainer(inspectAnswer(draft)), undefined, "", options);
+	const { services, warnings } = servicesFromContainer(parseContainer(inspectResponse(draft)), undefined, "", options);
 	const shown = (meta: object) =>
 		Object.fromEntries(Object.entries(meta).filter(([key]) => !key.startsWith("translated_")));
 	return { services: services.map((service) => ({ ...service, meta: shown(service.meta) })), warnings };
@@ -30,7 +30,7 @@ test("notes where a login and a changed path stand between the sets", () => {
 		"traefik.http.middlewares.short.stripprefix.prefixes": "/x",
 	};
 	const options = { ...plainMapping, internal: true, explicit: true, dialects: parseDialects("traefik") };
-	const { services } = servicesFromContainer(parseContainer(inspectAnswer({ labels })), undefined, "", options);
+	const { services } = servicesFromContainer(parseContainer(inspectResponse({ labels })), undefined, "", options);
 	expect(services[0]?.meta).toMatchObject({ route_use: "lan,otp", translated_order_route: "@login,lan,@path,otp" });
 });
 

@@ -1,6 +1,6 @@
 import { expect, test } from "vitest";
 import { parseContainer } from "../../docker/container.ts";
-import { inspectAnswer } from "../../testing/containers.ts";
+import { inspectResponse } from "../../testing/containers.ts";
 import { plainMapping } from "../../testing/mapping.ts";
 import { serviceSource } from "../service-source.ts";
 import { Neighbourhood } from "./neighbours.ts";
@@ -22,7 +22,7 @@ function setUp() {
 	const neighbourhood = new Neighbourhood();
 	const source = serviceSource({ render: async () => "" }, { ...plainMapping, internal: true, dialects: ["traefik"] });
 	const visit = async (name: string, labels: Record<string, string>) => {
-		const container = { ...parseContainer(inspectAnswer({ name, labels })), id: name };
+		const container = { ...parseContainer(inspectResponse({ name, labels })), id: name };
 		return (await source(container, undefined, [], neighbourhood)).services[0]?.meta;
 	};
 	return { neighbourhood, visit };
@@ -58,7 +58,7 @@ test.each<[string, Record<string, string>, object]>([
 test("a container of another network does not replace a login service that has stopped", async () => {
 	const { neighbourhood, visit } = setUp();
 	const shop = parseContainer(
-		inspectAnswer({ labels: server("shop"), networkMode: "shop", addresses: { shop: "10.0.0.2" } }),
+		inspectResponse({ labels: server("shop"), networkMode: "shop", addresses: { shop: "10.0.0.2" } }),
 	);
 	neighbourhood.visit(shop, () => ({ services: [{ name: "shop-server", innerPort: 80 }] }));
 	expect(await visit("wiki", { ...wiki, [address]: "http://server/check" })).toMatchObject({

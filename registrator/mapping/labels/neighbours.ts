@@ -41,7 +41,7 @@ export class Neighbourhood implements Neighbours {
 	readonly #hosts = new Offers<{ readonly services: Services; readonly networks: readonly string[] }>();
 	readonly #services = new Offers<true>();
 	/** For each container, functions that return whether an answer that it got has changed. */
-	readonly #answers = new Map<string, (() => boolean)[]>();
+	readonly #responses = new Map<string, (() => boolean)[]>();
 
 	/** Calls `translate`, and records what the container offers and what it has asked for. */
 	visit<Result extends { readonly services: Services }>(
@@ -49,11 +49,11 @@ export class Neighbourhood implements Neighbours {
 		translate: (neighbours: Neighbours) => Result,
 	): Result {
 		const networks = Object.keys(container.addresses);
-		const answers: (() => boolean)[] = [];
-		const recorded = <Answer>(ask: () => Answer, textOf: (answer: Answer) => string | undefined) => {
-			const answer = ask();
-			answers.push(() => textOf(ask()) !== textOf(answer));
-			return answer;
+		const responses: (() => boolean)[] = [];
+		const recorded = <Response>(ask: () => Response, textOf: (response: Response) => string | undefined) => {
+			const response = ask();
+			responses.push(() => textOf(ask()) !== textOf(response));
+			return response;
 		};
 		const result = translate({
 			middleware: (name) =>
@@ -67,7 +67,7 @@ export class Neighbourhood implements Neighbours {
 		const middlewares = [...offeredMiddlewares(container)].map(([name, each]) => [name.toLowerCase(), each] as const);
 		const hosts = dockerNames(container).map((name) => [name, { services: result.services, networks }] as const);
 		const services = result.services.map(({ name }) => [name, true] as const);
-		this.#answers.set(id, answers);
+		this.#responses.set(id, responses);
 		this.#middlewares.set(id, middlewares);
 		this.#hosts.set(id, hosts);
 		this.#services.set(id, services);
@@ -75,19 +75,19 @@ export class Neighbourhood implements Neighbours {
 	}
 
 	ids(): Iterable<string> {
-		return this.#answers.keys();
+		return this.#responses.keys();
 	}
 
 	forget(ids: Iterable<string>): void {
 		for (const id of ids) {
-			this.#answers.delete(id);
+			this.#responses.delete(id);
 			for (const offers of [this.#middlewares, this.#hosts, this.#services]) offers.set(id, []);
 		}
 	}
 
 	/** Returns the containers that must be translated again. */
 	outdated(): readonly string[] {
-		return [...this.#answers].flatMap(([id, answers]) => (answers.some((hasChanged) => hasChanged()) ? id : []));
+		return [...this.#responses].flatMap(([id, responses]) => (responses.some((hasChanged) => hasChanged()) ? id : []));
 	}
 
 	middleware(name: string): Settings | undefined {

@@ -148,15 +148,15 @@ export function translateMiddleware(context: Context): Outcome {
 	return { options, warnings };
 }
 
-/** Returns a problem if the options cannot be added to `former`, which has those of the middlewares before. */
-function forMeta(outcome: Outcome, former: Options): Outcome {
+/** Returns a problem if the options cannot be added to `previous`, which has those of the middlewares before. */
+function forMeta(outcome: Outcome, previous: Options): Outcome {
 	if ("problem" in outcome) return outcome;
 	const { options } = outcome;
-	if (changesPath(options) && changesPath(former)) return { problem: "an earlier middleware changes the path, too" };
+	if (changesPath(options) && changesPath(previous)) return { problem: "an earlier middleware changes the path, too" };
 	for (const [key, value] of Object.entries(options)) {
 		const label = `ROUTE_${key.toUpperCase()}`;
 		// Two limits add up, even if they are equal.
-		if (key in former && (former[key] !== value || key === "limit"))
+		if (key in previous && (previous[key] !== value || key === "limit"))
 			return { problem: `an earlier middleware sets ${label}, too` };
 		const mayBeSecret = key.startsWith("request_header_") && value !== "" && !publicRequestHeader.test(key);
 		if (mayBeSecret || Buffer.byteLength(value) > valueBytesMax) {

@@ -37,7 +37,7 @@ export interface RouterLabels {
 	readonly stray: string | undefined;
 }
 
-interface Surroundings {
+interface Dependencies {
 	readonly neighbours?: Neighbours | undefined;
 	/** The usual names for entry points that have other ones. */
 	readonly roles: ReadonlyMap<string, string | undefined> | undefined;
@@ -50,7 +50,7 @@ export function translateRouter(
 	{ name, settings, ruleBytes, stray }: RouterLabels,
 	service: Service,
 	defined: ReadonlyMap<string, Settings>,
-	{ neighbours, roles, isV3 }: Surroundings,
+	{ neighbours, roles, isV3 }: Dependencies,
 ): TranslatedRouter {
 	const rule = parseRule(settings.get("rule") ?? "", isV3 && settings.get("rulesyntax") !== "v2");
 	const entryPoints = listOf(settings.get("entrypoints")?.toLowerCase()).map((each) => roles?.get(each) ?? each);

@@ -23,8 +23,8 @@ const everything = [{ host: anyHost, path: "" }];
 const otherMatchers = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
 
 /** Traefik 2 writes {name:expression} into plain text. */
-const formerPattern = /(?<!\\[px])\{[a-z_]/i;
-const formerSyntax = "it has the syntax of Traefik 2, so Traefik 3 did not serve it";
+const previousPattern = /(?<!\\[px])\{[a-z_]/i;
+const previousSyntax = "it has the syntax of Traefik 2, so Traefik 3 did not serve it";
 
 /**
  * Reads a rule. It has a problem unless it consists of `Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses. Without `isV3`, the syntaxes
@@ -90,7 +90,7 @@ export function parseRule(text: string, isV3 = false): Rule {
 		const kind = name.toLowerCase();
 		// Traefik 3 drops a router whose matcher has several hosts or paths, and reads the braces of a pattern as text.
 		isDropped ||= isV3 && values.length > 1 && /^(?:host|path)/.test(kind);
-		if (isV3 && kind === "hostregexp" && values.some((value) => formerPattern.test(value))) return [];
+		if (isV3 && kind === "hostregexp" && values.some((value) => previousPattern.test(value))) return [];
 		if (kind === "host" || kind === "hostheader") {
 			if (values.some((value) => !/^[^\s,/{~]+$/.test(value))) return broken(`a value of ${name} is not a host name`);
 			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
@@ -112,7 +112,7 @@ export function parseRule(text: string, isV3 = false): Rule {
 
 	const matches = either();
 	if (at < tokens.length) broken("its syntax is wrong");
-	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: formerSyntax, isBroken: true };
+	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: previousSyntax, isBroken: true };
 	if (matches.every(({ host }) => host === anyHost)) refuse("it has no Host");
 	// In a rule that is not understood, a path may be only the beginning of what matches.
 	return {
@@ -138,7 +138,7 @@ function wildcardFor(pattern: string): string | undefined {
 
 function patternMatch(pattern: string): RuleMatch {
 	if (pattern.length > patternLengthMax) return { host: anyHost, path: "" };
-	const regexp = formerPattern.test(pattern)
+	const regexp = previousPattern.test(pattern)
 		? `^${pattern.replaceAll(/\{[a-z_]\w*(?::((?:[^{}]|\{[\d,]*\})*))?\}/gi, (_, inner = "[^.]+") => `(?:${inner})`)}$`
 		: pattern;
 	return { host: `~${fixedEnd(pattern)}`, regexp: `(?i)${regexp}`, path: "" };

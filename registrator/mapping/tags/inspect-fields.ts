@@ -1,5 +1,5 @@
 /** Any object in Docker's answer. */
-type Answer = Readonly<Record<string, unknown>>;
+type Response = Readonly<Record<string, unknown>>;
 
 /** Names of fields by the value that replaces a missing one: "", 0, false, an empty list, an empty map. */
 interface Zeroes {
@@ -82,7 +82,7 @@ const aliases: Readonly<Record<string, string>> = {
 };
 
 /** Returns the fields of an object; those with two names are included under both. */
-export function fieldsWithAliases(value: Answer): [string, unknown][] {
+export function fieldsWithAliases(value: Response): [string, unknown][] {
 	return Object.entries(value).flatMap(([name, field]): [string, unknown][] => {
 		const alias = Object.hasOwn(aliases, name) ? aliases[name] : undefined;
 		return alias === undefined || alias in value
@@ -111,7 +111,7 @@ const ofBridge = [
  * API 1.52 removed the network fields from `NetworkSettings`. A missing field gets its zero value. The removed fields come from
  * the bridge network, as before, or else from the container's own network (for which older engines left them empty).
  */
-export function withKnownFields(inspect: unknown): Answer {
+export function withKnownFields(inspect: unknown): Response {
 	const container = objectOf(inspect);
 	const state = objectOf(container["State"]);
 	const network = objectOf(container["NetworkSettings"]);
@@ -137,13 +137,13 @@ export function withKnownFields(inspect: unknown): Answer {
 	};
 }
 
-function mainNetwork(networks: Readonly<Record<string, Answer>>, mode: string): Answer {
+function mainNetwork(networks: Readonly<Record<string, Response>>, mode: string): Response {
 	const first = Object.keys(networks).sort()[0] ?? "";
 	return networks["bridge"] ?? networks[mode] ?? networks[first] ?? {};
 }
 
 /** Adds missing fields. `null` counts as missing, because Go writes empty lists and maps as `null`. */
-function filled(value: unknown, { texts, numbers, flags, lists, maps }: Zeroes): Answer {
+function filled(value: unknown, { texts, numbers, flags, lists, maps }: Zeroes): Response {
 	const present = Object.entries(objectOf(value)).filter(([, field]) => field !== null && field !== undefined);
 	const zeroes = (names: string | undefined, zero: unknown) => (names ?? "").split(" ").map((name) => [name, zero]);
 	const all = [
@@ -157,6 +157,6 @@ function filled(value: unknown, { texts, numbers, flags, lists, maps }: Zeroes):
 	return Object.fromEntries(all.filter(([name]) => name !== ""));
 }
 
-function objectOf(value: unknown): Answer {
-	return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Answer) : {};
+function objectOf(value: unknown): Response {
+	return typeof value === "object" && value !== null && !Array.isArray(value) ? (value as Response) : {};
 }

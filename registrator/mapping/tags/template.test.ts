@@ -1,8 +1,8 @@
 import { describe, expect, test } from "vitest";
-import { inspectAnswer } from "../../testing/containers.ts";
+import { inspectResponse } from "../../testing/containers.ts";
 import { tagsTemplate } from "./template.ts";
 
-const inspect = inspectAnswer({
+const inspect = inspectResponse({
 	name: "rg-a",
 	environment: { ROLE: "front", ROLE2: "b" },
 	labels: { tier: "gold" },
@@ -43,13 +43,13 @@ describe("a template over Docker's answer", () => {
 	])("has the fields that API 1.52 leaves out: %s", async (text, expected) => {
 		const bridge = { IPAddress: "172.17.0.3", Gateway: "172.17.0.1", IPPrefixLen: 16, MacAddress: "02:42:ac:11:00:03" };
 		const ports = { "80/tcp": [{ HostIp: "0.0.0.0", HostPort: "8001" }] };
-		const answer = {
+		const response = {
 			Id: "a",
 			Config: { Labels: null },
 			HostConfig: { NetworkMode: "bridge" },
 			NetworkSettings: { SandboxID: "s", Ports: ports, Networks: { bridge } },
 		};
-		expect(await tagsTemplate(text, nowhere).render(answer)).toBe(expected);
+		expect(await tagsTemplate(text, nowhere).render(response)).toBe(expected);
 	});
 
 	test("fetches a document once, whatever the order of execution is", async () => {

@@ -25,7 +25,7 @@ interface Place {
 	/** The variables of the whole project. They are also used in the `env_file` files of included projects. */
 	readonly projectLookup: Lookup;
 	/** Folder to which paths in the files are relative. */
-	readonly folder: string;
+	readonly dir: string;
 	/** Files that include this one, directly or indirectly. */
 	readonly trail: readonly string[];
 	/** Returns the top level of a file, which is read only once for the whole project. */
@@ -46,8 +46,8 @@ export async function readProject(
 	environment: Readonly<Record<string, string | undefined>>,
 	files: ProjectFiles,
 ): Promise<Project> {
-	const folder = dirname(resolve(paths[0] ?? ""));
-	const variables = await lookupWith([resolve(folder, ".env")], (name) => environment[name], files);
+	const dir = dirname(resolve(paths[0] ?? ""));
+	const variables = await lookupWith([resolve(dir, ".env")], (name) => environment[name], files);
 	const read = new Map<string, Promise<readonly Fields[]>>();
 	const topsOf = (path: string) => {
 		const known = read.get(path) ?? readTops(path, files);
@@ -56,13 +56,13 @@ export async function readProject(
 	};
 	const documents = await documentsOf(paths, topsOf);
 	const tops = documents.flatMap((document) => document.tops);
-	const name = named(paths.join(", "), () => projectName(tops, folder, variables));
+	const name = named(paths.join(", "), () => projectName(tops, dir, variables));
 	const lookup: Lookup = (variable) => (variable === "COMPOSE_PROJECT_NAME" ? name : variables(variable));
 	const found = await servicesOf(documents, {
 		files,
 		lookup,
 		projectLookup: lookup,
-		folder,
+		dir,
 		topsOf,
 		trail: [],
 		counts: { includes: 0 },
@@ -161,17 +161,17 @@ async function extended(
 	const link = `${path}: ${name}`;
 	if (chain.includes(link) || chain.length >= chainMax) throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
 	const { extends: extension, ...own } = filled(declared, place.lookup) as Fields;
-	const service = withPaths(own, place.folder);
+	const service = withPaths(own, place.dir);
 	if (extension === undefined || extension === null) return service;
 	const reference = isMap(extension) ? extension : { service: extension };
 	const { service: base, file } = reference;
 	if (typeof base !== "string") throw invalid("extends: service must name one");
 	const further = [...chain, link];
 	if (typeof file !== "string") return mergedService(await extended(base, services, path, place, further), service);
-	const other = resolve(place.folder, file);
+	const other = resolve(place.dir, file);
 	const tops = await place.topsOf(other);
 	const others = Object.assign({}, ...tops.map((top) => serviceMap(other, top))) as Fields;
-	const there = { ...place, folder: dirname(other) };
+	const there = { ...place, dir: dirname(other) };
 	return mergedService(await extended(base, others, other, there, further), service);
 }
 
@@ -181,18 +181,18 @@ async function includedServices(path: string, top: Fields, place: Place): Promis
 	const { files, lookup, trail, topsOf, counts } = place;
 	for (const each of listOf(named(path, () => filled(top["include"], lookup)))) {
 		const entry: Fields = isMap(each) ? each : { path: each };
-		const paths = listOf(entry["path"]).map((part) => resolve(place.folder, String(part)));
+		const paths = listOf(entry["path"]).map((part) => resolve(place.dir, String(part)));
 		const [main] = paths;
 		if (main === undefined) throw invalid(`${path}: include: path is missing`);
 		if (trail.includes(main) || trail.length >= chainMax) throw invalid(`${path}: include: ${main} includes itself`);
 		if (++counts.includes > includesMax) throw invalid(`${path}: include: more than ${includesMax} files`);
 		const directory = entry["project_directory"];
-		const folder = typeof directory === "string" ? resolve(place.folder, directory) : dirname(main);
-		const own = listOf(entry["env_file"]).map((file) => resolve(place.folder, String(file)));
+		const dir = typeof directory === "string" ? resolve(place.dir, directory) : dirname(main);
+		const own = listOf(entry["env_file"]).map((file) => resolve(place.dir, String(file)));
 		const there: Place = {
 			...place,
-			folder,
-			lookup: await lookupWith(own.length === 0 ? [resolve(folder, ".env")] : own, lookup, files),
+			dir,
+			lookup: await lookupWith(own.length === 0 ? [resolve(dir, ".env")] : own, lookup, files),
 			trail: [...trail, main],
 		};
 		for (const [name, service] of await servicesOf(await documentsOf(paths, topsOf), there)) {
@@ -219,10 +219,10 @@ function filled(value: unknown, lookup: Lookup, done = new Map<unknown, unknown>
 }
 
 /** Makes the paths of files with variables and labels absolute, because services in other folders can extend this one. */
-function withPaths(service: Fields, folder: string): Fields {
+function withPaths(service: Fields, dir: string): Fields {
 	const whole = (entry: unknown) => {
-		if (isMap(entry)) return { ...entry, path: resolve(folder, String(entry["path"])) };
-		return resolve(folder, String(entry));
+		if (isMap(entry)) return { ...entry, path: resolve(dir, String(entry["path"])) };
+		return resolve(dir, String(entry));
 	};
 	const changed = ["env_file", "label_file"].filter((name) => name in service);
 	return { ...service, ...Object.fromEntries(changed.map((name) => [name, listOf(service[name]).map(whole)])) };
@@ -241,7 +241,7 @@ function isStarted(fields: Fields, active: ReadonlySet<string>): boolean {
 }
 
 /** Returns the project's name: `COMPOSE_PROJECT_NAME`, the name in the files, or that of the folder. */
-function projectName(tops: readonly Fields[], folder: string, lookup: Lookup): string {
+function projectName(tops: readonly Fields[], dir: string, lookup: Lookup): string {
 	const normal = (name: string) =>
 		name
 			.toLowerCase()
@@ -251,7 +251,7 @@ function projectName(tops: readonly Fields[], folder: string, lookup: Lookup): s
 	const candidates = [
 		lookup("COMPOSE_PROJECT_NAME"),
 		typeof written === "string" ? fillIn(written, lookup) : "",
-		basename(folder),
+		basename(dir),
 	];
 	return candidates.map((name) => normal(name ?? "")).find((name) => name !== "") ?? "default";
 }

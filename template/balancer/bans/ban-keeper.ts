@@ -9,7 +9,7 @@ import { parseBans, routeKeys } from "../../../lib/routes/index.ts";
 import { quoteShort } from "../../../lib/text/index.ts";
 import { refused } from "../../haproxy/index.ts";
 import type { RouteDriver } from "../proxy/driver.ts";
-import { answers, type Following } from "../sources/following.ts";
+import { type Following, responses } from "../sources/following.ts";
 import { type BanList, type BanPart, banChanges, banPart, networksIn, withoutEnded } from "./ban-list.ts";
 
 const poll = { activeMs: 200, idleMs: 6_000 };
@@ -19,7 +19,7 @@ const changesMax = 50;
 /** This many networks fit into one command. */
 const batchSize = 300;
 
-type World = Omit<Following, "onChange" | "onError"> & {
+type Dependencies = Omit<Following, "onChange" | "onError"> & {
 	readonly activity: Activity;
 	readonly log: Logger;
 	readonly driver: RouteDriver;
@@ -28,7 +28,7 @@ type World = Omit<Following, "onChange" | "onError"> & {
 /** Keeps HAProxy's map of banned networks equal to the keys. The map's file keeps the bans active after a start without the agent. */
 export class BanKeeper {
 	readonly #path: string;
-	readonly #world: World;
+	readonly #deps: Dependencies;
 	#wanted: BanList = new Map();
 	#written: BanList | undefined;
 	#sent: { readonly pid: number; readonly list: BanList } | undefined;
@@ -37,9 +37,9 @@ export class BanKeeper {
 	#hasHiddenKeys = false;
 	#error: string | undefined;
 
-	constructor(path: string, world: World) {
+	constructor(path: string, deps: Dependencies) {
 		this.#path = path;
-		this.#world = world;
+		this.#deps = deps;
 	}
 
 	/** Whether the template uses the map. */
@@ -55,34 +55,34 @@ export class BanKeeper {
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
 		const { bans } = parseBans(await readFile(this.#path, "utf8"));
-		this.#wanted = new Map([["", banPart(bans, this.#world.clock.nowMs())]]);
+		this.#wanted = new Map([["", banPart(bans, this.#deps.clock.nowMs())]]);
 		bans.clear();
 		await Promise.all([this.#follow(), this.#apply()]);
 	}
 
 	async #follow(): Promise<void> {
-		const { client, log } = this.#world;
+		const { client, log } = this.#deps;
 		// The other keys of routes fail for the same reason, which is reported there.
 		const onError: Following["onError"] = (what, message) => {
 			if (message !== undefined) log.debug(`routes: ${what}: ${message}`);
 		};
-		const lists = answers({ ...this.#world, onError }, routeKeys.bans, async (query) => {
+		const lists = responses({ ...this.#deps, onError }, routeKeys.bans, async (query) => {
 			try {
-				const answer = await client.kv.list(routeKeys.bans, query);
-				this.#hasHiddenKeys = answer.filteredByAcls === true;
-				return answer;
+				const response = await client.kv.list(routeKeys.bans, query);
+				this.#hasHiddenKeys = response.filteredByAcls === true;
+				return response;
 			} catch (error) {
 				if (errorCode(error) === "READ_DENIED") this.#hasHiddenKeys = true;
 				throw error;
 			} finally {
-				if (this.#hasHiddenKeys) this.#world.activity.wakeOnce();
+				if (this.#hasHiddenKeys) this.#deps.activity.wakeOnce();
 			}
 		});
 		for await (const pairs of lists) await this.#take(pairs);
 	}
 
 	async #take(pairs: readonly KvPair[]): Promise<void> {
-		const { clock, log } = this.#world;
+		const { clock, log } = this.#deps;
 		const isKnown = ({ Key, ModifyIndex }: KvPair) => this.#indexes.get(Key) === ModifyIndex;
 		if (pairs.length === this.#wanted.size && pairs.every(isKnown)) return;
 
@@ -101,12 +101,12 @@ export class BanKeeper {
 			list.set(pair.Key, part);
 		}
 		this.#wanted = list;
-		this.#world.activity.notify();
+		this.#deps.activity.notify();
 		this.#indexes = new Map(pairs.map(({ Key, ModifyIndex }) => [Key, ModifyIndex]));
 	}
 
 	async #apply(): Promise<void> {
-		const { clock, activity, signal, log } = this.#world;
+		const { clock, activity, signal, log } = this.#deps;
 		while (!signal.aborted) {
 			this.#wanted = withoutEnded(this.#wanted, clock.nowMs());
 			// A full disk must not keep a ban from HAProxy.
@@ -133,7 +133,7 @@ export class BanKeeper {
 	}
 
 	async #send(list: BanList): Promise<void> {
-		const pid = this.#world.driver.status().process?.pid;
+		const pid = this.#deps.driver.status().process?.pid;
 		// A new process may have read the file before its last change, so it gets the whole list.
 		const before = this.#sent?.pid === pid ? this.#sent?.list : undefined;
 		if (pid === undefined || before === list) return;
@@ -149,11 +149,11 @@ export class BanKeeper {
 
 	async #replace(list: BanList): Promise<void> {
 		const command = `prepare map ${this.#path}`;
-		const answer = await this.#world.driver.ask(command);
-		this.#hasMap = !answer.startsWith("Unknown map");
+		const response = await this.#deps.driver.ask(command);
+		this.#hasMap = !response.startsWith("Unknown map");
 		if (!this.#hasMap) return;
-		const version = /^New version created: (\d+)/.exec(answer)?.[1];
-		if (version === undefined) throw refused(command, answer);
+		const version = /^New version created: (\d+)/.exec(response)?.[1];
+		if (version === undefined) throw refused(command, response);
 		for (const part of list.values()) await this.#add(`@${version} ${this.#path}`, networksIn(part));
 		await this.#change(`commit map @${version} ${this.#path}`);
 	}
@@ -164,7 +164,7 @@ export class BanKeeper {
 	}
 
 	async #change(command: string): Promise<void> {
-		const answer = (await this.#world.driver.ask(command)).trim();
-		if (answer !== "") throw refused(command, answer);
+		const response = (await this.#deps.driver.ask(command)).trim();
+		if (response !== "") throw refused(command, response);
 	}
 }

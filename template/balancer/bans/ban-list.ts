@@ -32,9 +32,9 @@ export function banChanges(before: BanList, after: BanList, limit: number) {
 	const [added, removed]: [string[], string[]] = [[], []];
 	for (const key of new Set([...before.keys(), ...after.keys()])) {
 		if (before.get(key) === after.get(key)) continue;
-		const former = new Set(networksIn(before.get(key)));
-		for (const network of networksIn(after.get(key))) if (!former.delete(network)) added.push(network);
-		for (const network of former) removed.push(network);
+		const previous = new Set(networksIn(before.get(key)));
+		for (const network of networksIn(after.get(key))) if (!previous.delete(network)) added.push(network);
+		for (const network of previous) removed.push(network);
 		if (added.length + removed.length > limit) return undefined;
 	}
 	// A key that was written by hand may have the same network as another one.

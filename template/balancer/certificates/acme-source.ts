@@ -10,22 +10,22 @@ import type { Finding, Source } from "./source.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import { domainSubject, domainSubjectsOf, namesIn } from "./subjects.ts";
-import type { CertificateSettings, CertificateWorld } from "./types.ts";
+import type { CertificateDependencies, CertificateSettings } from "./types.ts";
 
-export interface AcmeParts {
+export interface AcmeDependencies {
 	readonly settings: CertificateSettings["acme"];
 	readonly store: Store;
 	readonly copies: Copies<OrderedCertificate>;
 	readonly imported: ImportedCertificates;
-	readonly world: CertificateWorld;
+	readonly world: CertificateDependencies;
 }
 
 const staging = hashOf(acmeDirectories.staging);
 
 /** The certificates of an ACME authority: fetches those that any balancer has ordered, and takes part in ordering. */
 export class AcmeSource implements Source {
-	readonly #parts: AcmeParts;
-	readonly #authority: string;
+	readonly #deps: AcmeDependencies;
+	readonly #ca: string;
 	/** The subjects of `-acme-wildcards`. They are ordered without a route, so that the first host need not wait. */
 	readonly #domains: ReadonlySet<string>;
 	/** All hosts that were taken, and the subjects that are to be ordered. */
@@ -37,14 +37,14 @@ export class AcmeSource implements Source {
 	/** Loaded with the orderer, because it needs the Public Suffix List. */
 	#orderProblem: typeof orderProblem | undefined;
 
-	constructor(parts: AcmeParts) {
-		this.#parts = parts;
-		this.#authority = hashOf(parts.settings?.directory ?? "");
-		this.#domains = new Set(parts.settings?.wildcards?.map(domainSubject));
+	constructor(deps: AcmeDependencies) {
+		this.#deps = deps;
+		this.#ca = hashOf(deps.settings?.directory ?? "");
+		this.#domains = new Set(deps.settings?.wildcards?.map(domainSubject));
 	}
 
 	take(host: string, nowMs: number): Finding {
-		const { store } = this.#parts;
+		const { store } = this.#deps;
 		const subject = domainSubjectsOf(host).find((each) => this.#domains.has(each)) ?? host;
 		const certificate = this.#best(host, subject, nowMs);
 		this.#taken.add(host);
@@ -55,12 +55,12 @@ export class AcmeSource implements Source {
 		const obstacle = this.#obstacle(subject);
 		if (obstacle !== undefined) return { certificate, problem: obstacle };
 		this.#hosts.add(subject);
-		const key = storeKeys.host(subject, this.#authority);
+		const key = storeKeys.host(subject, this.#ca);
 		const record = hostRecordOf(store.get(key));
 		if (record.certificate !== undefined && this.#damaged.get(subject) === record.certificate.id) {
 			return { certificate, problem: `its stored certificate is missing or damaged; delete the key ${key}` };
 		}
-		const limits = limitsOf(store.get(storeKeys.limits(this.#authority)));
+		const limits = limitsOf(store.get(storeKeys.limits(this.#ca)));
 		const problem = this.#orderProblem?.({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
 		return {
 			certificate,
@@ -75,7 +75,7 @@ export class AcmeSource implements Source {
 	}
 
 	async work(sharing: KeySharing | undefined): Promise<void> {
-		const { settings, store, copies, imported, world } = this.#parts;
+		const { settings, store, copies, imported, world } = this.#deps;
 		for (const [host, { notAfterMs }] of copies.entries()) {
 			if (notAfterMs <= world.clock.nowMs() && !this.#taken.has(host) && !this.#domains.has(host))
 				await copies.set(host, undefined);
@@ -94,7 +94,7 @@ export class AcmeSource implements Source {
 		if (this.#ordering === undefined && hasWork()) {
 			const { startOrderer, orderProblem } = await import("./acme/index.ts");
 			this.#orderProblem = orderProblem;
-			const parts = { settings, sharing, world, copies, authority: this.#authority, hosts: this.#hosts };
+			const parts = { settings, sharing, world, copies, authority: this.#ca, hosts: this.#hosts };
 			this.#ordering = { sharing, orderer: startOrderer(parts) };
 		}
 		this.#ordering?.orderer.wake();
@@ -111,7 +111,7 @@ export class AcmeSource implements Source {
 
 	/** Returns the subject's certificate. Until it arrives, the host keeps one from former options or from an import. Those of the staging authority come last. */
 	#best(host: string, subject: string, nowMs: number) {
-		const { copies, imported } = this.#parts;
+		const { copies, imported } = this.#deps;
 		const own = [subject, host, ...domainSubjectsOf(host)].flatMap((each) => copies.get(each) ?? []);
 		const trusted = own.filter(({ authority }) => authority !== staging);
 		const lasting = [...trusted, imported.find(host) ?? []].flat().sort((a, b) => b.notAfterMs - a.notAfterMs);
@@ -121,7 +121,7 @@ export class AcmeSource implements Source {
 
 	/** Returns whether a subject needs no order yet, because its imported certificates are not due. */
 	#isImported(subject: string, nowMs: number): boolean {
-		const { copies, imported, store } = this.#parts;
+		const { copies, imported, store } = this.#deps;
 		const due = store.get(storeKeys.dueImports) ?? {};
 		if (due["*"] === true) return false;
 
@@ -130,7 +130,7 @@ export class AcmeSource implements Source {
 	}
 
 	#obstacle(host: string): string | undefined {
-		const { settings } = this.#parts;
+		const { settings } = this.#deps;
 		const file = "put a certificate into the directory of -certificates";
 		if (isIP(host) !== 0 || host.includes("_"))
 			return `certificates are not ordered for IP addresses and names with _; ${file}`;
@@ -141,25 +141,25 @@ export class AcmeSource implements Source {
 	}
 
 	#stored(host: string) {
-		return hostRecordOf(this.#parts.store.get(storeKeys.host(host, this.#authority))).certificate;
+		return hostRecordOf(this.#deps.store.get(storeKeys.host(host, this.#ca))).certificate;
 	}
 
 	#lacks(host: string): boolean {
 		const stored = this.#stored(host);
-		const copy = this.#parts.copies.get(host);
+		const copy = this.#deps.copies.get(host);
 		if (stored === undefined || stored.id === copy?.id || stored.id === this.#damaged.get(host)) return false;
 		// An authority that was used long ago may have left an expired certificate.
-		const nowMs = this.#parts.world.clock.nowMs();
+		const nowMs = this.#deps.world.clock.nowMs();
 		if (stored.notAfterMs <= nowMs && nowMs < (copy?.notAfterMs ?? 0)) return false;
-		return !isNewerThan(copy, stored, this.#authority);
+		return !isNewerThan(copy, stored, this.#ca);
 	}
 
 	async #fetch(host: string, { secret }: KeySharing): Promise<void> {
-		const { store, copies } = this.#parts;
+		const { store, copies } = this.#deps;
 		const stored = this.#stored(host);
 		if (stored === undefined) return;
 		const { id, notBeforeMs, notAfterMs } = stored;
-		const key = storeKeys.certificate(host, this.#authority);
+		const key = storeKeys.certificate(host, this.#ca);
 		const pem = secret.open(await store.text(key), key);
 		// If the certificate was renewed just now, its record follows with another ID.
 		if (pem === undefined || hashOf(pem) !== id) this.#damaged.set(host, id);
@@ -169,7 +169,7 @@ export class AcmeSource implements Source {
 				pem,
 				names: namesIn(host),
 				id,
-				authority: this.#authority,
+				authority: this.#ca,
 				notBeforeMs,
 				notAfterMs,
 			});

@@ -15,8 +15,8 @@ import type { KeySharing } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
 import { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
-import type { CertificateSettings, CertificateState, Certificates, CertificateWorld } from "./types.ts";
-import { UserFolder } from "./user-folder.ts";
+import type { CertificateDependencies, CertificateSettings, CertificateState, Certificates } from "./types.ts";
+import { UserDirectory } from "./user-folder.ts";
 
 /** How often files and expiry dates are checked, and failed work is repeated. */
 const pollMs = 2_000;
@@ -25,21 +25,21 @@ const pollMsPerHost = 2;
 /** While the balancer is idle and nothing fails, only files are checked more often than this. */
 const idleWorkMs = 30_000;
 
-export function createCertificates(settings: CertificateSettings, world: CertificateWorld): Certificates {
-	return new BalancerCertificates(settings, world);
+export function createCertificates(settings: CertificateSettings, deps: CertificateDependencies): Certificates {
+	return new BalancerCertificates(settings, deps);
 }
 
 /** Chooses the source of each host, and runs the background work of the sources. */
 class BalancerCertificates implements Certificates {
 	readonly #settings: CertificateSettings;
-	readonly #world: CertificateWorld;
+	readonly #deps: CertificateDependencies;
 	readonly #closing = new AbortController();
 	readonly #table = new HostTable();
 	readonly #store: Store;
 	readonly #keys: Copies<SharedKey>;
 	readonly #ordered: Copies<OrderedCertificate>;
 	readonly #imported: ImportedCertificates;
-	readonly #folder: UserFolder | undefined;
+	readonly #dir: UserDirectory | undefined;
 	readonly #local: LocalSource;
 	readonly #acme: AcmeSource;
 	/** Undefined until the wanted hosts are known. Nothing is cleaned up before that. */
@@ -53,16 +53,16 @@ class BalancerCertificates implements Certificates {
 	#working: Promise<void> | undefined;
 	#isDue = false;
 
-	constructor(settings: CertificateSettings, world: CertificateWorld) {
-		const { dataFolder, folder, acme } = settings;
-		const inner = { ...world, onChange: () => this.#wake() };
+	constructor(settings: CertificateSettings, deps: CertificateDependencies) {
+		const { dataDir, dir, acme } = settings;
+		const inner = { ...deps, onChange: () => this.#wake() };
 		this.#settings = settings;
-		this.#world = world;
+		this.#deps = deps;
 		this.#store = new Store(inner, this.#closing.signal);
-		this.#keys = new Copies(join(dataFolder, "shared-keys"), world.log);
-		this.#ordered = new Copies(join(dataFolder, "ordered"), world.log);
-		this.#imported = new ImportedCertificates(join(dataFolder, "imported"), this.#store, world.log);
-		this.#folder = folder === undefined ? undefined : new UserFolder(folder, world);
+		this.#keys = new Copies(join(dataDir, "shared-keys"), deps.log);
+		this.#ordered = new Copies(join(dataDir, "ordered"), deps.log);
+		this.#imported = new ImportedCertificates(join(dataDir, "imported"), this.#store, deps.log);
+		this.#dir = dir === undefined ? undefined : new UserDirectory(dir, deps);
 		this.#local = new LocalSource(this.#keys, inner);
 		this.#acme = new AcmeSource({
 			settings: acme,
@@ -74,7 +74,7 @@ class BalancerCertificates implements Certificates {
 	}
 
 	async start(): Promise<void> {
-		await Promise.all([this.#keys.load(), this.#ordered.load(), this.#imported.load(), this.#folder?.scan()]);
+		await Promise.all([this.#keys.load(), this.#ordered.load(), this.#imported.load(), this.#dir?.scan()]);
 		await this.#local.load();
 		this.#isStarted = true;
 		this.#publish();
@@ -89,7 +89,7 @@ class BalancerCertificates implements Certificates {
 	}
 
 	want(hosts: ReadonlySet<string>): void {
-		const nowMs = this.#world.clock.nowMs();
+		const nowMs = this.#deps.clock.nowMs();
 		let isChanged = this.#wanted === undefined;
 		this.#wanted ??= new Set();
 		for (const host of this.#wanted) {
@@ -124,7 +124,7 @@ class BalancerCertificates implements Certificates {
 	/** Uses the first source that has a valid certificate. Without one, an expired certificate is better than none. */
 	#find(host: string, nowMs: number): Finding {
 		const source = this.#sourceOf(host);
-		const { pair, problem: fileProblem } = this.#folder?.find(host, nowMs) ?? {};
+		const { pair, problem: fileProblem } = this.#dir?.find(host, nowMs) ?? {};
 		if (pair !== undefined && pair.notBeforeMs <= nowMs && nowMs < pair.certificate.notAfterMs) {
 			source.drop(host);
 			return { certificate: pair.certificate, problem: fileProblem };
@@ -141,32 +141,32 @@ class BalancerCertificates implements Certificates {
 			certificate !== undefined && certificate.notAfterMs <= nowMs
 				? `${name} expired on ${timeText(certificate.notAfterMs)}`
 				: pair && `${name} is not valid before ${timeText(pair.notBeforeMs)}`;
-		const reasons = [invalid, fileProblem ?? this.#folder?.problem, outage ?? failure ?? found.problem];
+		const reasons = [invalid, fileProblem ?? this.#dir?.problem, outage ?? failure ?? found.problem];
 		return { certificate, problem: reasons.filter((reason) => reason !== undefined).join("; ") };
 	}
 
 	#publish(): void {
-		const nowMs = this.#world.clock.nowMs();
+		const nowMs = this.#deps.clock.nowMs();
 		// The thumbprint becomes part of the balancer's configuration.
 		const thumbprint = /^[\w-]{43}$/.exec(textOf(this.#store.get(storeKeys.account)?.["publicPart"]) ?? "")?.[0];
 		let isChanged = this.#table.setChallenges(thumbprint, pendingTokens(this.#store));
 		for (const host of this.#wanted ?? []) isChanged = this.#table.set(host, this.#find(host, nowMs)) || isChanged;
-		if (isChanged && !this.#closing.signal.aborted) this.#world.onChange();
+		if (isChanged && !this.#closing.signal.aborted) this.#deps.onChange();
 	}
 
 	async #poll(signal: AbortSignal): Promise<void> {
-		const { clock, activity } = this.#world;
+		const { clock, activity } = this.#deps;
 
 		for (let workedMs = clock.monotonicMs(); ; ) {
 			const intervalMs = Math.max(pollMs, pollMsPerHost * (this.#wanted?.size ?? 0));
 			await pause(activity?.isIdle ? untilBeatMs(intervalMs, clock) : intervalMs, clock, signal);
 			if (signal.aborted) return;
-			await this.#folder?.scan();
+			await this.#dir?.scan();
 
 			const isQuiet = activity?.isIdle === true && this.#failures.size === 0;
 			const isWorkDue = !isQuiet || clock.monotonicMs() - workedMs >= idleWorkMs;
 			// The work may be waiting for the agent, and files must not wait with it.
-			if (isWorkDue || this.#folder !== undefined) this.#publish();
+			if (isWorkDue || this.#dir !== undefined) this.#publish();
 			if (!isWorkDue) continue;
 
 			workedMs = clock.monotonicMs();
@@ -189,7 +189,7 @@ class BalancerCertificates implements Certificates {
 	}
 
 	async #work(): Promise<void> {
-		const { clock } = this.#world;
+		const { clock } = this.#deps;
 		const { signal } = this.#closing;
 		do {
 			await pause(0, clock, signal);
@@ -211,7 +211,7 @@ class BalancerCertificates implements Certificates {
 		this.#sharing = {
 			records,
 			copies: this.#keys,
-			secret: await sharedSecret(this.#settings.keyFile, records, this.#world.random),
+			secret: await sharedSecret(this.#settings.keyFile, records, this.#deps.random),
 		};
 	}
 
@@ -223,7 +223,7 @@ class BalancerCertificates implements Certificates {
 		} catch (error) {
 			const message = errorMessage(error);
 			if (this.#failures.get(part) !== message && !this.#closing.signal.aborted)
-				this.#world.log.error(`certificates: ${message}`);
+				this.#deps.log.error(`certificates: ${message}`);
 			this.#failures.set(part, message);
 		}
 	}

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { errorMessage } from "../../../lib/errors.ts";
 import { objectOf, parseObject, textOf } from "../../../lib/json/json-object.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { leftBehind, makeFolders, writeFileAtomic } from "../../../lib/node/index.ts";
+import { leftBehind, makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { HostCertificate } from "./types.ts";
 
 /** A private key that all balancers use, and its certificate or thumbprint. */
@@ -27,12 +27,12 @@ export function hashOf(text: string): string {
 
 /** Keeps values in memory and in a folder, so that a balancer starts with them while the agent is down. */
 export class Copies<Value extends object> {
-	readonly #folder: string;
+	readonly #dir: string;
 	readonly #log: Logger;
 	readonly #values = new Map<string, Value>();
 
-	constructor(folder: string, log: Logger) {
-		this.#folder = folder;
+	constructor(dir: string, log: Logger) {
+		this.#dir = dir;
 		this.#log = log;
 	}
 
@@ -45,9 +45,9 @@ export class Copies<Value extends object> {
 	}
 
 	async load(): Promise<void> {
-		makeFolders(this.#folder, 0o700);
-		for (const file of await readdir(this.#folder)) {
-			const path = join(this.#folder, file);
+		makeDirs(this.#dir, 0o700);
+		for (const file of await readdir(this.#dir)) {
+			const path = join(this.#dir, file);
 			try {
 				if (leftBehind(file) !== undefined) await rm(path);
 				if (!file.endsWith(".json")) continue;
@@ -63,7 +63,7 @@ export class Copies<Value extends object> {
 	/** Sets or removes a value. If the disk fails, this is logged, and the value is used nevertheless. */
 	async set(name: string, value: Value | undefined): Promise<void> {
 		// File names have at most 255 bytes, and so have host names.
-		const path = join(this.#folder, `${name.length > 200 ? hashOf(name) : name.replace("*", "+")}.json`);
+		const path = join(this.#dir, `${name.length > 200 ? hashOf(name) : name.replace("*", "+")}.json`);
 		try {
 			const text = JSON.stringify({ name, value, hash: hashOf(JSON.stringify([name, value])) });
 			await (value === undefined ? rm(path, { force: true }) : writeFileAtomic(path, text, { mode: 0o600 }));

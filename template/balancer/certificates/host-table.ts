@@ -12,8 +12,8 @@ export class HostTable {
 
 	/** Returns whether this is a change. */
 	set(host: string, { certificate, problem }: Finding): boolean {
-		const former = this.#certificates.get(host);
-		const isSame = former?.pem === certificate?.pem;
+		const previous = this.#certificates.get(host);
+		const isSame = previous?.pem === certificate?.pem;
 		if (isSame && this.#problems.get(host) === problem) return false;
 		if (certificate === undefined) this.#certificates.delete(host);
 		else if (!isSame) this.#certificates.set(host, certificate);

@@ -48,8 +48,8 @@ export class ImportedCertificates {
 	#list: object | undefined;
 	#comparedMs = 0;
 
-	constructor(folder: string, store: Store, log: Logger) {
-		this.#copies = new Copies(folder, log);
+	constructor(dir: string, store: Store, log: Logger) {
+		this.#copies = new Copies(dir, log);
 		this.#store = store;
 		this.#log = log;
 	}

@@ -10,11 +10,11 @@ import { storeKeys } from "./store-keys.ts";
 import type { HostCertificate } from "./types.ts";
 
 const dayMs = 86_400_000;
-const authorityDays = 3_650;
+const caDays = 3_650;
 const hostDays = 30;
 
 /** Describes the authority's key. It can sign only for local names, so that trusting it endangers no other site. */
-export function localAuthorityKind(clock: Clock): KeyKind {
+export function localCaKind(clock: Clock): KeyKind {
 	return {
 		key: storeKeys.localAuthority,
 		publishedAt: routeKeys.localAuthority,
@@ -25,7 +25,7 @@ export function localAuthorityKind(clock: Clock): KeyKind {
 				// Trust stores confuse authorities that have the same name.
 				subject: [["CN", `disco local authority ${keyId(publicKey).toString("hex", 0, 4)}`]] as const,
 				publicKey,
-				days: authorityDays,
+				days: caDays,
 				nowMs: clock.nowMs(),
 				authority: { permittedDomains: localDomains, excludesAddresses: true, isLast: true },
 			};
@@ -35,7 +35,7 @@ export function localAuthorityKind(clock: Clock): KeyKind {
 }
 
 /** Signs certificates for local names. They stay in memory and share one key, because signing again is faster than reading a file. */
-export class LocalAuthority {
+export class LocalCa {
 	readonly certificate: string;
 	readonly #issuer: X509Certificate;
 	readonly #signer: KeyObject;

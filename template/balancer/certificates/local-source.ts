@@ -2,11 +2,11 @@ import { basename } from "node:path";
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import type { Copies, SharedKey } from "./copies.ts";
-import type { LocalAuthority } from "./local-authority.ts";
+import type { LocalCa } from "./local-authority.ts";
 import { type KeySharing, sharedKey } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
 import { storeKeys } from "./store-keys.ts";
-import type { CertificateWorld, HostCertificate } from "./types.ts";
+import type { CertificateDependencies, HostCertificate } from "./types.ts";
 
 /** Certificates that are signed immediately in one turn of the event loop. Further ones are signed in slices, so that a thousand new hosts do not block it. */
 const immediateMax = 50;
@@ -14,34 +14,34 @@ const immediateMax = 50;
 /** The certificates of disco's own authority. */
 export class LocalSource implements Source {
 	readonly #keys: Copies<SharedKey>;
-	readonly #world: CertificateWorld;
+	readonly #deps: CertificateDependencies;
 	readonly #hosts = new Map<string, HostCertificate | undefined>();
 	/** Hosts whose certificate is from a former authority. */
 	readonly #outdated = new Set<string>();
-	#authority: LocalAuthority | undefined;
+	#ca: LocalCa | undefined;
 	#immediate = 0;
 
-	constructor(keys: Copies<SharedKey>, world: CertificateWorld) {
+	constructor(keys: Copies<SharedKey>, deps: CertificateDependencies) {
 		this.#keys = keys;
-		this.#world = world;
+		this.#deps = deps;
 	}
 
 	/** Uses the authority on disk, if one exists. */
 	async load(): Promise<void> {
 		const key = this.#keys.get(basename(storeKeys.localAuthority));
-		if (key === undefined || key.publicPart === this.#authority?.certificate) return;
-		const { LocalAuthority } = await import("./local-authority.ts");
-		this.#authority = new LocalAuthority(key);
+		if (key === undefined || key.publicPart === this.#ca?.certificate) return;
+		const { LocalCa } = await import("./local-authority.ts");
+		this.#ca = new LocalCa(key);
 		for (const host of this.#hosts.keys()) this.#outdated.add(host);
 	}
 
 	take(host: string, nowMs: number): Finding {
 		if (!this.#hosts.has(host)) {
 			if (this.#immediate++ === 0)
-				this.#world.clock.after(0, () => {
+				this.#deps.clock.after(0, () => {
 					this.#immediate = 0;
 				});
-			this.#hosts.set(host, this.#immediate <= immediateMax ? this.#authority?.issue(host, nowMs) : undefined);
+			this.#hosts.set(host, this.#immediate <= immediateMax ? this.#ca?.issue(host, nowMs) : undefined);
 		}
 		const certificate = this.#hosts.get(host);
 		return certificate === undefined ? { problem: "waiting for disco's local CA" } : { certificate };
@@ -54,21 +54,21 @@ export class LocalSource implements Source {
 
 	async work(sharing: KeySharing | undefined): Promise<void> {
 		if (this.#hosts.size === 0) return;
-		await inSlices(this.#issue(), this.#world.clock);
+		await inSlices(this.#issue(), this.#deps.clock);
 		if (sharing === undefined) return;
-		const { localAuthorityKind } = await import("./local-authority.ts");
-		await sharedKey(localAuthorityKind(this.#world.clock), sharing);
+		const { localCaKind } = await import("./local-authority.ts");
+		await sharedKey(localCaKind(this.#deps.clock), sharing);
 		await this.load();
-		await inSlices(this.#issue(), this.#world.clock);
+		await inSlices(this.#issue(), this.#deps.clock);
 	}
 
 	*#issue(): Steps<void> {
-		const authority = this.#authority;
-		if (authority === undefined) return;
-		const nowMs = this.#world.clock.nowMs();
+		const ca = this.#ca;
+		if (ca === undefined) return;
+		const nowMs = this.#deps.clock.nowMs();
 		for (const [host, certificate] of this.#hosts) {
-			if (!this.#outdated.delete(host) && certificate !== undefined && !authority.isDue(certificate, nowMs)) continue;
-			this.#hosts.set(host, authority.issue(host, nowMs));
+			if (!this.#outdated.delete(host) && certificate !== undefined && !ca.isDue(certificate, nowMs)) continue;
+			this.#hosts.set(host, ca.issue(host, nowMs));
 			yield;
 		}
 	}

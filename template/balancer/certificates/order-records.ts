@@ -124,8 +124,8 @@ export function limitsOf(stored: JsonObject = {}): Limits {
 export function isNewerThan(
 	copy: OrderedCertificate | undefined,
 	stored: StoredCertificate | undefined,
-	authority: string,
+	ca: string,
 ): boolean {
-	if (copy?.authority !== authority) return false;
+	if (copy?.authority !== ca) return false;
 	return stored === undefined || (copy.notBeforeMs > stored.notBeforeMs && copy.notAfterMs > stored.notAfterMs);
 }

@@ -4,9 +4,9 @@ import { hostRecordOf } from "./order-records.ts";
 import { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import { domainSubjectsOf } from "./subjects.ts";
-import type { CertificateWorld } from "./types.ts";
+import type { CertificateDependencies } from "./types.ts";
 
-export type CommandWorld = Pick<CertificateWorld, "client" | "clock" | "random">;
+export type CommandDependencies = Pick<CertificateDependencies, "client" | "clock" | "random">;
 
 export interface RequestedRenewals {
 	/** The subjects of the ordered certificates that are now due. */
@@ -16,13 +16,13 @@ export interface RequestedRenewals {
 }
 
 /** Returns the shared records for a command, which does not follow them. */
-export function commandStore(world: CommandWorld): Store {
-	return new Store({ ...world, onChange() {} }, new AbortController().signal);
+export function commandStore(deps: CommandDependencies): Store {
+	return new Store({ ...deps, onChange() {} }, new AbortController().signal);
 }
 
 /** Requests the renewal of the certificate that serves a host. */
-export async function renewHost(host: string, world: CommandWorld): Promise<RequestedRenewals> {
-	const store = commandStore(world);
+export async function renewHost(host: string, deps: CommandDependencies): Promise<RequestedRenewals> {
+	const store = commandStore(deps);
 	const keys = await store.list(storeKeys.hosts);
 	const wildcard = wildcardOf(host) ?? host;
 

@@ -5,14 +5,14 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { textOf } from "../../../lib/json/json-object.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { accountKind, retiredAccountKeys } from "./acme/account-key.ts";
-import { localAuthorityKind } from "./local-authority.ts";
-import { type CommandWorld, commandStore, type RequestedRenewals, renewAll } from "./renewal-requests.ts";
+import { localCaKind } from "./local-authority.ts";
+import { type CommandDependencies, commandStore, type RequestedRenewals, renewAll } from "./renewal-requests.ts";
 import { readKey, Secret, secretBytes } from "./secret.ts";
 import { sharedKeyChanges } from "./shared-key.ts";
 import type { Changes, Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 
-export interface RotationOptions extends CommandWorld {
+export interface RotationOptions extends CommandDependencies {
 	readonly keyFile: string;
 	/** Continues although the key file does not open the stored keys. */
 	readonly force: boolean;
@@ -83,7 +83,7 @@ async function resealCertificates(
 	store: Store,
 	previous: Opener,
 	next: Secret,
-	{ client }: CommandWorld,
+	{ client }: CommandDependencies,
 ): Promise<void> {
 	const keys = [...(await store.list(storeKeys.certificates)), ...(await store.list(storeKeys.imported("")))];
 
@@ -97,14 +97,19 @@ async function resealCertificates(
 }
 
 /** Switches all balancers to the new secret, ACME account key and local CA in one transaction. */
-async function replaceSharedKeys(store: Store, previous: Opener, next: Secret, { clock }: CommandWorld): Promise<void> {
+async function replaceSharedKeys(
+	store: Store,
+	previous: Opener,
+	next: Secret,
+	{ clock }: CommandDependencies,
+): Promise<void> {
 	const { secretCheck, account, localAuthority } = storeKeys;
-	const authorityKind = localAuthorityKind(clock);
+	const caKind = localCaKind(clock);
 
 	await store.update([secretCheck, account, localAuthority], () => ({
 		[secretCheck]: { sealed: next.seal("", secretCheck) },
 		...accountChanges(store, previous, next),
-		...(store.get(localAuthority) && sharedKeyChanges(authorityKind, authorityKind.create(), next)),
+		...(store.get(localAuthority) && sharedKeyChanges(caKind, caKind.create(), next)),
 	}));
 }
 

@@ -3,13 +3,13 @@ import { dirname } from "node:path";
 import type { Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { hashOf } from "./copies.ts";
-import { type CommandWorld, commandStore } from "./renewal-requests.ts";
+import { type CommandDependencies, commandStore } from "./renewal-requests.ts";
 import { readKey, Secret, sharedSecret } from "./secret.ts";
 import type { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { HostCertificate } from "./types.ts";
 
-export interface ImportOptions extends CommandWorld {
+export interface ImportOptions extends CommandDependencies {
 	/** The paths at which the balancers' key file may be. */
 	readonly keyFiles: readonly string[];
 	/** Only checks that the key file can be used. */

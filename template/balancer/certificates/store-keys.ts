@@ -2,7 +2,7 @@ import { routeKeys } from "../../../lib/routes/index.ts";
 
 const watched = `${routeKeys.state}tls/`;
 
-/** The keys in which balancers share certificates. `authority` is a hash of an ACME directory's URL. */
+/** The keys in which balancers share certificates. `ca` is a hash of an ACME directory's URL. */
 export const storeKeys = {
 	/** Every balancer watches this prefix. The certificates are outside, so that a change does not send all of them again. */
 	watched,
@@ -20,7 +20,7 @@ export const storeKeys = {
 	/** Each key notes a TXT record that may exist at the DNS provider. */
 	challenges: `${watched}challenges/`,
 	lock: `${routeKeys.state}lock`,
-	limits: (authority: string) => `${watched}limits/${authority}`,
-	host: (host: string, authority: string) => `${watched}hosts/${host}/${authority}`,
-	certificate: (host: string, authority: string) => `${routeKeys.state}certificates/${host}/${authority}`,
+	limits: (ca: string) => `${watched}limits/${ca}`,
+	host: (host: string, ca: string) => `${watched}hosts/${host}/${ca}`,
+	certificate: (host: string, ca: string) => `${routeKeys.state}certificates/${host}/${ca}`,
 } as const;

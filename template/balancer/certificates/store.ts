@@ -3,7 +3,7 @@ import type { KvPair } from "../../../lib/api/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type JsonObject, parseObject } from "../../../lib/json/json-object.ts";
 import { storeKeys } from "./store-keys.ts";
-import type { CertificateWorld } from "./types.ts";
+import type { CertificateDependencies } from "./types.ts";
 
 /** New values by key. Objects are stored as JSON, and undefined deletes a key. */
 export type Changes = Readonly<Record<string, object | string | undefined>>;
@@ -29,7 +29,7 @@ const attemptsMax = 5;
 
 /** Follows the records in the key/value store. */
 export class Store implements Records {
-	readonly #world: Omit<CertificateWorld, "log">;
+	readonly #world: Omit<CertificateDependencies, "log">;
 	readonly #signal: AbortSignal;
 	#entries = new Map<string, Entry>();
 	/** Keys that were read or written while the watch was waiting. Its answer may be older. */
@@ -38,8 +38,8 @@ export class Store implements Records {
 	#isRead = false;
 	#problem: string | undefined;
 
-	constructor(world: Omit<CertificateWorld, "log">, signal: AbortSignal) {
-		this.#world = world;
+	constructor(deps: Omit<CertificateDependencies, "log">, signal: AbortSignal) {
+		this.#world = deps;
 		this.#signal = signal;
 	}
 
@@ -65,15 +65,15 @@ export class Store implements Records {
 		const { client, clock, random, onChange } = this.#world;
 		const read = async (query: Parameters<typeof client.kv.list>[1]) => {
 			this.#touched.clear();
-			const answer = await client.kv.list(storeKeys.watched, query);
+			const response = await client.kv.list(storeKeys.watched, query);
 			// The agent may have lost its data during an outage, and then uses the same indexes for other values.
 			if (this.#problem !== undefined) this.#entries.clear();
 			this.#problem = undefined;
-			if (this.#take(answer.value, answer.index) || !this.#isRead) {
+			if (this.#take(response.value, response.index) || !this.#isRead) {
 				this.#isRead = true;
 				onChange();
 			}
-			return answer;
+			return response;
 		};
 		const onError = ({ error }: { readonly error: Error }) => {
 			this.#problem = `cannot read the shared certificates: ${error.message}`;
@@ -148,13 +148,13 @@ export class Store implements Records {
 
 	/** Returns whether anything has changed. */
 	#take(pairs: readonly KvPair[], index: number): boolean {
-		const former = this.#entries;
+		const previous = this.#entries;
 		const entries = new Map(pairs.map((pair) => [pair.Key, this.#entryOf(pair)]));
 		for (const key of this.#touched) {
-			const entry = former.get(key);
+			const entry = previous.get(key);
 			if (entry !== undefined && entry.index > index) entries.set(key, entry);
 		}
 		this.#entries = entries;
-		return entries.size !== former.size || [...entries].some(([key, entry]) => former.get(key) !== entry);
+		return entries.size !== previous.size || [...entries].some(([key, entry]) => previous.get(key) !== entry);
 	}
 }

@@ -5,13 +5,13 @@ import type { ProviderName } from "../dns/providers.ts";
 
 export interface CertificateSettings {
 	/** The balancer's data folder, which exists. Only its owner can read it. */
-	readonly dataFolder: string;
+	readonly dataDir: string;
 	/** The secret that seals private keys. The first balancer creates it. */
 	readonly keyFile: string;
 	/** Creates no secret and writes no keys before a host needs a certificate. */
 	readonly waitsForHosts?: boolean;
 	/** A folder with the user's PEM files. */
-	readonly folder: string | undefined;
+	readonly dir: string | undefined;
 	/** Undefined if no authority is to be asked. */
 	readonly acme:
 		| {
@@ -33,7 +33,7 @@ export interface CertificateSettings {
 		| undefined;
 }
 
-export interface CertificateWorld {
+export interface CertificateDependencies {
 	readonly client: Client;
 	readonly clock: Clock;
 	/** Without it, the background work never slows down. */

@@ -7,22 +7,16 @@ import { createClient } from "../../../client/index.ts";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
-import {
-	createAuthority,
-	createKeyPair,
-	publicKeyOf,
-	signAuthority,
-	signCertificate,
-} from "../../../lib/x509/index.ts";
+import { createCa, createKeyPair, publicKeyOf, signCa, signCertificate } from "../../../lib/x509/index.ts";
 import { createCertificates } from "./index.ts";
-import { UserFolder } from "./user-folder.ts";
+import { UserDirectory } from "./user-folder.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
-const root = createAuthority({ commonName: "Root" }, { days: 100, nowMs });
+const root = createCa({ commonName: "Root" }, { days: 100, nowMs });
 const middleKeys = createKeyPair();
 const middle = {
 	privateKey: middleKeys.privateKey,
-	certificate: signAuthority(root, {
+	certificate: signCa(root, {
 		publicKey: middleKeys.publicKey,
 		commonName: "Middle",
 		permittedDomains: [],
@@ -43,11 +37,11 @@ function issue(dnsNames: readonly string[], days = 10, key = createKeyPair().pri
 const { cert, key, pem } = issue(["shop.example.com"]);
 const chain = cert + middle.certificate;
 let path: string;
-let folder: UserFolder;
+let dir: UserDirectory;
 
 beforeEach(() => {
 	path = mkdtempSync(join(tmpdir(), "disco-user-files-"));
-	folder = new UserFolder(path, { log: silentLogger, clock: nodeClock });
+	dir = new UserDirectory(path, { log: silentLogger, clock: nodeClock });
 });
 afterEach(() => rmSync(path, { recursive: true, force: true }));
 
@@ -57,10 +51,10 @@ async function save(files: Readonly<Record<string, string | Buffer>>): Promise<v
 		rmSync(join(path, name), { force: true });
 		writeFileSync(join(path, name), content);
 	}
-	await folder.scan();
+	await dir.scan();
 }
 
-const served = (host = "shop.example.com") => folder.find(host, nowMs).pair?.certificate.pem;
+const served = (host = "shop.example.com") => dir.find(host, nowMs).pair?.certificate.pem;
 
 test.each<[string, Record<string, string | Buffer>]>([
 	["one file", { "site.pem": chain + key, README: "text" }],
@@ -75,7 +69,7 @@ test.each<[string, Record<string, string | Buffer>]>([
 	["files that were joined without a line break", { "a.pem": cert.trim() + middle.certificate.trim() + key }],
 ])("reads %s", async (_name, files) => {
 	await save(files);
-	expect([served(), folder.problem]).toEqual([pem, undefined]);
+	expect([served(), dir.problem]).toEqual([pem, undefined]);
 });
 
 test("chooses the newest certificate in certbot's folder", async () => {
@@ -97,26 +91,26 @@ test("a wildcard matches one label, and loses against a valid exact name", async
 	await save({ "a.pem": wildcard.pem, "b.pem": pem });
 	const hosts = ["shop.example.com", "blog.example.com", "*.example.com", "a.b.example.com", "example.com"];
 	expect(hosts.map(served)).toEqual([pem, wildcard.pem, wildcard.pem, undefined, undefined]);
-	expect(folder.find("shop.example.com", nowMs + 20 * 86_400_000).pair?.certificate.pem).toBe(wildcard.pem);
+	expect(dir.find("shop.example.com", nowMs + 20 * 86_400_000).pair?.certificate.pem).toBe(wildcard.pem);
 });
 
 test("keeps a pair while it is half replaced or the folder is gone, and forgets a removed one", async () => {
 	await save({ "a.crt": chain, "a.key": key });
 	const next = issue(["shop.example.com"], 20);
 	await save({ "a.crt": next.cert + middle.certificate });
-	expect([served(), folder.find("shop.example.com", nowMs).problem]).toEqual([
+	expect([served(), dir.find("shop.example.com", nowMs).problem]).toEqual([
 		pem,
 		expect.stringContaining("no private key in the directory matches"),
 	]);
 	await save({ "a.key": next.key });
-	expect([served(), folder.find("shop.example.com", nowMs).problem]).toEqual([next.pem, undefined]);
+	expect([served(), dir.find("shop.example.com", nowMs).problem]).toEqual([next.pem, undefined]);
 	await save({ "a.crt": "" });
 	expect(served()).toBe(next.pem);
 	rmSync(path, { recursive: true });
-	await folder.scan();
-	expect([served(), folder.problem]).toEqual([next.pem, expect.stringContaining("cannot read the directory")]);
+	await dir.scan();
+	expect([served(), dir.problem]).toEqual([next.pem, expect.stringContaining("cannot read the directory")]);
 	await save({ README: "" });
-	expect([served(), folder.problem]).toEqual([undefined, undefined]);
+	expect([served(), dir.problem]).toEqual([undefined, undefined]);
 });
 
 const weakKey = generateKeyPairSync("rsa", { modulusLength: 1_024 })
@@ -140,7 +134,7 @@ test.each<[string, string | Buffer]>([
 ])("refuses a file and says: %s", async (reason, content) => {
 	await save({ "bad.pem": content, "good.pem": issue(["blog.example.com"]).pem });
 	expect([served(), served("blog.example.com")]).toEqual([undefined, expect.any(String)]);
-	expect(`${folder.find("shop.example.com", nowMs).problem} ${folder.problem}`).toContain(reason);
+	expect(`${dir.find("shop.example.com", nowMs).problem} ${dir.problem}`).toContain(reason);
 });
 
 test("refuses only the weak pairs among many, also at the next scan", async () => {
@@ -154,7 +148,7 @@ test("refuses only the weak pairs among many, also at the next scan", async () =
 
 	await save({ "shop.pem": pem });
 	expect(unserved()).toEqual(weakHosts);
-	for (const host of weakHosts) expect(folder.find(host, nowMs).problem).toContain("key too small");
+	for (const host of weakHosts) expect(dir.find(host, nowMs).problem).toContain("key too small");
 });
 
 test("finds the key of a certificate whose own file has another one", async () => {
@@ -165,7 +159,7 @@ test("finds the key of a certificate whose own file has another one", async () =
 test("a balancer has nothing before its start, and reports a file that has expired", async () => {
 	await save({ "user/site.pem": pem, "user/locked.key": lockedKey });
 	const client = createClient({ address: `unix://${path}/no-agent` });
-	const settings = { dataFolder: path, keyFile: join(path, "key"), folder: join(path, "user"), acme: undefined };
+	const settings = { dataDir: path, keyFile: join(path, "key"), dir: join(path, "user"), acme: undefined };
 	const clock = new FakeClock(nowMs + 11 * 86_400_000);
 	const certificates = createCertificates(settings, {
 		client,

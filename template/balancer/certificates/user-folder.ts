@@ -6,7 +6,7 @@ import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { readBytesSync } from "../../../lib/node/index.ts";
 import { wildcardOf } from "../../../lib/routes/index.ts";
 import { type PemFile, parsePemFile } from "./pem-file.ts";
-import type { CertificateWorld } from "./types.ts";
+import type { CertificateDependencies } from "./types.ts";
 import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";
 
 const entriesMax = 10_000;
@@ -18,9 +18,9 @@ const extension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/i;
 type VersionedFile = PemFile & { readonly version: string };
 
 /** The certificates in the folder of `-certificates`. */
-export class UserFolder {
-	readonly #folder: string;
-	readonly #world: Pick<CertificateWorld, "clock" | "log">;
+export class UserDirectory {
+	readonly #dir: string;
+	readonly #world: Pick<CertificateDependencies, "clock" | "log">;
 	#files = new Map<string, VersionedFile>();
 	#found: UserPairs = { pairs: new Map(), problems: new Map() };
 	/** Pairs that are still used although their files are broken now. */
@@ -28,9 +28,9 @@ export class UserFolder {
 	#problem: string | undefined;
 	#fileProblem: string | undefined;
 
-	constructor(folder: string, world: Pick<CertificateWorld, "clock" | "log">) {
-		this.#folder = folder;
-		this.#world = world;
+	constructor(dir: string, deps: Pick<CertificateDependencies, "clock" | "log">) {
+		this.#dir = dir;
+		this.#world = deps;
 	}
 
 	/** Why the folder or one of its files cannot be read. The file may be that of any host. */
@@ -52,14 +52,14 @@ export class UserFolder {
 
 	/** Reads the files that have changed. A folder that cannot be read keeps its certificates. */
 	async scan(): Promise<void> {
-		const formerProblem = this.#problem;
+		const previousProblem = this.#problem;
 		const versions = new Map<string, string>();
 		try {
-			await inSlices(list(this.#folder, 0, { versions, entries: 0 }), this.#world.clock);
+			await inSlices(list(this.#dir, 0, { versions, entries: 0 }), this.#world.clock);
 			this.#problem = undefined;
 		} catch (error) {
 			this.#problem = `cannot read the directory of -certificates: ${errorMessage(error)}`;
-			if (this.#problem !== formerProblem) this.#world.log.error(this.#problem);
+			if (this.#problem !== previousProblem) this.#world.log.error(this.#problem);
 			return;
 		}
 		const isSame = ([path, version]: readonly [string, string]) => this.#files.get(path)?.version === version;
@@ -99,11 +99,11 @@ export class UserFolder {
 	#merge(next: UserPairs, files: ReadonlyMap<string, PemFile>): UserPairs {
 		const pairs = new Map(next.pairs);
 		this.#retained = new Set();
-		for (const [name, former] of this.#found.pairs) {
+		for (const [name, previous] of this.#found.pairs) {
 			const isBroken = ({ path }: UserPair) => next.problems.has(name) || files.get(path)?.problem !== undefined;
-			if (pairs.has(name) || !former.some(isBroken)) continue;
-			pairs.set(name, former);
-			for (const pair of former) this.#retained.add(pair);
+			if (pairs.has(name) || !previous.some(isBroken)) continue;
+			pairs.set(name, previous);
+			for (const pair of previous) this.#retained.add(pair);
 		}
 		for (const [name, problem] of next.problems) {
 			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem)
@@ -120,14 +120,14 @@ function byPreference({ certificate: one }: UserPair, { certificate: other }: Us
 
 /** Collects the files with a text that changes with their content. Links are followed, and hidden names are left out. */
 function* list(
-	folder: string,
+	dir: string,
 	depth: number,
 	found: { readonly versions: Map<string, string>; entries: number },
 ): Steps<void> {
-	for (const name of readdirSync(folder).sort()) {
+	for (const name of readdirSync(dir).sort()) {
 		if (name.startsWith(".")) continue;
 		if (++found.entries > entriesMax) throw new Error(`it has more than ${entriesMax} entries`);
-		const path = join(folder, name);
+		const path = join(dir, name);
 		try {
 			const stats = statSync(path);
 			if (stats.isDirectory() && depth < depthMax) yield* list(path, depth + 1, found);

@@ -70,9 +70,9 @@ function* findCandidates(
 	files: ReadonlyMap<string, PemFile>,
 	refuse: (path: string, leaf: X509Certificate, reason: string) => void,
 ): Steps<readonly Candidate[]> {
-	const authorities = new Map<string, X509Certificate[]>();
+	const caCerts = new Map<string, X509Certificate[]>();
 	for (const [path, file] of files) {
-		for (const certificate of file.certificates) if (certificate.ca) append(authorities, dirname(path), certificate);
+		for (const certificate of file.certificates) if (certificate.ca) append(caCerts, dirname(path), certificate);
 		yield;
 	}
 
@@ -89,7 +89,7 @@ function* findCandidates(
 
 	const candidates: Candidate[] = [];
 	for (const [path, { certificates, keys }] of files) {
-		const issuers = certificates.length > 1 ? certificates : (authorities.get(dirname(path)) ?? []);
+		const issuers = certificates.length > 1 ? certificates : (caCerts.get(dirname(path)) ?? []);
 		for (const leaf of certificates) {
 			if (namesOf(leaf).length === 0) continue;
 			try {

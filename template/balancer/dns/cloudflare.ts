@@ -10,7 +10,7 @@ import {
 	type DnsProvider,
 	innermost,
 	outage,
-	type ProviderWorld,
+	type ProviderDependencies,
 	ttlSeconds,
 	type Zone,
 } from "./provider.ts";
@@ -29,22 +29,22 @@ const limitMs = 5 * 60_000;
 /** Cloudflare does not report when all its locations have a record. */
 const spreadMs = 5_000;
 
-export function cloudflare(world: ProviderWorld): DnsProvider & HostProvider {
-	const { clock } = world;
+export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvider {
+	const { clock } = deps;
 	const zones = remembered(clock, async () =>
 		// Other name servers answer for partial zones, and secondary zones take no changes.
-		(await listAll("/zones", {}, world))
+		(await listAll("/zones", {}, deps))
 			.filter(({ type = "full" }) => type === "full")
 			.map((each) => ({
 				id: required(each, "id"),
 				name: domainToASCII(required(each, "name")),
 				status: textOf(each["status"]) ?? "active",
-				servers: listOf(each["name_servers"]).map((name) => publicServer(plainName(String(name)), world)),
+				servers: listOf(each["name_servers"]).map((name) => publicServer(plainName(String(name)), deps)),
 			})),
 	);
 	const pathOf = ({ id }: Zone) => `/zones/${encodeURIComponent(id)}/dns_records`;
 	const records = async (zone: Zone, name: string, type: RecordType) =>
-		(await listAll(pathOf(zone), { "name.exact": name, type }, world))
+		(await listAll(pathOf(zone), { "name.exact": name, type }, deps))
 			.filter((each) => each["type"] === type && domainToASCII(required(each, "name")) === name)
 			.map((each) => ({ id: required(each, "id"), value: fromZoneText(type, required(each, "content")) }));
 	return {
@@ -56,21 +56,21 @@ export function cloudflare(world: ProviderWorld): DnsProvider & HostProvider {
 		},
 		list: async (zone, name, type) => (await records(zone, name, type)).map(({ value }) => value),
 		readHosts: async (zone, names) =>
-			hostsIn(zone, (await listAll(pathOf(zone), {}, world, recordsPageSize)).map(entryOf), names),
+			hostsIn(zone, (await listAll(pathOf(zone), {}, deps, recordsPageSize)).map(entryOf), names),
 		async changeHosts(zone, changes) {
 			const deletes = changes.flatMap(({ remove }) => remove.map(({ id }) => ({ id })));
 			const body = JSON.stringify({ deletes, posts: changes.flatMap(postsOf) });
-			await call({ method: "POST", path: `${pathOf(zone)}/batch`, body }, world);
+			await call({ method: "POST", path: `${pathOf(zone)}/batch`, body }, deps);
 		},
 		async add(zone, record) {
 			const body = JSON.stringify({ name: record.name, type: record.type, content: zoneText(record), ttl: ttlSeconds });
-			await call({ method: "POST", path: pathOf(zone), body, harmless: existsCodes }, world);
+			await call({ method: "POST", path: pathOf(zone), body, harmless: existsCodes }, deps);
 			const addedMs = clock.monotonicMs();
 			return { hasSpread: async () => clock.monotonicMs() >= addedMs + spreadMs };
 		},
 		async remove(zone, { name, type, value }) {
 			for (const { id } of (await records(zone, name, type)).filter((each) => each.value === value))
-				await call({ method: "DELETE", path: `${pathOf(zone)}/${encodeURIComponent(id)}`, harmless: goneCodes }, world);
+				await call({ method: "DELETE", path: `${pathOf(zone)}/${encodeURIComponent(id)}`, harmless: goneCodes }, deps);
 		},
 	};
 }
@@ -116,12 +116,12 @@ function postsOf({ host, add, remove }: HostChange): readonly object[] {
 function listAll(
 	path: string,
 	filter: Readonly<Record<string, string>>,
-	world: ProviderWorld,
+	deps: ProviderDependencies,
 	pageSize = zonesPageSize,
 ): Promise<readonly JsonObject[]> {
 	return allPages(1, async (page) => {
 		const query = new URLSearchParams({ ...filter, page: String(page), per_page: String(pageSize) });
-		const { result, result_info: info } = await call({ method: "GET", path: `${path}?${query}` }, world);
+		const { result, result_info: info } = await call({ method: "GET", path: `${path}?${query}` }, deps);
 		if (!Array.isArray(result)) throw new DnsError("the answer has no list");
 		const pages = numberOf(objectOf(info)["total_pages"]);
 		const hasMore = pages === undefined ? result.length >= pageSize : page < pages;
@@ -137,12 +137,12 @@ interface Call {
 	readonly harmless?: readonly unknown[];
 }
 
-async function call({ method, path, body, harmless = [] }: Call, world: ProviderWorld): Promise<JsonObject> {
-	const { variables, clock } = world;
+async function call({ method, path, body, harmless = [] }: Call, deps: ProviderDependencies): Promise<JsonObject> {
+	const { variables, clock } = deps;
 	const base = variables.get("CLOUDFLARE_BASE_URL", "CF_BASE_URL") ?? "https://api.cloudflare.com/client/v4";
 	const isForZones = path.startsWith("/zones?");
-	const headers = { ...credentials(isForZones, world), "Content-Type": "application/json" };
-	const reply = await request(new URL(base.replace(/\/$/, "") + path), { method, headers, body }, world);
+	const headers = { ...credentials(isForZones, deps), "Content-Type": "application/json" };
+	const reply = await request(new URL(base.replace(/\/$/, "") + path), { method, headers, body }, deps);
 	const { status } = reply;
 	const json = parseObject(reply.text);
 	// The answer to a deletion may have only `result`.
@@ -164,7 +164,7 @@ async function call({ method, path, body, harmless = [] }: Call, world: Provider
 	throw new DnsError(status === 401 || status === 403 ? text + advice : text);
 }
 
-function credentials(isForZones: boolean, { variables }: ProviderWorld): Readonly<Record<string, string>> {
+function credentials(isForZones: boolean, { variables }: ProviderDependencies): Readonly<Record<string, string>> {
 	const secret = (name: string) => variables.secret(`CLOUDFLARE_${name}`, `CF_${name}`);
 	const token = (isForZones ? secret("ZONE_API_TOKEN") : undefined) ?? secret("DNS_API_TOKEN");
 	if (token !== undefined) return { Authorization: `Bearer ${token}` };

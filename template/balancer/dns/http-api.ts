@@ -3,7 +3,7 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { exchange, type Reply } from "../../../lib/fetch/exchange.ts";
 import type { SendOptions } from "../../../lib/fetch/send-request.ts";
-import { DnsError, outage, type ProviderWorld } from "./provider.ts";
+import { DnsError, outage, type ProviderDependencies } from "./provider.ts";
 
 const timeoutMs = 15_000;
 const bytesMax = 4 * 1024 * 1024;
@@ -15,7 +15,7 @@ const failureKeptMs = 4_000;
 export async function request(
 	url: URL,
 	options: Pick<SendOptions, "method" | "headers" | "body">,
-	{ variables, clock }: ProviderWorld,
+	{ variables, clock }: ProviderDependencies,
 ): Promise<Reply> {
 	if (url.protocol !== "https:" && !/^(?:127[.\d]+|\[::1\]|localhost)$/.test(url.hostname))
 		throw new DnsError(`the address of the API at ${url.host} must begin with https://`);

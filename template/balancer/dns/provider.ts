@@ -31,7 +31,7 @@ export interface Change {
 	hasSpread(): Promise<boolean>;
 }
 
-export interface ProviderWorld extends AddressSources {
+export interface ProviderDependencies extends AddressSources {
 	readonly variables: ProviderVariables;
 	readonly clock: Clock;
 }

@@ -1,7 +1,7 @@
 import { errorMessage } from "../../../lib/errors.ts";
 import { cloudflare } from "./cloudflare.ts";
 import type { HostProvider } from "./host-records.ts";
-import { DnsError, type DnsProvider, type ProviderWorld } from "./provider.ts";
+import { DnsError, type DnsProvider, type ProviderDependencies } from "./provider.ts";
 import { rfc2136 } from "./rfc2136.ts";
 import { route53 } from "./route53.ts";
 
@@ -10,16 +10,16 @@ const providers = { cloudflare, rfc2136, route53 };
 export type ProviderName = keyof typeof providers;
 
 /** Returns a provider that fails only with a `DnsError` without secrets, and sends nothing while it is down or limits us. */
-export function openProvider(name: ProviderName, world: ProviderWorld): DnsProvider & HostProvider {
-	const provider = providers[name](world);
+export function openProvider(name: ProviderName, deps: ProviderDependencies): DnsProvider & HostProvider {
+	const provider = providers[name](deps);
 	let paused: DnsError | undefined;
 	async function guarded<Result>(work: () => Promise<Result>): Promise<Result> {
-		if (world.clock.nowMs() < (paused?.retryAtMs ?? 0)) throw paused;
+		if (deps.clock.nowMs() < (paused?.retryAtMs ?? 0)) throw paused;
 		try {
 			return await work();
 		} catch (cause) {
 			const retryAtMs = cause instanceof DnsError ? cause.retryAtMs : undefined;
-			const error = new DnsError(`DNS provider ${name}: ${world.variables.hide(errorMessage(cause))}`, retryAtMs);
+			const error = new DnsError(`DNS provider ${name}: ${deps.variables.hide(errorMessage(cause))}`, retryAtMs);
 			if ((retryAtMs ?? 0) > (paused?.retryAtMs ?? 0)) paused = error;
 			throw error;
 		}

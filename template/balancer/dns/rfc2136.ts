@@ -19,7 +19,7 @@ import {
 	isWithin,
 	type NameServer,
 	outage,
-	type ProviderWorld,
+	type ProviderDependencies,
 	ttlSeconds,
 	type Zone,
 } from "./provider.ts";
@@ -32,23 +32,23 @@ const timeoutMs = 10_000;
 const readsMax = 8;
 
 /** Sends dynamic updates to a name server (RFC 2136). Questions are signed, too, because the key may select the server's view. */
-export function rfc2136(world: ProviderWorld): DnsProvider & HostProvider {
-	const ask = (name: string, type: RecordType | "SOA") => send(encodeQuestion(name, type), world);
-	const refusal = refusalOf(world);
+export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider {
+	const ask = (name: string, type: RecordType | "SOA") => send(encodeQuestion(name, type), deps);
+	const refusal = refusalOf(deps);
 
 	async function serversOf(zone: string): Promise<readonly NameServer[]> {
-		const primary = primaryOf(world.variables);
+		const primary = primaryOf(deps.variables);
 		const servers: NameServer[] = [{ name: primary.name, ask }];
 		for (const name of valuesIn(await ask(zone, "NS"), zone, "NS").slice(0, serversMax)) {
 			const types = isWithin(name, zone) ? (["A", "AAAA"] as const) : [];
 			const known = (await Promise.all(types.map(async (type) => valuesIn(await ask(name, type), name, type)))).flat();
-			if (![name, ...known].includes(plainName(primary.host))) servers.push(publicServer(name, world, known));
+			if (![name, ...known].includes(plainName(primary.host))) servers.push(publicServer(name, deps, known));
 		}
 		return servers;
 	}
 
 	async function update(zone: Zone, remove: readonly DnsRecord[], add: readonly DnsRecord[]): Promise<void> {
-		const reply = await send(encodeUpdate(zone.name, remove, add, ttlSeconds), world);
+		const reply = await send(encodeUpdate(zone.name, remove, add, ttlSeconds), deps);
 		const all = [...remove, ...add];
 		const types = [...new Set(all.map(({ type }) => type))].join(", ");
 		if (reply.code !== "NOERROR")
@@ -82,7 +82,7 @@ export function rfc2136(world: ProviderWorld): DnsProvider & HostProvider {
 		async readHosts(zone, names) {
 			const hosts: HostRecords[] = [];
 			for (let at = 0; at < names.length; at += readsMax)
-				hosts.push(...(await Promise.all(names.slice(at, at + readsMax).map((name) => readHost(zone, name, world)))));
+				hosts.push(...(await Promise.all(names.slice(at, at + readsMax).map((name) => readHost(zone, name, deps)))));
 			return hosts;
 		},
 		changeHosts: (zone, changes) =>
@@ -94,8 +94,8 @@ export function rfc2136(world: ProviderWorld): DnsProvider & HostProvider {
 	};
 }
 
-async function readHost(zone: Zone, name: string, world: ProviderWorld): Promise<HostRecords> {
-	const refusal = refusalOf(world);
+async function readHost(zone: Zone, name: string, deps: ProviderDependencies): Promise<HostRecords> {
+	const refusal = refusalOf(deps);
 	const recordsIn = (reply: DnsReply, owner: string, type: RecordType) => {
 		// The code of a reply with an alias is about its target.
 		if (!isConclusive(reply) && valuesIn(reply, owner, "CNAME").length === 0)
@@ -103,9 +103,9 @@ async function readHost(zone: Zone, name: string, world: ProviderWorld): Promise
 		return valuesIn(reply, owner, type).map((value) => ({ name: owner, type, value }));
 	};
 	const read = async (owner: string, type: RecordType) =>
-		recordsIn(await send(encodeQuestion(owner, type), world), owner, type);
+		recordsIn(await send(encodeQuestion(owner, type), deps), owner, type);
 	const host = { name, records: [], exists: false, obstacle: undefined };
-	const reply = await send(encodeQuestion(name, "A"), world);
+	const reply = await send(encodeQuestion(name, "A"), deps);
 	if (isDelegation(reply, zone)) return { ...host, obstacle: delegated };
 	const first = [...recordsIn(reply, name, "A"), ...recordsIn(reply, name, "CNAME")];
 	const marks = (await read(markName(name), "TXT")).filter(({ value }) => value.startsWith(markPrefix));
@@ -113,18 +113,18 @@ async function readHost(zone: Zone, name: string, world: ProviderWorld): Promise
 	const records = [...marks, ...first, ...(await read(name, "AAAA"))];
 	if (marks.length > 0 || records.length === 0) return { ...host, records, exists: true };
 	// The addresses may be those of a wildcard.
-	const test = await send(encodeUnusedTest(zone.name, name), world);
+	const test = await send(encodeUnusedTest(zone.name, name), deps);
 	if (test.code === "YXDOMAIN") return { ...host, records, exists: true };
 	if (test.code === "NOERROR") return host;
 	throw refusal(test, `an empty update; check that the key may change ${zone.name}`);
 }
 
-function refusalOf({ variables }: ProviderWorld) {
+function refusalOf({ variables }: ProviderDependencies) {
 	return ({ code }: DnsReply, subject: string) =>
 		new DnsError(`${primaryOf(variables).name} answered ${code} to ${subject}`);
 }
 
-async function send(unsigned: Buffer, { variables, clock }: ProviderWorld): Promise<DnsReply> {
+async function send(unsigned: Buffer, { variables, clock }: ProviderDependencies): Promise<DnsReply> {
 	const [primary, key] = [primaryOf(variables), tsigKeyOf(variables)];
 	const signed = key && { key, ...signMessage(unsigned, key, clock.nowMs()) };
 	const bytes = await askByTcp({ ...primary, timeoutMs }, signed?.message ?? unsigned).catch((error: unknown) => {

@@ -4,7 +4,7 @@ import aws4 from "aws4";
 import { awsCredentials } from "../../../lib/cloud/aws-identity.ts";
 import { pause } from "../../../lib/env/index.ts";
 import { request } from "./http-api.ts";
-import { DnsError, outage, type ProviderWorld } from "./provider.ts";
+import { DnsError, outage, type ProviderDependencies } from "./provider.ts";
 
 const busyPausesMs = [500, 1_000, 2_000];
 
@@ -15,8 +15,13 @@ export type Xml = { readonly children: readonly { readonly type: string }[] };
 export class RefusedChange extends DnsError {}
 
 /** Returns the content of the answer's element `ACTIONResponse`. */
-export async function callRoute53(world: ProviderWorld, action: string, path: string, content?: string): Promise<Xml> {
-	const { variables, clock } = world;
+export async function callRoute53(
+	deps: ProviderDependencies,
+	action: string,
+	path: string,
+	content?: string,
+): Promise<Xml> {
+	const { variables, clock } = deps;
 	const base = variables.get("AWS_ENDPOINT_URL_ROUTE_53", "AWS_ENDPOINT_URL") ?? "https://route53.amazonaws.com";
 	const url = new URL(`${base.replace(/\/$/, "")}/2013-04-01/${path}`);
 	const body =
@@ -30,12 +35,12 @@ export async function callRoute53(world: ProviderWorld, action: string, path: st
 		region: "us-east-1",
 		body: body ?? "",
 	};
-	const signed = aws4.sign({ ...unsigned, headers: { "Content-Type": "application/xml" } }, await credentialsOf(world));
+	const signed = aws4.sign({ ...unsigned, headers: { "Content-Type": "application/xml" } }, await credentialsOf(deps));
 	for (let attempt = 0; ; attempt++) {
 		const { status, text } = await request(
 			url,
 			{ method, headers: signed.headers as Record<string, string>, body },
-			world,
+			deps,
 		);
 		const document = await parse(text);
 		const [answer] = elements(document, `${action}Response`);
@@ -54,7 +59,7 @@ export async function callRoute53(world: ProviderWorld, action: string, path: st
 	}
 }
 
-function credentialsOf({ variables }: ProviderWorld) {
+function credentialsOf({ variables }: ProviderDependencies) {
 	if (variables.get("AWS_ASSUME_ROLE_ARN") !== undefined)
 		throw new DnsError("AWS_ASSUME_ROLE_ARN is not supported; use credentials that may change the zone themselves");
 	const names = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];

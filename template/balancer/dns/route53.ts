@@ -3,19 +3,19 @@ import { type HostChange, type HostProvider, hostsIn, isHostType, type ZoneEntry
 import { allPages, remembered } from "./http-api.ts";
 import { type DnsRecord, fromZoneText, plainName, type RecordType, zoneText } from "./message.ts";
 import { publicServer } from "./name-servers.ts";
-import { DnsError, type DnsProvider, innermost, type ProviderWorld, ttlSeconds, type Zone } from "./provider.ts";
+import { DnsError, type DnsProvider, innermost, type ProviderDependencies, ttlSeconds, type Zone } from "./provider.ts";
 import { callRoute53, elements, RefusedChange, textElement, textIn, type Xml } from "./route53-api.ts";
 
 const attemptsMax = 3;
 
 /** Needs only the permissions that lego's users have: ListHostedZonesByName, ListResourceRecordSets, ChangeResourceRecordSets and GetChange. */
-export function route53(world: ProviderWorld): DnsProvider & HostProvider {
-	const { clock } = world;
+export function route53(deps: ProviderDependencies): DnsProvider & HostProvider {
+	const { clock } = deps;
 	const changes = new InOrder();
 	const list = async (id: string, name: string, type: RecordType) =>
-		(await readSet(id, name, type, world)).texts.map((text) => fromZoneText(type, text));
+		(await readSet(id, name, type, deps)).texts.map((text) => fromZoneText(type, text));
 	const zones = remembered(clock, async () =>
-		(await hostedZones(world)).map(({ id, name }) => ({
+		(await hostedZones(deps)).map(({ id, name }) => ({
 			id,
 			name,
 			servers: remembered(clock, () => list(id, name, "NS")),
@@ -25,38 +25,38 @@ export function route53(world: ProviderWorld): DnsProvider & HostProvider {
 		async findZone(name) {
 			const [zone, twin] = innermost(await zones(), name);
 			if (twin !== undefined) throw new DnsError(`several public zones are named ${twin.name}; set AWS_HOSTED_ZONE_ID`);
-			return zone && { ...zone, servers: (await zone.servers()).map((each) => publicServer(each, world)) };
+			return zone && { ...zone, servers: (await zone.servers()).map((each) => publicServer(each, deps)) };
 		},
 		list: ({ id }, name, type) => list(id, name, type),
-		readHosts: async (zone, names) => hostsIn(zone, await listZone(zone, world), names),
+		readHosts: async (zone, names) => hostsIn(zone, await listZone(zone, deps), names),
 		async changeHosts({ id }, hosts) {
-			await changes.run(() => sendSteps(id, hosts.map(stepsOf).join(""), world));
+			await changes.run(() => sendSteps(id, hosts.map(stepsOf).join(""), deps));
 		},
 		async add(zone, record) {
-			const id = await changes.run(() => change(zone, record, true, world));
+			const id = await changes.run(() => change(zone, record, true, deps));
 			return {
 				hasSpread: async () =>
-					id === undefined || required(await callRoute53(world, "GetChange", `change/${id}`), "Status") === "INSYNC",
+					id === undefined || required(await callRoute53(deps, "GetChange", `change/${id}`), "Status") === "INSYNC",
 			};
 		},
 		async remove(zone, record) {
-			await changes.run(() => change(zone, record, false, world));
+			await changes.run(() => change(zone, record, false, deps));
 		},
 	};
 }
 
-async function hostedZones(world: ProviderWorld): Promise<readonly Omit<Zone, "servers">[]> {
-	const given = world.variables.get("AWS_HOSTED_ZONE_ID");
+async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zone, "servers">[]> {
+	const given = deps.variables.get("AWS_HOSTED_ZONE_ID");
 	if (given !== undefined) {
 		// The records of the zone's own name come first.
 		const id = idOf(given);
 		return [
-			{ id, name: nameIn(await callRoute53(world, "ListResourceRecordSets", `hostedzone/${id}/rrset?maxitems=1`)) },
+			{ id, name: nameIn(await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?maxitems=1`)) },
 		];
 	}
 	return allPages({}, async (position) => {
 		const query = new URLSearchParams({ ...position, maxitems: "100" });
-		const page = await callRoute53(world, "ListHostedZonesByName", `hostedzonesbyname?${query}`);
+		const page = await callRoute53(deps, "ListHostedZonesByName", `hostedzonesbyname?${query}`);
 		const zones = elements(page, "HostedZone").filter((each) => textIn(each, "PrivateZone") !== "true");
 		const hasMore = textIn(page, "IsTruncated") === "true";
 		return {
@@ -69,9 +69,9 @@ async function hostedZones(world: ProviderWorld): Promise<readonly Omit<Zone, "s
 }
 
 /** Returns all values of a name and type. The list only begins at them, so it has another set if they do not exist. */
-async function readSet(id: string, name: string, type: RecordType, world: ProviderWorld) {
+async function readSet(id: string, name: string, type: RecordType, deps: ProviderDependencies) {
 	const query = new URLSearchParams({ name: apiName(name), type, maxitems: "1" });
-	const page = await callRoute53(world, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
+	const page = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
 	const set = elements(page, "ResourceRecordSet").find(
 		(each) => nameIn(each) === name && textIn(each, "Type") === type,
 	);
@@ -97,28 +97,28 @@ async function change(
 	{ id }: Zone,
 	record: DnsRecord,
 	isWanted: boolean,
-	world: ProviderWorld,
+	deps: ProviderDependencies,
 ): Promise<string | undefined> {
 	const { name, type, value } = record;
 	for (let attempt = 1; ; attempt++) {
-		const { ttl, texts } = await readSet(id, name, type, world);
+		const { ttl, texts } = await readSet(id, name, type, deps);
 		const others = texts.filter((text) => fromZoneText(type, text) !== value);
 		const exists = others.length < texts.length;
 		if (exists === isWanted) return undefined;
 		const head = headOf(record, ttl);
 		const steps = step("DELETE", head, texts) + step("CREATE", head, isWanted ? [...others, zoneText(record)] : others);
 		try {
-			return await sendSteps(id, steps, world);
+			return await sendSteps(id, steps, deps);
 		} catch (error) {
 			if (!(error instanceof RefusedChange) || attempt === attemptsMax) throw error;
 		}
 	}
 }
 
-function listZone({ id }: Zone, world: ProviderWorld): Promise<readonly ZoneEntry[]> {
+function listZone({ id }: Zone, deps: ProviderDependencies): Promise<readonly ZoneEntry[]> {
 	return allPages({}, async (position) => {
 		const query = new URLSearchParams({ ...position, maxitems: "300" });
-		const page = await callRoute53(world, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
+		const page = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
 		const items = elements(page, "ResourceRecordSet").map(entryOf);
 		if (textIn(page, "IsTruncated") !== "true") return { items, next: undefined };
 		const identifier = textIn(page, "NextRecordIdentifier");
@@ -156,9 +156,9 @@ function stepsOf({ host, remove, add }: HostChange): string {
 }
 
 /** Returns the ID of the change. */
-async function sendSteps(id: string, steps: string, world: ProviderWorld): Promise<string> {
+async function sendSteps(id: string, steps: string, deps: ProviderDependencies): Promise<string> {
 	const batch = `<ChangeBatch><Changes>${steps}</Changes></ChangeBatch>`;
-	return idOf(required(await callRoute53(world, "ChangeResourceRecordSets", `hostedzone/${id}/rrset/`, batch), "Id"));
+	return idOf(required(await callRoute53(deps, "ChangeResourceRecordSets", `hostedzone/${id}/rrset/`, batch), "Id"));
 }
 
 function headOf({ name, type }: DnsRecord, ttl: string): string {

@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from "vitest";
 import { ProviderVariables } from "./variables.ts";
 
 test("the quotes of an --env-file hide neither a value nor its file", () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-variables-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
-	const path = join(folder, "token");
+	const dir = mkdtempSync(join(tmpdir(), "disco-variables-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
+	const path = join(dir, "token");
 	writeFileSync(path, '"token"\r\n');
 	for (const all of [{ A: "'token'\r" }, { A_FILE: `"${path}"\r` }, { A: '""', A_FILE: path }])
 		expect(new ProviderVariables(all).get("A")).toBe("token");

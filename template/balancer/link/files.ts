@@ -26,8 +26,8 @@ export function withPublicPeers(nodes: readonly string[], working: readonly Peer
 const privately = { mode: 0o600 };
 
 /** Returns the files with this balancer's certificate and key, and with the certificates of its peers. */
-export function linkPemPaths(runFolder: string): { readonly own: string; readonly peers: string } {
-	return { own: join(runFolder, "link.pem"), peers: join(runFolder, "link-peers.pem") };
+export function linkPemPaths(runDir: string): { readonly own: string; readonly peers: string } {
+	return { own: join(runDir, "link.pem"), peers: join(runDir, "link-peers.pem") };
 }
 
 export class LinkFiles {
@@ -39,11 +39,11 @@ export class LinkFiles {
 	/** The words with which HAProxy shows its certificate and demands that of a peer. */
 	readonly tls: string;
 
-	constructor(dataFolder: string, runFolder: string) {
-		this.#saved = join(dataFolder, "link.json");
-		this.#tlsOnly = join(dataFolder, "link-tls-only.json");
-		this.#own = linkPemPaths(runFolder).own;
-		this.#peers = linkPemPaths(runFolder).peers;
+	constructor(dataDir: string, runDir: string) {
+		this.#saved = join(dataDir, "link.json");
+		this.#tlsOnly = join(dataDir, "link-tls-only.json");
+		this.#own = linkPemPaths(runDir).own;
+		this.#peers = linkPemPaths(runDir).peers;
 		// With its default key exchange, OpenSSL 3.5 needs 40 % longer for each connection.
 		this.tls = `ssl crt ${this.#own} ca-file ${this.#peers} verify required ssl-min-ver TLSv1.3 curves X25519`;
 	}

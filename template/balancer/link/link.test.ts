@@ -10,8 +10,8 @@ import { createIdentity } from "./identity.ts";
 import { Link } from "./link.ts";
 
 test("a machine that was linked across the internet gets no clear text after the certificates were replaced", async () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-link-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
+	const dir = mkdtempSync(join(tmpdir(), "disco-link-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
 	const addresses = { far: "203.0.113.2", near: "10.0.0.2", unproven: "203.0.113.3" };
 	const peers = Object.entries(addresses).map(([node, address]) => ({
 		node,
@@ -21,17 +21,17 @@ test("a machine that was linked across the internet gets no clear text after the
 		port: 8303,
 	}));
 	writeFileSync(
-		join(folder, "link.json"),
+		join(dir, "link.json"),
 		JSON.stringify({ identity: createIdentity(), peers, proven: ["far.link", "near.link"] }),
 	);
 
-	const files = new LinkFiles(folder, folder);
+	const files = new LinkFiles(dir, dir);
 	await files.write(await files.read(silentLogger));
-	rmSync(join(folder, "link.json"));
+	rmSync(join(dir, "link.json"));
 
 	// Without peers, the link uses neither the network nor HAProxy.
-	const world = { log: silentLogger, runFolder: folder, node: () => "own", onChange() {} };
-	const link = new Link(routesConfig({ config: "file", "data-dir": folder }), world as never);
+	const world = { log: silentLogger, runDir: dir, node: () => "own", onChange() {} };
+	const link = new Link(routesConfig({ config: "file", "data-dir": dir }), world as never);
 	await link.start();
 
 	const wayTo = (Node: string) => {

@@ -27,10 +27,10 @@ export interface LinkState {
 	readonly members: readonly string[];
 }
 
-interface World extends Omit<Following, "onError"> {
+interface Dependencies extends Omit<Following, "onError"> {
 	readonly log: Logger;
 	readonly activity: Activity;
-	readonly runFolder: string;
+	readonly runDir: string;
 	readonly masterSocket: string;
 	readonly proxy: RunningProxy;
 	/** Returns the name of this machine once its registrator has reported. */
@@ -40,7 +40,7 @@ interface World extends Omit<Following, "onError"> {
 /** Connects this balancer with those of the other machines (docs/internals/link.md). */
 export class Link {
 	readonly #config: RoutesConfig;
-	readonly #world: World;
+	readonly #deps: Dependencies;
 	readonly #files: LinkFiles;
 	readonly #ports: FreePorts;
 	readonly #watches = new Map<string, PeerWatch>();
@@ -48,37 +48,37 @@ export class Link {
 	#saved: SavedLink | undefined;
 	#wake = new AbortController();
 
-	constructor(config: RoutesConfig, world: World) {
+	constructor(config: RoutesConfig, deps: Dependencies) {
 		this.#config = config;
-		this.#world = world;
-		this.#files = new LinkFiles(config.dataFolder, world.runFolder);
-		this.#ports = new FreePorts(world.proxy);
+		this.#deps = deps;
+		this.#files = new LinkFiles(config.dataDir, deps.runDir);
+		this.#ports = new FreePorts(deps.proxy);
 	}
 
 	/** Restores the link as it was, so that the first rendered file has it. */
 	async start(): Promise<void> {
-		await this.#take(await this.#files.read(this.#world.log));
+		await this.#take(await this.#files.read(this.#deps.log));
 	}
 
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		this.#world.signal.addEventListener("abort", () => this.#close());
+		this.#deps.signal.addEventListener("abort", () => this.#close());
 		const onError = (what: string, message: string | undefined) => {
-			if (message !== undefined) this.#world.activity.notify();
+			if (message !== undefined) this.#deps.activity.notify();
 			this.#errors.set(what, message);
 		};
 		const onChange = () => {
-			this.#world.activity.notify();
+			this.#deps.activity.notify();
 			this.#wake.abort();
 		};
-		const directory = new PeerDirectory({ ...this.#world, onError, onChange });
+		const directory = new PeerDirectory({ ...this.#deps, onError, onChange });
 
 		await Promise.all([directory.run(), this.#follow(directory)]);
 		this.#close();
 	}
 
 	async #follow(directory: PeerDirectory): Promise<void> {
-		const { activity, signal } = this.#world;
+		const { activity, signal } = this.#deps;
 		while (!signal.aborted) {
 			this.#wake = new AbortController();
 			this.#errors.set("the link", await this.#pass(directory).then(() => undefined, errorMessage));
@@ -92,10 +92,10 @@ export class Link {
 		// A rotation replaces the file.
 		const key = await readKey(this.#config.keyFile);
 		if (key === undefined) return;
-		const secret = new Secret(key, this.#world.random);
+		const secret = new Secret(key, this.#deps.random);
 
-		const { identity, peers: former, proven, tlsOnly } = this.#saved as SavedLink;
-		const peers = directory.peers(secret, former) ?? former;
+		const { identity, peers: previous, proven, tlsOnly } = this.#saved as SavedLink;
+		const peers = directory.peers(secret, previous) ?? previous;
 		const working = peers.filter(({ node, name }) => {
 			const watch = this.#watches.get(node);
 			return proven.includes(name) || (watch?.isUp && watch.peer.name === name);
@@ -109,7 +109,7 @@ export class Link {
 			tlsOnly: withPublicPeers(remaining, working),
 		});
 
-		const node = this.#world.node();
+		const node = this.#deps.node();
 		if (node) await directory.publish(node, identity, this.#config.linkPort, secret);
 	}
 
@@ -121,11 +121,11 @@ export class Link {
 		const hasOpened = await this.#ports.check(listener ? [listener] : []);
 		this.#saved = saved;
 		if (isNew) this.#watch(saved);
-		if (isNew || hasOpened) this.#world.onChange();
+		if (isNew || hasOpened) this.#deps.onChange();
 	}
 
 	#watch({ identity, peers, proven }: SavedLink): void {
-		const { clock, proxy, masterSocket, log, onChange } = this.#world;
+		const { clock, proxy, masterSocket, log, onChange } = this.#deps;
 		const wanted = peers.filter(({ name, address }) => address !== undefined && name !== identity.name);
 		const texts = new Set(wanted.map((peer) => JSON.stringify(peer)));
 		for (const [node, watch] of this.#watches) {
@@ -144,7 +144,7 @@ export class Link {
 					log[watch.isUp ? "info" : "warn"](`the link to ${peer.node} ${watch.isUp ? "works" : "has failed"}`);
 					onChange();
 				},
-				onLost: () => void endConnections(proxy, masterSocket, peer, this.#world).catch(failed),
+				onLost: () => void endConnections(proxy, masterSocket, peer, this.#deps).catch(failed),
 			});
 			this.#watches.set(peer.node, watch);
 			watch.run().catch(failed);
@@ -164,7 +164,7 @@ export class Link {
 	/** Returns the way to an instance; undefined if the link has nothing to do with it. */
 	wayTo({ Node, ID, Meta, Port }: RouteInstance): InstanceLink | undefined {
 		if (!isContainerOf(Node, ID, Meta)) return undefined;
-		if (Node === this.#world.node()) return { way: "local" };
+		if (Node === this.#deps.node()) return { way: "local" };
 		const watch = this.#watches.get(Node);
 		if (watch?.isUp) {
 			const { name, address = "", port } = watch.peer;
@@ -181,7 +181,7 @@ export class Link {
 	}
 
 	problems(): readonly ToolProblem[] {
-		const own = (this.#saved && ownOf(this.#saved)) ?? { node: this.#world.node() ?? "", address: undefined };
+		const own = (this.#saved && ownOf(this.#saved)) ?? { node: this.#deps.node() ?? "", address: undefined };
 		const taken = this.#ports.problemOf("link");
 		return [
 			taken === undefined ? [] : ({ Code: "link-down", Text: `the link cannot listen: ${taken}` } as const),

@@ -3,7 +3,7 @@ import type { NodeRecord } from "../../../lib/api/index.ts";
 import { formatIpAddress, parseIpAddress } from "../../../lib/net/ip-address.ts";
 import { routeKeys } from "../../../lib/routes/index.ts";
 import type { Secret } from "../certificates/secret.ts";
-import { answers, type Following } from "../sources/following.ts";
+import { type Following, responses } from "../sources/following.ts";
 import type { LinkCertificate } from "./identity.ts";
 
 /** The sealed value of a balancer's key. Another machine with the same name has another ID. */
@@ -38,13 +38,13 @@ export class PeerDirectory {
 		const { client, onChange } = following;
 		const followRecords = async () => {
 			const { links } = routeKeys;
-			for await (const pairs of answers(following, links, (query) => client.kv.list(links, query))) {
+			for await (const pairs of responses(following, links, (query) => client.kv.list(links, query))) {
 				this.#sealed = new Map(pairs.map((pair) => [pair.Key.slice(links.length), kvBytes(pair).toString()]));
 				onChange();
 			}
 		};
 		const followNodes = async () => {
-			for await (const nodes of answers(following, "the list of nodes", (query) => client.catalog.nodes(query))) {
+			for await (const nodes of responses(following, "the list of nodes", (query) => client.catalog.nodes(query))) {
 				this.#nodes = new Map(nodes.map((node) => [node.Node, node]));
 				onChange();
 			}

@@ -11,7 +11,7 @@ export const forwardAuthSends: RouteOption<readonly string[]> = {
 		return names;
 	},
 	// Host is always sent, and keeps the list from being empty.
-	add: (former, later) => ["host", ...former.filter((name) => later.includes(name))],
+	add: (previous, later) => ["host", ...previous.filter((name) => later.includes(name))],
 	needs: "FORWARD_AUTH",
 	refuses: "clients",
 	changesAccess: true,

@@ -5,15 +5,15 @@ import { framingHeaders, invalid, namedValues } from "./values.ts";
 /** Headers with their values. An empty value removes its header. */
 export type HeaderList = readonly { readonly Name: string; readonly Value: string }[];
 
-export function readHeader(Value: string, Name: string, former: HeaderList = []): HeaderList {
+export function readHeader(Value: string, Name: string, previous: HeaderList = []): HeaderList {
 	if (framingHeaders.has(Name)) throw invalid("this header cannot be set");
 	// The error does not quote the value, which may be a secret.
 	if (!/^[ -~]*$/.test(Value)) throw invalid("its value is not one line of ASCII text");
-	return [...former, { Name, Value }];
+	return [...previous, { Name, Value }];
 }
 
-export function addHeaders(former: HeaderList, later: HeaderList): HeaderList {
-	return [...new Map([...former, ...later].map((header) => [header.Name, header])).values()];
+export function addHeaders(previous: HeaderList, later: HeaderList): HeaderList {
+	return [...new Map([...previous, ...later].map((header) => [header.Name, header])).values()];
 }
 
 export const headers: RouteOption<HeaderList> = {

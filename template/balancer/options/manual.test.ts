@@ -13,8 +13,8 @@ test("docs/reference/routes.md has the table of options; npm run golden writes i
 	const rows = labelled.map((option) => {
 		const { label, example, meaning, needs, worksWithTcp } = option;
 		const withNginx = labelled.filter((each) => each === option || each.label === needs).every(worksWithNginx);
-		const answers = [worksWithTcp, withNginx].map((works) => (works ? "yes" : "no"));
-		return `| \`ROUTE_${label}\` | \`${example}\` | ${meaning} | ${answers.join(" | ")} |\n`;
+		const responses = [worksWithTcp, withNginx].map((works) => (works ? "yes" : "no"));
+		return `| \`ROUTE_${label}\` | \`${example}\` | ${meaning} | ${responses.join(" | ")} |\n`;
 	});
 	const table = [
 		"| option | example | meaning | with `tcp://`, `tls://` | with nginx |\n|---|---|---|---|---|\n",

@@ -18,9 +18,9 @@ export interface RouteOption<Value> {
 	readonly example?: string;
 	readonly meaning: string;
 	/** Reads a trimmed value, and returns undefined for the default. `name` is the text for the `*`. Errors: `wrong`, `invalid`. */
-	read?(text: string, name: string, former: Value | undefined): Value | undefined;
+	read?(text: string, name: string, previous: Value | undefined): Value | undefined;
 	/** Combines the value of a set with a later one. Without this, the later one wins. */
-	add?(former: Value, later: Value): Value;
+	add?(previous: Value, later: Value): Value;
 	/** Another label that the route must have. */
 	readonly needs?: string;
 	/** Set if it protects, so that a route is closed rather than served without it. Refused clients also get no shorter path. */

@@ -43,6 +43,6 @@ export function secondsOf(text: string): number {
 }
 
 /** Returns the items of both lists, each once. */
-export function both<Item>(former: readonly Item[], later: readonly Item[]): readonly Item[] {
-	return [...new Map([...former, ...later].map((item) => [JSON.stringify(item), item])).values()];
+export function both<Item>(previous: readonly Item[], later: readonly Item[]): readonly Item[] {
+	return [...new Map([...previous, ...later].map((item) => [JSON.stringify(item), item])).values()];
 }

@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import type { Clock } from "../../../lib/env/index.ts";
 import { type BackendGoal, parseServerOptions, takesRequests } from "../../haproxy/index.ts";
-import { formerBackend, type RouteBackend } from "./backends.ts";
+import { previousBackend, type RouteBackend } from "./backends.ts";
 import { numberedBackends } from "./map-entries.ts";
 import type { Snapshot } from "./snapshot.ts";
 
@@ -48,7 +48,7 @@ export class BackendGoals {
 			const before = this.#goals.get(name);
 			if (before !== undefined && before.source === backend) continue;
 
-			const served = backend?.name === name ? backend : route && formerBackend(name, route, context);
+			const served = backend?.name === name ? backend : route && previousBackend(name, route, context);
 			const hasLostReplica = activeCount(served) === activeCount(backend) && activeCount(served) < activeCount(before);
 			if (served !== backend && hasLostReplica) this.#noReloadUntilMs = this.#clock.monotonicMs() + departureMs;
 

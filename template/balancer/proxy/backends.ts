@@ -54,7 +54,7 @@ export function backendOf(route: Route, context: OptionContext, ejected?: Ejecte
  * Returns what the backend with a route's former rules serves until HAProxy has loaded the new ones: only the instances that ask for the
  * same access as these rules, or for less protection.
  */
-export function formerBackend(name: string, route: Route, context: OptionContext): RouteBackend {
+export function previousBackend(name: string, route: Route, context: OptionContext): RouteBackend {
 	const access = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
 	const isLoaded = (options: RouteOptions) => checksum("a", route, options, context) === access;
 	const loaded = [...route.previousOptions, route.options].find(isLoaded);

@@ -4,19 +4,19 @@ import { readFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
-import { makeFolders, nodeClock, writeFileAtomic } from "../../../lib/node/index.ts";
+import { makeDirs, nodeClock, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 import { mapText } from "../../haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 import { certificateEntries, nameInFilter } from "./certificate-entries.ts";
 
 /** Returns the paths in a balancer's data folder. Everything in `run` is written again at each start. */
-export function routePaths(dataFolder: string) {
-	const run = join(dataFolder, "run");
+export function routePaths(dataDir: string) {
+	const run = join(dataDir, "run");
 	return {
 		run,
-		saved: join(dataFolder, "routes.json"),
-		bans: join(dataFolder, "bans.map"),
+		saved: join(dataDir, "routes.json"),
+		bans: join(dataDir, "bans.map"),
 		socket: join(run, "haproxy.sock"),
 		master: join(run, "master.sock"),
 		map: join(run, "routes.map"),
@@ -34,7 +34,7 @@ const privately = { mode: 0o600 };
 /** Makes the full path of a socket work inside the jail, too. HAProxy has one address for its local peer, but binds outside and connects inside. */
 function linkInsideJail(jail: string, socket: string): void {
 	const mirror = join(jail, jail);
-	makeFolders(mirror, 0o711);
+	makeDirs(mirror, 0o711);
 	for (let directory = mirror; directory !== jail; directory = dirname(directory)) chmodSync(directory, 0o711);
 
 	const link = join(mirror, socket);
@@ -54,15 +54,15 @@ export class RouteFiles {
 	#list: string | undefined;
 	#map: string | undefined;
 
-	constructor({ dataFolder, user, file }: Pick<RoutesConfig, "dataFolder" | "user" | "file">) {
+	constructor({ dataDir, user, file }: Pick<RoutesConfig, "dataDir" | "user" | "file">) {
 		this.#rendered = file;
 		this.#isJailed = user !== undefined;
-		this.paths = routePaths(dataFolder);
+		this.paths = routePaths(dataDir);
 	}
 
 	prepare(): void {
 		const { run, certificates, jail } = this.paths;
-		for (const folder of [run, certificates, jail]) makeFolders(folder, 0o700);
+		for (const dir of [run, certificates, jail]) makeDirs(dir, 0o700);
 		chmodSync(run, 0o700);
 		chmodSync(jail, 0o755);
 		if (this.#isJailed) linkInsideJail(jail, "limits.sock");

@@ -49,11 +49,11 @@ export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPort
 	for (const name of link?.members ?? []) entries.set(`peer://${name}/`, "member");
 	for (const { name } of link?.deliveries.link_tcp ?? []) entries.set(`link://${name}/`, "known");
 	if (certificates.thumbprint === undefined) return entries;
-	const answer = `acme:${certificates.thumbprint}`;
+	const response = `acme:${certificates.thumbprint}`;
 	for (const { address } of table.routes.values()) {
 		if (address.scheme !== "https" || address.host.startsWith("*")) continue;
 		for (const prefix of ownTokenPrefixes(certificates, address.host))
-			entries.set(challengeKey(address) + prefix.toLowerCase(), answer);
+			entries.set(challengeKey(address) + prefix.toLowerCase(), response);
 	}
 	return entries;
 }

@@ -10,7 +10,7 @@ export interface PartialFault {
 	/** The backends that refuse all requests instead; "all" if these are all with HTTP. */
 	readonly closes: ReadonlySet<string> | "all";
 	/** Whether the balancer goes on with the text that the partial had before. */
-	readonly keepsFormer: boolean;
+	readonly keepsPrevious: boolean;
 }
 
 /** The place where the template has included a partial. */
@@ -49,7 +49,7 @@ export class PartialCheck {
 	#checked: string | undefined;
 	#replacements: Replacements = new Map();
 	/** The bodies of the shared partials in the last file, by their heads. Undefined before the first file. */
-	#former: ReadonlyMap<string, string> | undefined;
+	#previous: ReadonlyMap<string, string> | undefined;
 	#faults: readonly PartialFault[] = [];
 
 	constructor(refusal: (text: string) => Promise<string | undefined>) {
@@ -71,7 +71,7 @@ export class PartialCheck {
 		const replacements = this.#replacements;
 		const mended = this.#composed(text, replacements);
 		const shared = blocks.filter(({ backend }) => backend === undefined);
-		this.#former = new Map(shared.map((block) => [block.head, this.#bodyOf(block, replacements)]));
+		this.#previous = new Map(shared.map((block) => [block.head, this.#bodyOf(block, replacements)]));
 		const faults = faultsOf(blocks, replacements);
 		if (faults.length > 0 || this.#faults.length > 0) this.#faults = faults;
 		return mended;
@@ -91,8 +91,8 @@ export class PartialCheck {
 			const reason = shared.find(({ failure }) => failure !== undefined)?.failure ?? (await refusal(found));
 			if (reason === undefined) continue;
 			// A typing error must not close all sites of a running balancer.
-			const hasFormer = shared.length > 0 && this.#former && this.#replacements.get(name)?.by !== "fallback";
-			if (!hasFormer || (await refusal(found.set(name, { by: "former", reason }))) !== undefined)
+			const hasPrevious = shared.length > 0 && this.#previous && this.#replacements.get(name)?.by !== "fallback";
+			if (!hasPrevious || (await refusal(found.set(name, { by: "former", reason }))) !== undefined)
 				found.set(name, { by: "fallback", reason });
 		}
 		return found;
@@ -107,7 +107,7 @@ export class PartialCheck {
 
 	#bodyOf({ head, name, backend, fallback, body, failure }: Block, replacements: Replacements): string {
 		const by = replacements.get(name)?.by;
-		if (by === "former") return this.#former?.get(head) ?? "";
+		if (by === "former") return this.#previous?.get(head) ?? "";
 		const isReplaced = by === "fallback" || (backend !== undefined && failure !== undefined);
 		return isReplaced ? `\t${fallback}\n` : body;
 	}
@@ -139,11 +139,11 @@ function faultsOf(blocks: readonly Block[], replacements: Replacements): readonl
 		const replacement = replacements.get(name);
 		const reason = replacement?.reason ?? failure;
 		if (reason === undefined) continue;
-		const keepsFormer = replacement?.by === "former";
+		const keepsPrevious = replacement?.by === "former";
 		const key = `${name} ${reason}`;
-		const fault = faults.get(key) ?? { name, reason, closes: new Set<string>(), keepsFormer };
+		const fault = faults.get(key) ?? { name, reason, closes: new Set<string>(), keepsPrevious };
 		faults.set(key, fault);
-		if (keepsFormer || fallback === "" || fault.closes === "all") continue;
+		if (keepsPrevious || fallback === "" || fault.closes === "all") continue;
 		fault.closes = backend === undefined ? "all" : fault.closes.add(backend);
 	}
 	return [...faults.values()];

@@ -29,17 +29,17 @@ export interface SnapshotInput {
 	readonly inside?: InsideState | undefined;
 }
 
-/** The backends of unchanged routes stay the same objects as in `former`. */
+/** The backends of unchanged routes stay the same objects as in `previous`. */
 export function snapshotOf(
 	{ table, users, instancesOf, certificates, link, inside, ejectedOf }: SnapshotInput,
-	former: Snapshot | undefined,
+	previous: Snapshot | undefined,
 ): Snapshot {
 	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, spareName(number)]));
 	const context = { users, authBackends };
 	const backends = new Map<number, { route: Route | undefined; backend: RouteBackend }>();
 	for (const route of table.routes.values()) {
-		const before = former?.backends.get(route.number);
-		const isSame = before?.route === route && (route.options.auth === undefined || former?.context.users === users);
+		const before = previous?.backends.get(route.number);
+		const isSame = before?.route === route && (route.options.auth === undefined || previous?.context.users === users);
 		const ejected = ejectedOf?.(route.key);
 		const isCurrent = isSame && before.backend.ejected === ejected;
 		backends.set(route.number, isCurrent ? before : { route, backend: backendOf(route, context, ejected) });

@@ -8,7 +8,7 @@ import type { Deliveries } from "../link/servers.ts";
 import { isHtpasswdHash, slowHashesIn } from "../options/auth-users.ts";
 import { privateDomains } from "../routes/private-names.ts";
 import type { MachineState } from "../sources/machine.ts";
-import { readPartialFolder } from "../sources/partials.ts";
+import { readPartialDir } from "../sources/partials.ts";
 import { type RouteBackend, spareName } from "./backends.ts";
 import { certificateEntries } from "./certificate-entries.ts";
 import { errorPages } from "./error-pages.ts";
@@ -85,9 +85,9 @@ export class TemplateData {
 
 /** Returns the settings and paths as templates see them. */
 export function balancerRecord(config: RoutesConfig, machine?: MachineState, snapshot?: Snapshot) {
-	const { files: partials, checksum } = machine?.partials ?? readPartialFolder(undefined);
+	const { files: partials, checksum } = machine?.partials ?? readPartialDir(undefined);
 	const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsFolder } = config;
-	const { run, socket, map, certificateList, jail, bans } = routePaths(config.dataFolder);
+	const { run, socket, map, certificateList, jail, bans } = routePaths(config.dataDir);
 	const { link, inside } = snapshot ?? {};
 	const deliveries = (backend: keyof Deliveries) =>
 		sectionText({ backend, slots: 0, options: "", servers: link?.deliveries[backend] ?? [] });

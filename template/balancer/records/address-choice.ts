@@ -22,8 +22,8 @@ export class AddressChoice {
 	): readonly string[] {
 		this.#states = new Map(
 			[...Addresses, ...serving].map((address) => {
-				const [former, serves] = [this.#states.get(address), serving.includes(address)];
-				return [address, former?.serves === serves ? former : { serves, sinceMs: nowMs }];
+				const [previous, serves] = [this.#states.get(address), serving.includes(address)];
+				return [address, previous?.serves === serves ? previous : { serves, sinceMs: nowMs }];
 			}),
 		);
 		if (serving.length === 0) return Addresses;

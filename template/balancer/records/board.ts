@@ -101,8 +101,8 @@ export class Board {
 		const { value: pair } = await kv.get(recordKeys.ledger, { ...this.#call, consistency: "consistent" });
 		await this.confirm();
 		const stored = pair ? kvText(pair) : "";
-		const former = parseLedger(stored);
-		const ledger = { ...former, ...change(former) };
+		const previous = parseLedger(stored);
+		const ledger = { ...previous, ...change(previous) };
 		const text = JSON.stringify(ledger);
 		if (text === stored || (await kv.put(recordKeys.ledger, text, { ...this.#call, cas: pair?.ModifyIndex ?? 0 })))
 			return ledger;

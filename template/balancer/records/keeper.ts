@@ -11,7 +11,7 @@ import { AddressChoice } from "./address-choice.ts";
 import { Board, type BoardView } from "./board.ts";
 import { namesOf } from "./names.ts";
 import { ownAddresses } from "./own-addresses.ts";
-import { type Goal, RecordWriter, type WriterParts } from "./writer.ts";
+import { type Goal, RecordWriter, type WriterDependencies } from "./writer.ts";
 
 const stepMs = 100;
 const retryMs = 1_000;
@@ -28,7 +28,7 @@ const problemsMax = 10;
 
 type Settings = NonNullable<RoutesConfig["dnsRecords"]>;
 
-export interface KeeperWorld extends Pick<WriterParts, "clock" | "random" | "log" | "signal"> {
+export interface KeeperDependencies extends Pick<WriterDependencies, "clock" | "random" | "log" | "signal"> {
 	readonly client: Client;
 	readonly bind: readonly string[];
 	readonly isServing: () => boolean;
@@ -39,7 +39,7 @@ export interface KeeperWorld extends Pick<WriterParts, "clock" | "random" | "log
 /** Offers this balancer's addresses for DNS, and keeps the records of all routes while it holds the lock (docs/recipes/dns-records.md). */
 export class RecordKeeper {
 	readonly #settings: Settings;
-	readonly #world: KeeperWorld;
+	readonly #deps: KeeperDependencies;
 	readonly #board: Board;
 	readonly #newWriter: () => RecordWriter;
 	readonly #choice = new AddressChoice();
@@ -54,8 +54,8 @@ export class RecordKeeper {
 	readonly #faults = new Map<"read" | "write", { readonly text: string; readonly sinceMs: number }>();
 	#problems: readonly ToolProblem[] = [];
 
-	constructor(settings: Settings, world: KeeperWorld) {
-		const { client, clock, signal } = world;
+	constructor(settings: Settings, deps: KeeperDependencies) {
+		const { client, clock, signal } = deps;
 		const variables = new ProviderVariables(process.env);
 		const provider = openProvider(settings.provider, {
 			clock,
@@ -64,9 +64,9 @@ export class RecordKeeper {
 			hostsFile: "/etc/hosts",
 		});
 		this.#settings = settings;
-		this.#world = world;
+		this.#deps = deps;
 		this.#board = new Board(client, clock, signal);
-		this.#newWriter = () => new RecordWriter({ ...world, provider, board: this.#board, domains: settings.domains });
+		this.#newWriter = () => new RecordWriter({ ...deps, provider, board: this.#board, domains: settings.domains });
 	}
 
 	get problems(): readonly ToolProblem[] {
@@ -75,7 +75,7 @@ export class RecordKeeper {
 
 	/** Resolves after the signal was aborted. The addresses then stay in DNS for 15 s, so that a successor can offer them again. */
 	async run(): Promise<void> {
-		const { clock, log, signal } = this.#world;
+		const { clock, log, signal } = this.#deps;
 		while (!signal.aborted) {
 			await this.#attempt("read", () => this.#step());
 			if (!signal.aborted) this.#report();
@@ -90,7 +90,7 @@ export class RecordKeeper {
 
 	/** Takes this machine out of DNS before a planned stop. Resolves when that is done, is not possible, or takes too long. */
 	async leave(): Promise<void> {
-		const { clock, log, signal } = this.#world;
+		const { clock, log, signal } = this.#deps;
 		const untilMs = clock.monotonicMs() + leaveMsMax;
 		this.#isLeaving = true;
 		while (!signal.aborted && this.#canLeave()) {
@@ -108,7 +108,7 @@ export class RecordKeeper {
 	}
 
 	async #step(): Promise<void> {
-		const { clock, bind, isServing } = this.#world;
+		const { clock, bind, isServing } = this.#deps;
 		const own = this.#settings.addresses ?? ownAddresses(bind);
 		this.#own = own;
 		await this.#board.offer(
@@ -121,7 +121,7 @@ export class RecordKeeper {
 		const nowMs = clock.monotonicMs();
 		const addresses = this.#choice.next(view.offers, view.ledger, nowMs);
 		if (wasWriting) return;
-		const table = this.#world.table();
+		const table = this.#deps.table();
 		this.#failingSinceMs =
 			view.lock === "ours" && this.#writer?.hasFailures ? (this.#failingSinceMs ?? nowMs) : undefined;
 		if (view.lock === "taken") {
@@ -139,7 +139,7 @@ export class RecordKeeper {
 	}
 
 	async #write(goal: Goal, { ledger }: BoardView): Promise<void> {
-		const { clock, signal } = this.#world;
+		const { clock, signal } = this.#deps;
 		this.#isWriting = true;
 		await this.#attempt("write", async () => {
 			this.#writer ??= this.#newWriter();
@@ -158,7 +158,7 @@ export class RecordKeeper {
 	}
 
 	async #attempt(kind: "read" | "write", work: () => Promise<void>): Promise<void> {
-		const { clock, signal } = this.#world;
+		const { clock, signal } = this.#deps;
 		try {
 			await work();
 			this.#faults.delete(kind);
@@ -174,7 +174,7 @@ export class RecordKeeper {
 	}
 
 	#report(): void {
-		const { clock, log } = this.#world;
+		const { clock, log } = this.#deps;
 		const found: ToolProblem[] = [];
 		const fault = [...this.#faults.values()].find(({ sinceMs }) => clock.monotonicMs() - sinceMs >= patienceMs);
 		if (fault !== undefined)
@@ -191,7 +191,7 @@ export class RecordKeeper {
 		}
 		const problems = [...found, ...(this.#writer?.problems() ?? [])].slice(0, problemsMax);
 		for (const { Text, Advice } of problems)
-			if (!this.#problems.some((former) => former.Text === Text))
+			if (!this.#problems.some((previous) => previous.Text === Text))
 				log.warn(Advice === undefined ? Text : `${Text}; ${Advice}`);
 		this.#problems = problems;
 	}

@@ -16,7 +16,7 @@ const nameLengthMax = 253;
 /** The time after which a host is read again, by its last result. */
 const againMs = { right: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
 
-export interface WriterParts {
+export interface WriterDependencies {
 	readonly provider: Pick<DnsProvider, "findZone"> & HostProvider;
 	readonly board: Pick<Board, "note" | "confirm" | "endAdoption">;
 	readonly domains: readonly string[];
@@ -39,12 +39,12 @@ interface Result {
 
 /** Makes the records at the provider equal to the goal, while this balancer holds the lock. It reads each host before it changes it. */
 export class RecordWriter {
-	readonly #parts: WriterParts;
+	readonly #deps: WriterDependencies;
 	/** The last result of each host, and the goal that it was for. */
 	readonly #results = new Map<string, Result & { readonly key: string; readonly dueMs: number }>();
 
-	constructor(parts: WriterParts) {
-		this.#parts = parts;
+	constructor(deps: WriterDependencies) {
+		this.#deps = deps;
 	}
 
 	get hasFailures(): boolean {
@@ -77,7 +77,7 @@ export class RecordWriter {
 
 	/** Handles the hosts that are due, and returns whether there were any. Fails if the lock cannot be confirmed. */
 	async update(goal: Goal, seen: RecordLedger): Promise<boolean> {
-		const { board, clock, random, domains } = this.#parts;
+		const { board, clock, random, domains } = this.#deps;
 		const { addresses, adoptions } = goal;
 		if (addresses.length === 0) return false;
 		const domainOf = (name: string) => withParents(name).find((each) => domains.includes(each));
@@ -126,7 +126,7 @@ export class RecordWriter {
 		goal: Goal,
 		ledger: RecordLedger,
 	): Promise<ReadonlyMap<string, Result>> {
-		const { provider, board, log } = this.#parts;
+		const { provider, board, log } = this.#deps;
 		const zone = await provider.findZone(domain);
 		if (zone === undefined) throw new DnsError(`the DNS provider has no zone for ${domain}`);
 		const plans = (await provider.readHosts(zone, names)).map((host) =>
@@ -145,7 +145,7 @@ export class RecordWriter {
 			for (const { host, add, remove } of batch)
 				log.info(`changed the DNS records of ${host.name}: added ${listText(add)}; removed ${listText(remove)}`);
 		};
-		const refused = await sendChanges(plans.filter(hasRoom), send, this.#parts);
+		const refused = await sendChanges(plans.filter(hasRoom), send, this.#deps);
 		const gone = new Set(namesWith(false).filter((name) => !refused.has(name)));
 		await board.note(({ Names }) => ({ Names: Names.filter((name) => !gone.has(name)) }));
 		const full: Result = { kind: "blocked", reason: `the limit is ${namesMax} hosts; use a wildcard` };

@@ -11,11 +11,11 @@ const poll = { activeMs: 2_000, idleMs: 60_000 };
 
 /** Keeps the report in a file while `read` returns one. Resolves after the signal has been aborted. */
 export async function keepLocalView(
-	dataFolder: string,
+	dataDir: string,
 	read: () => Omit<LocalRoutes, "Host"> | undefined,
 	{ activity, log, signal }: { readonly activity: Activity; readonly log: Logger; readonly signal: AbortSignal },
 ): Promise<void> {
-	const path = join(dataFolder, localRoutesFile);
+	const path = join(dataDir, localRoutesFile);
 	for (let mayExist = true; !signal.aborted; await activity.pause(poll, signal, mayExist)) {
 		const report = read();
 		try {

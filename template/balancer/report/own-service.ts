@@ -9,10 +9,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 
-type World = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;
+type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;
 
 /** Returns a function that starts a registration, and repeats it until it succeeds or a newer one replaces it. */
-export function ownService(config: RoutesConfig, { client, clock, log, signal }: World): () => void {
+export function ownService(config: RoutesConfig, { client, clock, log, signal }: Dependencies): () => void {
 	const work = new InOrder();
 	let newest = 0;
 	async function attempt(turn: number, backoff: Backoff): Promise<void> {

@@ -193,9 +193,9 @@ function partialFindings(route: Route, backend: string, faults: readonly Partial
 
 /** Returns the problems of the partials that no single route uses. */
 export function sharedPartialProblems(faults: readonly PartialFault[]): readonly ToolProblem[] {
-	return faults.flatMap(({ name, reason, closes, keepsFormer }) => {
+	return faults.flatMap(({ name, reason, closes, keepsPrevious }) => {
 		if (closes !== "all" && closes.size > 0) return [];
-		const effect = keepsFormer
+		const effect = keepsPrevious
 			? "its previous version stays active until the balancer is restarted"
 			: closes === "all"
 				? "all routes with HTTP or HTTPS are disabled, because it may protect them"

@@ -9,9 +9,9 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { LogSocket } from "./log-socket.ts";
 
 it.each(["old", "new"] as const)("the %s balancer gets the lines after the other one has ended", async (survivor) => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-log-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
-	const [path, events] = [join(folder, "requests.sock"), new EventEmitter()];
+	const dir = mkdtempSync(join(tmpdir(), "disco-log-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
+	const [path, events] = [join(dir, "requests.sock"), new EventEmitter()];
 	const open = async (id: string) => {
 		const socket = new LogSocket({
 			path,

@@ -3,7 +3,7 @@ import { parseRouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
 import type { OwnRequest } from "./describe.ts";
 
 /** The agent refuses answers above 1 MiB. */
-const answerBytesMax = 900_000;
+const responseBytesMax = 900_000;
 
 interface Entry {
 	readonly number: number;
@@ -53,7 +53,7 @@ export class RecentRequests {
 			const request = JSON.parse(json) as OwnRequest;
 			if (!isAtAddress(request) || (Route !== "" && request.Route !== Route)) continue;
 			bytes += Buffer.byteLength(json);
-			isCut = found.length >= Limit || bytes > answerBytesMax;
+			isCut = found.length >= Limit || bytes > responseBytesMax;
 			if (isCut) break;
 			found.push(request);
 		}

@@ -28,7 +28,7 @@ const idleMs = 100;
 const refusedMsMax = 30_000;
 const turnTimeoutMs = 15_000;
 
-interface World {
+interface Dependencies {
 	readonly client: Client;
 	readonly clock: Clock;
 	readonly activity: Activity;
@@ -47,7 +47,7 @@ interface World {
 /** Keeps the requests that HAProxy logs, and answers the questions of `disco routes log`, which arrive through the leader. */
 export class RequestLog {
 	readonly #config: RoutesConfig;
-	readonly #world: World;
+	readonly #deps: Dependencies;
 	readonly #id: string;
 	readonly #socket: LogSocket;
 	readonly #recent = new RecentRequests();
@@ -56,18 +56,18 @@ export class RequestLog {
 	#followed: number | undefined;
 	#socketError: string | undefined;
 
-	constructor(config: RoutesConfig, world: World) {
+	constructor(config: RoutesConfig, deps: Dependencies) {
 		this.#config = config;
-		this.#world = world;
-		this.#id = Buffer.from(world.random.bytes(6)).toString("hex");
-		const path = join(routePaths(config.dataFolder).jail, "requests.sock");
+		this.#deps = deps;
+		this.#id = Buffer.from(deps.random.bytes(6)).toString("hex");
+		const path = join(routePaths(config.dataDir).jail, "requests.sock");
 		this.#socket = new LogSocket({
-			...world,
+			...deps,
 			path,
 			id: this.#id,
 			onLine: (line) => this.#take(line),
 			// This is the first sign of an HAProxy that has exited, or that another program has reloaded.
-			onConnections: () => world.activity.notify(),
+			onConnections: () => deps.activity.notify(),
 			onMissed: () => this.#recent.missed(),
 		});
 	}
@@ -78,7 +78,7 @@ export class RequestLog {
 	}
 
 	get #isFollowed(): boolean {
-		return this.#world.clock.monotonicMs() < this.#followsUntilMs;
+		return this.#deps.clock.monotonicMs() < this.#followsUntilMs;
 	}
 
 	#take(text: string): void {
@@ -87,13 +87,13 @@ export class RequestLog {
 			if (/ \d+ events? dropped$/.test(text)) this.#recent.missed();
 			return;
 		}
-		const request = describeRequest(line, this.#world.snapshot());
-		this.#world.traffic.requestLogged(line, symptomOf(line));
+		const request = describeRequest(line, this.#deps.snapshot());
+		this.#deps.traffic.requestLogged(line, symptomOf(line));
 		if (request.Cause !== "" || this.#isFollowed) this.#recent.add(request);
 	}
 
 	async #listen(): Promise<void> {
-		const { driver, activity, log, signal } = this.#world;
+		const { driver, activity, log, signal } = this.#deps;
 		if (driver === undefined) return;
 		while (!signal.aborted) {
 			await this.#socket.ensure().catch((error: unknown) => {
@@ -108,14 +108,14 @@ export class RequestLog {
 	}
 
 	async #setFollowing(): Promise<void> {
-		const { driver, log } = this.#world;
+		const { driver, log } = this.#deps;
 		const wanted = this.#isFollowed ? driver?.status().process?.pid : undefined;
 		if (!this.#isFollowed) this.#recent.forgetSuccessful();
 		if (driver === undefined || wanted === this.#followed) return;
 		const command = `experimental-mode on; set var proc.follow int(${wanted === undefined ? 0 : 1})`;
 		try {
-			const answer = (await driver.ask(command)).trim();
-			if (answer !== "") throw refused(command, answer);
+			const response = (await driver.ask(command)).trim();
+			if (response !== "") throw refused(command, response);
 			this.#followed = wanted;
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
@@ -125,7 +125,7 @@ export class RequestLog {
 	}
 
 	async #answerQuestions(): Promise<void> {
-		const { client, clock, log, signal } = this.#world;
+		const { client, clock, log, signal } = this.#deps;
 		const idle: BalancerTurn = { Balancer: this.#id };
 		const refusals = new Backoff({ firstMs: 2 * tickMs, maxMs: refusedMsMax });
 		for (let turn = idle; !signal.aborted; ) {
@@ -148,7 +148,7 @@ export class RequestLog {
 	}
 
 	async #answer(question: BalancerQuestion): Promise<BalancerLog> {
-		const { clock, activity, abilities } = this.#world;
+		const { clock, activity, abilities } = this.#deps;
 		if (question.Follow) {
 			activity.notify();
 			this.#followsUntilMs = clock.monotonicMs() + followMs;
@@ -161,10 +161,10 @@ export class RequestLog {
 	}
 
 	async #answerTraffic({ Traffic: question }: BalancerQuestion): Promise<BalancerLog["Traffic"]> {
-		const { driver, traffic, reachability, snapshot, clock, log } = this.#world;
+		const { driver, traffic, reachability, snapshot, clock, log } = this.#deps;
 		if (question === undefined || driver === undefined) return undefined;
 
-		const masterSocket = routePaths(this.#config.dataFolder).master;
+		const masterSocket = routePaths(this.#config.dataDir).master;
 		return answerTraffic(question, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
 			(error: unknown) => {
 				// The reader learns that this balancer's traffic is unknown.

@@ -60,8 +60,8 @@ function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 		const labels: RouteLabels = routes.get(prefix) ?? { prefix, addresses: undefined, options: new Map() };
 		routes.set(prefix, labels);
 		if (meant !== undefined) labels.problem ??= `${showInvisible(key.toUpperCase())} is not a label; write ${meant}`;
-		const former = name === undefined ? labels.addresses : labels.options.get(name);
-		if (former !== undefined && former !== value) labels.problem = `${key.toUpperCase()} is set twice`;
+		const previous = name === undefined ? labels.addresses : labels.options.get(name);
+		if (previous !== undefined && previous !== value) labels.problem = `${key.toUpperCase()} is set twice`;
 		if (name === undefined) labels.addresses = value;
 		// The registrator says this way why it could not translate a label.
 		else if (name === "problem") labels.problem = showInvisible(value) || `${key.toUpperCase()} is set`;

@@ -3,20 +3,20 @@ const spareBackends = 32;
 
 /** Hands out the numbers of backends. A key keeps its number, and a number that becomes free waits for the next table. */
 export class BackendNumbers {
-	readonly #former: ReadonlyMap<string, number>;
+	readonly #previous: ReadonlyMap<string, number>;
 	readonly #taken: Set<number>;
 	#next = 1;
 	#count: number;
 
-	constructor(former: ReadonlyMap<string, number>, count: number) {
-		this.#former = former;
-		this.#taken = new Set(former.values());
+	constructor(previous: ReadonlyMap<string, number>, count: number) {
+		this.#previous = previous;
+		this.#taken = new Set(previous.values());
 		this.#count = count;
 	}
 
 	/** Call it once for each key. */
 	of(key: string): number {
-		const kept = this.#former.get(key);
+		const kept = this.#previous.get(key);
 		if (kept !== undefined) return kept;
 		while (this.#taken.has(this.#next)) this.#next++;
 		this.#taken.add(this.#next);

@@ -40,20 +40,20 @@ export function holdsUntilMs(
 
 /**
  * Returns the service whose claims get a place; undefined if it stays without instances. `keeper` is the recorded owner if it may still
- * use the host, and `former` a route of the place in the last table.
+ * use the host, and `previous` a route of the place in the last table.
  */
 export function ownerAmong(
 	claims: readonly Claim[],
 	keeper: string | undefined,
-	former: Route | undefined,
+	previous: Route | undefined,
 	nowMs: number,
 ): string | undefined {
 	if (claims.some(({ instance }) => instance.Name === keeper)) return keeper;
 	// This balancer has given the place to another service, and has not recorded that yet.
-	if (claims.some(({ instance }) => instance.Name === former?.service)) return former?.service;
+	if (claims.some(({ instance }) => instance.Name === previous?.service)) return previous?.service;
 
-	const isHeld = keeper !== undefined && nowMs < holdsUntilMs(former ?? { vacantSinceMs: nowMs, options: {} }, nowMs);
-	const candidates = isHeld ? successors(claims, former, nowMs) : claims;
+	const isHeld = keeper !== undefined && nowMs < holdsUntilMs(previous ?? { vacantSinceMs: nowMs, options: {} }, nowMs);
+	const candidates = isHeld ? successors(claims, previous, nowMs) : claims;
 	const [oldest] = candidates.toSorted((a, b) => a.instance.CreateIndex - b.instance.CreateIndex);
 	return oldest?.instance.Name;
 }

@@ -31,7 +31,7 @@ function serve(instances: readonly RouteInstance[], given: Partial<Gates>) {
 		claims: instances.flatMap((each) => claimsOf(gates.apply(each), false)),
 		records: { users: new Map(), reserved: new Map(), owners: new Map() },
 		settings: { kind: "haproxy", tcpPorts: [], partials: new Set() },
-		...{ former: new Map(), numbers: new Map(), backendCount: 0, nowMs: 0 },
+		...{ previous: new Map(), numbers: new Map(), backendCount: 0, nowMs: 0 },
 	});
 	const [route] = routes.values();
 	const servers = route === undefined ? [] : backendOf(route, { users: new Map(), authBackends: new Map() }).servers;

@@ -78,7 +78,7 @@ test("an updated table equals one that is built from all claims", () => {
 				backendCount: last.backendCount,
 				nowMs,
 			};
-			const wanted = buildTable({ ...input, former: last.routes });
+			const wanted = buildTable({ ...input, previous: last.routes });
 			updated = updateTable(input, updated);
 			last = updated.table;
 			expect(essence(last)).toEqual(essence(wanted));

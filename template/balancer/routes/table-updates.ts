@@ -5,7 +5,7 @@ import { buildTable, numbersOf, type TableInput } from "./table.ts";
 import type { Owner, Route, RouteTable } from "./types.ts";
 
 /** The input of a table. `numbers` and `backendCount` are used only for the first one. */
-export type UpdateInput = Omit<TableInput, "former" | "claims"> & { readonly claims: readonly Claim[] };
+export type UpdateInput = Omit<TableInput, "previous" | "claims"> & { readonly claims: readonly Claim[] };
 
 /** A table, with the data that the next update needs. */
 export interface TableState {
@@ -27,8 +27,8 @@ function hasSameRules({ records, settings }: UpdateInput, last: UpdateInput): bo
 }
 
 function whole(input: UpdateInput, last: TableState | undefined): TableState {
-	const kept = last && { former: last.table.routes, numbers: last.numbers, backendCount: last.table.backendCount };
-	const table = buildTable({ ...input, former: new Map(), ...kept });
+	const kept = last && { previous: last.table.routes, numbers: last.numbers, backendCount: last.table.backendCount };
+	const table = buildTable({ ...input, previous: new Map(), ...kept });
 	return { input, table, numbers: numbersOf(table), unsettled: unsettledPlaces(table) };
 }
 
@@ -38,19 +38,19 @@ function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: b
 	for (const place of input.records.owners.keys()) if (!table.owners.has(place)) places.add(place);
 	const hosts = new Set([...places].map(hostOfPlace));
 	const claims = input.claims.filter(({ address }) => address === undefined || hosts.has(address.host));
-	const [former, routes] = [new Map<string, Route>(), new Map<string, Route>()];
-	for (const route of table.routes.values()) (hosts.has(route.address.host) ? former : routes).set(route.key, route);
+	const [previous, routes] = [new Map<string, Route>(), new Map<string, Route>()];
+	for (const route of table.routes.values()) (hosts.has(route.address.host) ? previous : routes).set(route.key, route);
 	const [recorded, owners] = [new Map<string, Owner>(), new Map(table.owners)];
-	for (const place of [...places, ...placesOf([...claims, ...former.values()])]) {
+	for (const place of [...places, ...placesOf([...claims, ...previous.values()])]) {
 		const owner = input.records.owners.get(place);
 		if (owner !== undefined) recorded.set(place, owner);
 		owners.delete(place);
 	}
 	const records = { ...input.records, owners: recorded };
-	const part = buildTable({ ...input, claims, records, former, numbers, backendCount: table.backendCount });
+	const part = buildTable({ ...input, claims, records, previous, numbers, backendCount: table.backendCount });
 	for (const [key, route] of part.routes) routes.set(key, route);
 	for (const [place, owner] of part.owners) owners.set(place, owner);
-	for (const key of numbersOf({ ...table, routes: former }).keys()) numbers.delete(key);
+	for (const key of numbersOf({ ...table, routes: previous }).keys()) numbers.delete(key);
 	for (const [key, number] of numbersOf(part)) numbers.set(key, number);
 	return { input, table: { ...part, routes, owners }, numbers, unsettled: unsettledPlaces(part) };
 }

@@ -30,7 +30,7 @@ export interface TableInput {
 	readonly records: Omit<RouteRecords, "sets">;
 	readonly settings: RouteSettings;
 	/** The routes of the last table. */
-	readonly former: RouteTable["routes"];
+	readonly previous: RouteTable["routes"];
 	/** The numbers of the last table's backends (`numbersOf`), and how many backends it had. */
 	readonly numbers: ReadonlyMap<string, number>;
 	readonly backendCount: number;
@@ -40,7 +40,7 @@ export interface TableInput {
 /** Everything that concerns one place. */
 interface Place {
 	readonly claims: Claim[];
-	readonly former: Route[];
+	readonly previous: Route[];
 }
 
 /** Turns claims, records and settings into routes, with a reason for each claim that it leaves out (docs/reference/routes.md). Pure. */
@@ -79,16 +79,16 @@ export function buildTable(input: TableInput): RouteTable {
 
 /** Decides which service gets a place. Returns its routes, the claims of the other services, and the record to store. */
 function decidePlace(name: string, place: Place, input: TableInput, numbers: BackendNumbers) {
-	const { claims, former } = place;
+	const { claims, previous } = place;
 	const { records, nowMs } = input;
 	const recorded = records.owners.get(name);
-	const holder = recorded?.Service ?? former[0]?.service;
+	const holder = recorded?.Service ?? previous[0]?.service;
 	const mayKeep = holder !== undefined && reservationAgainst(holder, hostOfPlace(name), records.reserved) === undefined;
 
 	const pinned = mayKeep ? pinnedPrimary(claims, recorded) : undefined;
 	const service =
 		pinned === undefined
-			? ownerAmong(claims, mayKeep ? holder : undefined, former[0], nowMs)
+			? ownerAmong(claims, mayKeep ? holder : undefined, previous[0], nowMs)
 			: (findPrimary(claims, pinned)?.instance.Name ?? holder);
 
 	const own = claimsOfOwner(claims, service);
@@ -143,10 +143,10 @@ function authKey(service: string): string {
 }
 
 /** Groups claims, former routes and owners by place. Claims that can have no place go to `refused`. */
-function placesOf({ claims, records, former }: TableInput, refused: Claim[]): ReadonlyMap<string, Place> {
+function placesOf({ claims, records, previous }: TableInput, refused: Claim[]): ReadonlyMap<string, Place> {
 	const places = new Map<string, Place>();
 	const at = (name: string) => {
-		const place = places.get(name) ?? { claims: [], former: [] };
+		const place = places.get(name) ?? { claims: [], previous: [] };
 		places.set(name, place);
 		return place;
 	};
@@ -160,7 +160,7 @@ function placesOf({ claims, records, former }: TableInput, refused: Claim[]): Re
 			refused.push({ ...claim, problem: `${reservation} is reserved for ${services}`, isReserved: true });
 		}
 	}
-	for (const route of former.values()) at(placeOf(route.address)).former.push(route);
+	for (const route of previous.values()) at(placeOf(route.address)).previous.push(route);
 	for (const name of records.owners.keys()) at(name);
 	return places;
 }
@@ -179,10 +179,11 @@ function servedRoutes(
 		claims.push(checkedClaim(claim, input.records.users, input.settings));
 	}
 	return [...byKey].map(([key, all]) => {
-		const former = input.former.get(key);
+		const previous = input.previous.get(key);
 		// What is derived from a route is cached as long as it stays the same object.
-		const hasSameClaims = former?.claims.length === all.length && all.every((claim, at) => claim === former.claims[at]);
-		if (hasSameClaims && (former.primary === undefined || former.primary === pinned)) return former;
+		const hasSameClaims =
+			previous?.claims.length === all.length && all.every((claim, at) => claim === previous.claims[at]);
+		if (hasSameClaims && (previous.primary === undefined || previous.primary === pinned)) return previous;
 
 		const [{ address, instance }] = all as [Claim];
 		const claims = withoutRepeats(all);
@@ -194,7 +195,7 @@ function servedRoutes(
 		// The labels of an instance that stands by must not change who reaches the primary.
 		const primaryClaim = findPrimary(claims, primary);
 		const [deciding, ...others] = primaryClaim === undefined ? ranked : decidingClaims([primaryClaim]);
-		const options = deciding === undefined ? (former?.options ?? {}) : mergeProtection(deciding, others);
+		const options = deciding === undefined ? (previous?.options ?? {}) : mergeProtection(deciding, others);
 		return {
 			key,
 			address: address as RouteAddress,
@@ -203,7 +204,7 @@ function servedRoutes(
 			claims,
 			options,
 			primary,
-			previousOptions: previousOptions(former, options),
+			previousOptions: previousOptions(previous, options),
 			redirectTo: deciding?.redirectTo,
 			vacantSinceMs: undefined,
 			isAvailable: deciding !== undefined,
@@ -235,21 +236,21 @@ function decidingClaims(claims: readonly Claim[]): readonly Claim[] {
 	return candidates.sort((a, b) => isIdle(a) - isIdle(b) || b.instance.ModifyIndex - a.instance.ModifyIndex);
 }
 
-function previousOptions(former: Route | undefined, options: RouteOptions): readonly RouteOptions[] {
-	if (former === undefined) return [];
+function previousOptions(previous: Route | undefined, options: RouteOptions): readonly RouteOptions[] {
+	if (previous === undefined) return [];
 
-	const all = [former.options, ...former.previousOptions];
+	const all = [previous.options, ...previous.previousOptions];
 	return all.filter((each) => !isDeepStrictEqual(each, options)).slice(0, previousOptionsMax);
 }
 
 function vacantRoutes(
-	{ claims, former }: Place,
+	{ claims, previous }: Place,
 	recorded: Owner | undefined,
 	numbers: BackendNumbers,
 	nowMs: number,
 ): readonly Route[] {
-	const isRestored = former.length === 0 && recorded !== undefined && recorded.Primary === undefined;
-	const before = isRestored ? [recordedRoute(recorded, numbers)] : former;
+	const isRestored = previous.length === 0 && recorded !== undefined && recorded.Primary === undefined;
+	const before = isRestored ? [recordedRoute(recorded, numbers)] : previous;
 	const wasRecorded = recorded !== undefined;
 
 	return before.flatMap((route) => {

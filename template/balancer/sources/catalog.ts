@@ -4,7 +4,7 @@ import type { ServiceEntry } from "../../../lib/api/index.ts";
 import { EmptyHold } from "../../haproxy/index.ts";
 import { type RouteInstance, routeInstance } from "../routes/instance.ts";
 import { type Claim, claimsOf } from "../routes/labels.ts";
-import { answers, type Following } from "./following.ts";
+import { type Following, responses } from "./following.ts";
 import { isRefusal, type ListedServices, serviceList } from "./service-list.ts";
 
 /** How long instances are kept after the agent has lost its data. */
@@ -59,12 +59,12 @@ export class RoutedServices {
 		const list = serviceList(this.#following, this.#readsFabioTags);
 		// The instances are read as part of the query, so that a failure repeats both.
 		const read = async (query: WatchQuery): Promise<ReadResult<undefined>> => {
-			const answer = await list(query);
+			const response = await list(query);
 			// After an outage, the same index can mean another state.
-			if (answer.index >= query.index) await this.#review(answer.value, query.index === 0);
-			return { ...answer, value: undefined };
+			if (response.index >= query.index) await this.#review(response.value, query.index === 0);
+			return { ...response, value: undefined };
 		};
-		for await (const _ of answers(this.#following, "the list of services", read, burstPauseMs)) {
+		for await (const _ of responses(this.#following, "the list of services", read, burstPauseMs)) {
 			if (!this.#isListed) this.#following.onChange();
 			this.#isListed = true;
 		}
@@ -160,14 +160,14 @@ export class RoutedServices {
 			followed.alone = undefined;
 		}
 		const names = services.map(({ name }) => name);
-		const answer = await client.health.services(names, { signal }).catch((error: unknown) => {
+		const response = await client.health.services(names, { signal }).catch((error: unknown) => {
 			if (!isRefusal(error)) throw error;
 			return undefined;
 		});
 		for (const [at, followed] of services.entries()) {
 			if (!this.#due.delete(followed)) continue;
-			const found = answer?.value[at];
-			const mayHide = found?.Filtered === true || (found?.Instances.length === 0 && answer?.deniesByDefault === true);
+			const found = response?.value[at];
+			const mayHide = found?.Filtered === true || (found?.Instances.length === 0 && response?.deniesByDefault === true);
 			if (found === undefined || mayHide) this.#followAlone(followed);
 			else this.#take(followed, found.Instances, found.Index);
 		}
@@ -186,12 +186,12 @@ export class RoutedServices {
 			followed.answered = [];
 			onChange();
 		};
-		const all = answers(
+		const all = responses(
 			{ ...this.#following, signal, onError: failed },
 			`the service ${followed.name}`,
 			async (query) => {
-				const answer = await client.health.service(followed.name, query);
-				return { ...answer, value: answer };
+				const response = await client.health.service(followed.name, query);
+				return { ...response, value: response };
 			},
 		);
 		const follow = async () => {

@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import type { Client, WatchQuery } from "../../../client/index.ts";
 import { FakeClock, fakeRandom } from "../../../lib/env/testing/index.ts";
-import { answers } from "./following.ts";
+import { responses } from "./following.ts";
 
 it("a failed read is no longer reported soon after the agent answers again, although nothing has changed", async () => {
 	const [clock, ended] = [new FakeClock(), new AbortController()];
@@ -23,7 +23,7 @@ it("a failed read is no longer reported soon after the agent answers again, alth
 		signal: ended.signal,
 		onError,
 	};
-	const all = answers(following, "a key", read);
+	const all = responses(following, "a key", read);
 	await all.next();
 	const next = all.next();
 	await clock.advanceAsync(500);

@@ -19,7 +19,7 @@ const backoff = { firstMs: 100, maxMs: 5_000 };
 const waitAfterFailureMs = 1_000;
 
 /** Yields the answers of a blocking query until the signal is aborted. Failures are reported as those of `what`, and repeated. */
-export async function* answers<Value>(
+export async function* responses<Value>(
 	{ clock, random, waitMs, signal, onError }: Omit<Following, "onChange">,
 	what: string,
 	read: Parameters<typeof watch<Value>>[0],
@@ -27,10 +27,10 @@ export async function* answers<Value>(
 ): AsyncGenerator<Value> {
 	let hasFailed = false;
 	const reported: typeof read = async (query) => {
-		const answer = await read(hasFailed ? { ...query, waitMs: Math.min(query.waitMs, waitAfterFailureMs) } : query);
+		const response = await read(hasFailed ? { ...query, waitMs: Math.min(query.waitMs, waitAfterFailureMs) } : query);
 		hasFailed = false;
 		onError(what, undefined);
-		return answer;
+		return response;
 	};
 	const retry = ({ error }: { error: Error }) => {
 		hasFailed = true;

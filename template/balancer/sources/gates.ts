@@ -11,7 +11,7 @@ import {
 } from "../../../lib/catalog/deployments.ts";
 import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";
-import { answers, type Following } from "./following.ts";
+import { type Following, responses } from "./following.ts";
 
 /** This pause is short, because it delays the switch back from a bad version. */
 const burstPauseMs = 10;
@@ -29,7 +29,7 @@ export class DeploymentGates {
 	async run(following: Following): Promise<void> {
 		const read = (query: WatchQuery) => following.client.kv.list(deploymentPrefix, query);
 
-		for await (const pairs of answers(following, deploymentPrefix, read, burstPauseMs)) {
+		for await (const pairs of responses(following, deploymentPrefix, read, burstPauseMs)) {
 			const projects = pairs.slice(0, deploymentKeysMax).flatMap(parseLock);
 			if (this.isRead && isDeepStrictEqual(projects, this.#projects)) continue;
 

@@ -8,7 +8,7 @@ import type { RoutesConfig } from "../../config/index.ts";
 import { privateNetworks } from "../routes/private-names.ts";
 import { portProblem, quicProblem } from "./listeners.ts";
 import { listNginxProxyFiles, type NginxProxyFiles } from "./nginx-proxy-files.ts";
-import { type PartialFolder, readPartialFolder } from "./partials.ts";
+import { type PartialDirectory, readPartialDir } from "./partials.ts";
 
 const pollMs = 2_000;
 /** Listing the addresses takes long with many containers, so an idle balancer does it only at every third poll. */
@@ -17,13 +17,13 @@ const portPollMs = 500;
 
 /** The facts on which the rendered file depends, besides routes and settings. */
 export interface MachineState {
-	readonly partials: PartialFolder;
+	readonly partials: PartialDirectory;
 	readonly privateNetworks: readonly string[];
 	readonly outputIsSocket: boolean;
 	readonly nginxProxyFiles: NginxProxyFiles;
 }
 
-interface World {
+interface Dependencies {
 	readonly clock: Clock;
 	readonly activity: Activity;
 	readonly log: Logger;
@@ -33,16 +33,16 @@ interface World {
 /** Follows the folder of partials, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports. */
 export class Machine {
 	readonly #config: RoutesConfig;
-	readonly #world: World;
+	readonly #deps: Dependencies;
 	#state: MachineState;
 	#hasPorts: boolean;
 	quicProblem: ToolProblem | undefined;
 	#problem: ToolProblem | undefined;
 
 	/** Error: `CONFIG_UNREADABLE`. */
-	constructor(config: RoutesConfig, waitsForPorts: boolean, world: World) {
+	constructor(config: RoutesConfig, waitsForPorts: boolean, deps: Dependencies) {
 		this.#config = config;
-		this.#world = world;
+		this.#deps = deps;
 		this.#state = this.#read();
 		this.#hasPorts = !waitsForPorts;
 	}
@@ -62,9 +62,9 @@ export class Machine {
 
 	/** Resolves after the signal has been aborted. */
 	async run(signal: AbortSignal): Promise<void> {
-		const { clock, activity, onChange } = this.#world;
+		const { clock, activity, onChange } = this.#deps;
 		this.quicProblem = await quicProblem(this.#config);
-		if (this.quicProblem !== undefined) this.#world.log.error(`${this.quicProblem.Text}; ${this.quicProblem.Advice}`);
+		if (this.quicProblem !== undefined) this.#deps.log.error(`${this.quicProblem.Text}; ${this.quicProblem.Advice}`);
 		while (!this.#hasPorts && !signal.aborted) {
 			this.#report(await portProblem(this.#config));
 			this.#hasPorts = this.#problem === undefined;
@@ -80,7 +80,7 @@ export class Machine {
 
 	#read(networks: readonly string[] = privateNetworks(networkInterfaces())): MachineState {
 		return {
-			partials: readPartialFolder(this.#config.partialsFolder),
+			partials: readPartialDir(this.#config.partialsFolder),
 			privateNetworks: networks,
 			outputIsSocket: fstatSync(1).isSocket(),
 			nginxProxyFiles: listNginxProxyFiles(this.#config.certificatesFolder),
@@ -93,7 +93,7 @@ export class Machine {
 			this.#report(undefined);
 			if (JSON.stringify(state) === JSON.stringify(this.#state)) return;
 			this.#state = state;
-			this.#world.onChange();
+			this.#deps.onChange();
 		} catch (error) {
 			if (errorCode(error) !== "CONFIG_UNREADABLE") throw error;
 			this.#report({ Code: "partial-invalid", Text: errorMessage(error) });
@@ -102,8 +102,8 @@ export class Machine {
 
 	#report(problem: ToolProblem | undefined): void {
 		if (problem !== undefined && problem.Text !== this.#problem?.Text)
-			this.#world.log.error([problem.Text, problem.Advice ?? []].flat().join("; "));
-		if (problem?.Text !== this.#problem?.Text) this.#world.activity.notify();
+			this.#deps.log.error([problem.Text, problem.Advice ?? []].flat().join("; "));
+		if (problem?.Text !== this.#problem?.Text) this.#deps.activity.notify();
 		this.#problem = problem;
 	}
 }

@@ -5,7 +5,7 @@ import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { type NginxProxyMarks, nginxProxyMarks } from "../../../lib/routes/nginx-proxy-meta.ts";
 import { type Claim, withWarning } from "../routes/labels.ts";
 
-const usualFolder = "/etc/nginx";
+const usualDir = "/etc/nginx";
 const entriesMax = 10_000;
 
 /** The files by which nginx-proxy protected hosts. Only their names are read. */
@@ -13,36 +13,36 @@ export interface NginxProxyFiles {
 	/** The paths of the files, by names in lower case such as `htpasswd/shop.example.com`. */
 	readonly paths: Readonly<Record<string, string>>;
 	/** Whether `htpasswd` or `vhost.d` exists. */
-	readonly hasFolders: boolean;
+	readonly hasDirs: boolean;
 	/** Why a folder that exists cannot be listed. */
 	readonly problem: string | undefined;
 }
 
 /** Lists the folder of `-certificates`, and the folders of nginx-proxy next to it and in their usual place. */
-export function listNginxProxyFiles(certificatesFolder: string | undefined): NginxProxyFiles {
-	const given = certificatesFolder === undefined ? [] : [resolve(certificatesFolder)];
-	const folders = [join(usualFolder, "certs"), ...given].flatMap((certs) => [
+export function listNginxProxyFiles(certificatesDir: string | undefined): NginxProxyFiles {
+	const given = certificatesDir === undefined ? [] : [resolve(certificatesDir)];
+	const dirs = [join(usualDir, "certs"), ...given].flatMap((certs) => [
 		["certs", certs] as const,
 		...["htpasswd", "vhost.d"].map((kind) => [kind, join(dirname(certs), kind)] as const),
 	]);
 	const paths: Record<string, string> = {};
-	let hasFolders = false;
+	let hasDirs = false;
 	let problem: string | undefined;
-	for (const [kind, folder] of folders) {
+	for (const [kind, dir] of dirs) {
 		try {
 			// Most machines lack these directories, and an exception at each poll is expensive.
-			if (statSync(folder, { throwIfNoEntry: false }) === undefined) continue;
+			if (statSync(dir, { throwIfNoEntry: false }) === undefined) continue;
 
-			const names = readdirSync(folder);
+			const names = readdirSync(dir);
 			if (names.length > entriesMax) throw new Error(`it has more than ${entriesMax} entries`);
-			for (const name of names) paths[`${kind}/${name.toLowerCase()}`] = join(folder, name);
-			hasFolders ||= kind !== "certs";
+			for (const name of names) paths[`${kind}/${name.toLowerCase()}`] = join(dir, name);
+			hasDirs ||= kind !== "certs";
 		} catch (error) {
 			if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") continue;
-			problem = `failed to list ${folder}, whose files may protect this host: ${errorMessage(error)}`;
+			problem = `failed to list ${dir}, whose files may protect this host: ${errorMessage(error)}`;
 		}
 	}
-	return { paths, hasFolders, problem };
+	return { paths, hasDirs, problem };
 }
 
 /** Closes a claim that was translated from nginx-proxy if one of that program's files protected it. */
@@ -64,8 +64,8 @@ export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim
 		certificate &&
 			!hasHttps &&
 			`it has only plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
-		!files.hasFolders &&
-			`nginx-proxy's files may have protected it; mount its directories certs, htpasswd and vhost.d in ${usualFolder}, or empty ones if it had none`,
+		!files.hasDirs &&
+			`nginx-proxy's files may have protected it; mount its directories certs, htpasswd and vhost.d in ${usualDir}, or empty ones if it had none`,
 	];
 
 	const sendsHsts = marks.hasDefaultHsts && scheme === "https";
@@ -85,9 +85,9 @@ function protectionOf(
 	files: NginxProxyFiles,
 ): string | undefined {
 	const place = `${host}_${marks.pathHash}`;
-	const authority = firstOf(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
-	if (authority && !marks.ignoresAuthorities && (scheme === "https" || certificateOf(host, marks, files))) {
-		return `${authority} makes nginx-proxy demand client certificates, which the balancer cannot do; remove the file to serve all clients`;
+	const ca = firstOf(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
+	if (ca && !marks.ignoresAuthorities && (scheme === "https" || certificateOf(host, marks, files))) {
+		return `${ca} makes nginx-proxy demand client certificates, which the balancer cannot do; remove the file to serve all clients`;
 	}
 	const users = firstOf(files, [`htpasswd/${place}`, `htpasswd/${host}`]);
 	if (users && options.auth === undefined && options.forwardAuth === undefined) {

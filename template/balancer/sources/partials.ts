@@ -8,7 +8,7 @@ const sections = new Set(["global", "frontend", "backend"]);
 const filesMax = 10_000;
 
 /** The state of the folder of `-partials`. */
-export interface PartialFolder {
+export interface PartialDirectory {
 	/** The names of its files, without those in further folders. */
 	readonly files: readonly string[];
 	/** Changes with every file below it, because partials may refer to any of them. */
@@ -16,20 +16,20 @@ export interface PartialFolder {
 }
 
 /** Error: `CONFIG_UNREADABLE`. */
-export function readPartialFolder(folder: string | undefined): PartialFolder {
-	if (folder === undefined) return { files: [], checksum: "" };
+export function readPartialDir(dir: string | undefined): PartialDirectory {
+	if (dir === undefined) return { files: [], checksum: "" };
 	try {
 		const states: string[] = [];
-		addStates(folder, states);
-		return { files: namesIn(folder), checksum: hash("sha256", states.join("\n"), "hex").slice(0, 16) };
+		addStates(dir, states);
+		return { files: namesIn(dir), checksum: hash("sha256", states.join("\n"), "hex").slice(0, 16) };
 	} catch (error) {
 		throw new DiscoError("CONFIG_UNREADABLE", `partials: ${errorMessage(error)}`, { cause: error });
 	}
 }
 
-function addStates(folder: string, states: string[]): void {
-	for (const name of namesIn(folder)) {
-		const path = join(folder, name);
+function addStates(dir: string, states: string[]): void {
+	for (const name of namesIn(dir)) {
+		const path = join(dir, name);
 		const found = statSync(path, { throwIfNoEntry: false });
 		if (states.length === filesMax) throw new Error(`the directory has more than ${filesMax} files`);
 		states.push(found?.isFile() ? `${path} ${found.size} ${found.mtimeMs} ${found.ctimeMs}` : path);
@@ -38,8 +38,8 @@ function addStates(folder: string, states: string[]): void {
 }
 
 /** Hidden files belong to editors and to git. */
-function namesIn(folder: string): readonly string[] {
-	return readdirSync(folder)
+function namesIn(dir: string): readonly string[] {
+	return readdirSync(dir)
 		.filter((name) => !name.startsWith("."))
 		.sort();
 }

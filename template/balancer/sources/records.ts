@@ -8,7 +8,7 @@ import { decodeText } from "../../../lib/text/index.ts";
 import { parseUsers, type UserList } from "../options/auth-users.ts";
 import { defaultSet } from "../options/sets.ts";
 import type { Owner, RouteRecords } from "../routes/types.ts";
-import { answers, type Following } from "./following.ts";
+import { type Following, responses } from "./following.ts";
 import { ownerKey, parseOwner, placeOfKey } from "./owner-records.ts";
 import { isRefusal } from "./service-list.ts";
 
@@ -85,13 +85,13 @@ export class StoredRecords {
 		const { client, onChange } = this.#following;
 		let seen: string | undefined;
 		const read = async (query: WatchQuery) => {
-			const answer = await client.kv.list(prefix, query);
+			const response = await client.kv.list(prefix, query);
 			// A hidden reservation or owner must not count as none. Hidden users and sets disable their routes instead.
-			if (answer.filteredByAcls && (prefix === routeKeys.reserved || prefix === routeKeys.owners))
+			if (response.filteredByAcls && (prefix === routeKeys.reserved || prefix === routeKeys.owners))
 				throw new DiscoError("READ_DENIED", `the balancer's token needs key:read for all keys in ${prefix}`);
-			return { ...answer, value: answer };
+			return { ...response, value: response };
 		};
-		for await (const { value, filteredByAcls = false } of answers(this.#following, prefix, read)) {
+		for await (const { value, filteredByAcls = false } of responses(this.#following, prefix, read)) {
 			// The index of an empty prefix changes with every other key.
 			const state = filteredByAcls + value.map(({ ModifyIndex, Key }) => `${ModifyIndex}${Key}`).join();
 			if (state === seen) continue;
@@ -118,8 +118,8 @@ export class StoredRecords {
 		const indexes = new Map<string, number>();
 		for (const [, pair] of pairs) {
 			const place = placeOfKey(pair.Key);
-			const former = this.#indexes.get(place) === pair.ModifyIndex ? this.#owners?.get(place) : undefined;
-			const owner = former ?? parseOwner(pair);
+			const previous = this.#indexes.get(place) === pair.ModifyIndex ? this.#owners?.get(place) : undefined;
+			const owner = previous ?? parseOwner(pair);
 			indexes.set(place, pair.ModifyIndex);
 			if (owner !== undefined) owners.set(place, owner);
 		}

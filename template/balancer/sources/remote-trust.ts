@@ -18,12 +18,12 @@ export class RemoteTrust {
 	readonly #file: string | undefined;
 	#timer: Timer | undefined;
 
-	constructor(dataFolder: string, dependencies: BalancerDependencies) {
+	constructor(dataDir: string, dependencies: BalancerDependencies) {
 		this.#dependencies = dependencies;
 		const start = dependencies.passive ? undefined : edgeStartOf(dependencies.environment);
 		if (start === undefined) return;
 
-		this.#file = join(dataFolder, "run", "settled");
+		this.#file = join(dataDir, "run", "settled");
 		if (start === "fresh") rmSync(this.#file, { force: true });
 		this.isSettled = existsSync(this.#file);
 	}

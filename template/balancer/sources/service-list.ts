@@ -22,24 +22,24 @@ export function serviceList({ client, clock, waitMs }: Following, readsFabioTags
 
 	async function changes(query: WatchQuery): Promise<ReadResult<ListedServices>> {
 		// The rights of a token change without a new index, so the whole list is read from time to time.
-		const answer = await client.catalog.serviceChanges({ ...query, all: clock.monotonicMs() >= wholeAtMs });
-		const { IsWhole, Services } = answer.value;
+		const response = await client.catalog.serviceChanges({ ...query, all: clock.monotonicMs() >= wholeAtMs });
+		const { IsWhole, Services } = response.value;
 		// This read fails, and names the missing right, if the list is empty because of the token.
 		if (IsWhole && Services.length === 0) await client.catalog.services({ signal: query.signal });
-		if (answer.filteredByAcls === true) wholeAtMs = Number.NEGATIVE_INFINITY;
+		if (response.filteredByAcls === true) wholeAtMs = Number.NEGATIVE_INFINITY;
 		else if (IsWhole) wholeAtMs = clock.monotonicMs() + waitMs;
 		const services = Services.map(({ Service: name, Index: index, HasRoutes, HasTags }) => ({
 			name,
 			index,
 			isRouted: HasRoutes || (readsFabioTags && HasTags),
 		}));
-		return { ...answer, value: { isWhole: IsWhole, hasIndexes: true, services } };
+		return { ...response, value: { isWhole: IsWhole, hasIndexes: true, services } };
 	}
 
 	async function names(query: WatchQuery): Promise<ReadResult<ListedServices>> {
-		const answer = await client.catalog.services({ ...query, filter });
-		const services = Object.keys(answer.value).map((name) => ({ name, index: 0, isRouted: true }));
-		return { ...answer, value: { isWhole: true, hasIndexes: false, services } };
+		const response = await client.catalog.services({ ...query, filter });
+		const services = Object.keys(response.value).map((name) => ({ name, index: 0, isRouted: true }));
+		return { ...response, value: { isWhole: true, hasIndexes: false, services } };
 	}
 
 	return async (query: WatchQuery): Promise<ReadResult<ListedServices>> => {
@@ -48,10 +48,10 @@ export function serviceList({ client, clock, waitMs }: Following, readsFabioTags
 			return await changes(query);
 		} catch (error) {
 			if (!isRefusal(error)) throw error;
-			const answer = await names({ ...query, index: 0 });
+			const response = await names({ ...query, index: 0 });
 			refusedUntilMs = clock.monotonicMs() + refusedMs;
 			wholeAtMs = Number.NEGATIVE_INFINITY;
-			return answer;
+			return response;
 		}
 	};
 }

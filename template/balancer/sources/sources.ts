@@ -39,14 +39,14 @@ export interface RouteInput {
 	readonly backendCount: number;
 }
 
-type World = PartDependencies & {
+type Dependencies = PartDependencies & {
 	readonly onChange: () => void;
 	readonly wayTo?: (instance: RouteInstance) => InstanceLink | undefined;
 };
 
 /** The agent's services and keys, or the saved ones while the agent cannot be read after a start. */
 export class RouteSources {
-	readonly #world: World;
+	readonly #deps: Dependencies;
 	readonly #savedPath: string;
 	readonly #config: RoutesConfig;
 	readonly #services: RoutedServices;
@@ -61,13 +61,13 @@ export class RouteSources {
 	#hasWaited = false;
 	#isLive = false;
 
-	constructor(config: RoutesConfig, savedPath: string, world: World) {
-		const { readsFabioTags, dataFolder } = config;
-		const following = { ...world, onError: (what: string, message: string | undefined) => this.#failed(what, message) };
-		this.#world = world;
+	constructor(config: RoutesConfig, savedPath: string, deps: Dependencies) {
+		const { readsFabioTags, dataDir } = config;
+		const following = { ...deps, onError: (what: string, message: string | undefined) => this.#failed(what, message) };
+		this.#deps = deps;
 		this.#savedPath = savedPath;
 		this.#config = config;
-		this.#remote = new RemoteTrust(dataFolder, world);
+		this.#remote = new RemoteTrust(dataDir, deps);
 		this.#services = new RoutedServices(following, readsFabioTags, (instance) =>
 			this.#trusted(instance, this.local !== undefined && !this.#remote.isSettled),
 		);
@@ -77,7 +77,7 @@ export class RouteSources {
 
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
-		const { clock, log, environment, signal } = this.#world;
+		const { clock, log, environment, signal } = this.#deps;
 		// Without this list, the catalog's addresses of local containers would be trusted.
 		if (environment[edgeContainersVariable] !== undefined) this.#local = await nextLocalView(signal);
 		if (this.#config.namesOnly) {
@@ -94,13 +94,13 @@ export class RouteSources {
 		const patience = clock.after(patienceMs, () => this.#stopWaiting());
 		const inUse = () => [...(this.#saved?.instances ?? []), ...this.#services.answered()];
 		await Promise.all([
-			this.#hosts.run(inUse, this.#world),
+			this.#hosts.run(inUse, this.#deps),
 			this.#followLocal(),
-			this.#local && this.#config.linkPort > 0 && this.#majority.run(this.#world, () => this.#isBehind()),
+			this.#local && this.#config.linkPort > 0 && this.#majority.run(this.#deps, () => this.#isBehind()),
 			this.#services.run(),
 			this.#records.run(),
 			this.#gates.run({
-				...this.#world,
+				...this.#deps,
 				onChange: () => this.waysChanged(),
 				onError: (what, message) => this.#failed(what, message),
 			}),
@@ -111,7 +111,7 @@ export class RouteSources {
 
 	async #followLocal(): Promise<void> {
 		while (this.#local !== undefined) {
-			const next = await nextLocalView(this.#world.signal);
+			const next = await nextLocalView(this.#deps.signal);
 			if (next === undefined) return;
 			this.#local = next;
 			this.waysChanged();
@@ -142,12 +142,12 @@ export class RouteSources {
 	/** Called when the address of an instance, or the way to it, may have changed. */
 	waysChanged(): void {
 		this.#services.trustChanged();
-		this.#world.onChange();
+		this.#deps.onChange();
 	}
 
 	#trusted(instance: RouteInstance, mayBeOld: boolean): RouteInstance {
 		return this.#hosts.resolved(
-			trusted(this.#gates.apply(instance), { local: this.local, mayBeOld, link: this.#world.wayTo?.(instance) }),
+			trusted(this.#gates.apply(instance), { local: this.local, mayBeOld, link: this.#deps.wayTo?.(instance) }),
 		);
 	}
 
@@ -221,13 +221,13 @@ export class RouteSources {
 		}
 		// When the agent is away, all reads fail for the same reason.
 		if (this.#errors.size === 0) this.#warn(`routes: ${what}: ${message}`);
-		if (!this.#errors.has(what)) this.#world.activity.notify();
+		if (!this.#errors.has(what)) this.#deps.activity.notify();
 		this.#errors.set(what, message);
 		this.#stopWaiting();
 	}
 
 	#warn(line: string): void {
-		const { clock, log, signal } = this.#world;
+		const { clock, log, signal } = this.#deps;
 		if (this.#isLive || this.#local === undefined) log.warn(line);
 		else void pause(agentStartMs, clock, signal).then(() => this.#isLive || signal.aborted || log.warn(line));
 	}
@@ -236,6 +236,6 @@ export class RouteSources {
 		if (this.#hasWaited || this.#isLive) return;
 		this.#hasWaited = true;
 		if (this.#saved !== undefined) this.#warn("routes: serving the saved routes until the agent answers");
-		this.#world.onChange();
+		this.#deps.onChange();
 	}
 }

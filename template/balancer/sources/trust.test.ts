@@ -49,9 +49,9 @@ test.each<[string, RouteInstance, Partial<ContainerService> | undefined, string]
 });
 
 test("only in a file of 0.3.0 do all instances with a registrator's ID count as containers", async () => {
-	const folder = mkdtempSync(join(tmpdir(), "disco-saved-"));
-	onTestFinished(() => rmSync(folder, { recursive: true }));
-	const path = join(folder, "routes.json");
+	const dir = mkdtempSync(join(tmpdir(), "disco-saved-"));
+	onTestFinished(() => rmSync(dir, { recursive: true }));
+	const path = join(dir, "routes.json");
 	const instances = [plain, { ...plain, ID: "shop-1" }];
 	const statuses = async () =>
 		(await readSavedRoutes(path))?.instances.map((each) => trusted(each, { local: undefined, mayBeOld: true }).Status);

@@ -68,12 +68,12 @@ export function withLocalContainers(known: readonly RouteInstance[], local: Loca
 		const instance = instanceOf(service, local.node, checksOf.get(service.id) ?? []);
 		const alike = byRules.get(rulesOf(instance)) ?? [];
 		const own = alike.filter(isLocal);
-		const former = own.find(({ ID }) => ID === service.id) ?? own.find(({ ID }) => !local.services.has(ID));
-		const { ModifyIndex, Weights } = former ?? alike[0] ?? instance;
+		const previous = own.find(({ ID }) => ID === service.id) ?? own.find(({ ID }) => !local.services.has(ID));
+		const { ModifyIndex, Weights } = previous ?? alike[0] ?? instance;
 		// Until the agent answers, a check keeps its last result.
 		const { Status, Failing } =
-			service.hasCheck && !checksOf.has(service.id) && former?.ID === service.id ? former : instance;
-		const { CreateIndex } = former ?? instance;
+			service.hasCheck && !checksOf.has(service.id) && previous?.ID === service.id ? previous : instance;
+		const { CreateIndex } = previous ?? instance;
 		(alike.length > 0 ? admitted : waiting).push({ ...instance, CreateIndex, ModifyIndex, Weights, Status, Failing });
 	}
 	// A container without a successor keeps its route.

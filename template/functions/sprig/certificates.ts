@@ -24,7 +24,7 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 	const fn = (parameters: string, call: (...raw: never[]) => Pair) =>
 		goFunc(`func(${parameters}) (sprig.certificate, error)`, call, types);
 
-	function authority(name: string, days: number, key: KeyObject): Pair {
+	function ca(name: string, days: number, key: KeyObject): Pair {
 		const publicKey = publicKeyOf(key);
 		const usages = ["server", "client"] as const;
 		const content = { publicKey, days, nowMs: nowMs(), usages };
@@ -52,9 +52,9 @@ export function sprigCertificateFunctions({ nowMs }: FunctionContext): FunctionF
 
 	return {
 		buildCustomCert: fn("string, string", customCertificate),
-		genCA: fn("string, int", (name: string, days: number) => authority(name, days, newCertificateKey())),
+		genCA: fn("string, int", (name: string, days: number) => ca(name, days, newCertificateKey())),
 		genCAWithKey: fn("string, int, string", (name: string, days: number, key: string) =>
-			authority(name, days, parsedKey(key)),
+			ca(name, days, parsedKey(key)),
 		),
 		genSelfSignedCert: fn("string, []any, []any, int", (name: string, ips: List, names: List, days: number) =>
 			leaf(name, ips, names, days, newCertificateKey()),

@@ -33,11 +33,11 @@ export const sprigUrlFunctions: FunctionFamily = {
 		const parts = textMap(given) ?? new Map<string, GoValue>();
 		const part = (name: string) => textValue(parts.get(name) ?? "");
 		const user = part("userinfo") === "" ? "" : `${part("userinfo")}@`;
-		const authority = part("host") === "" && user === "" ? "" : `//${user}${part("host")}`;
-		const slash = authority !== "" && part("path") !== "" && !part("path").startsWith("/") ? "/" : "";
+		const ca = part("host") === "" && user === "" ? "" : `//${user}${part("host")}`;
+		const slash = ca !== "" && part("path") !== "" && !part("path").startsWith("/") ? "/" : "";
 		return [
 			part("scheme") === "" ? "" : `${part("scheme")}:`,
-			part("opaque") || `${authority}${slash}${encodeURI(part("path"))}`,
+			part("opaque") || `${ca}${slash}${encodeURI(part("path"))}`,
 			part("query") === "" ? "" : `?${part("query")}`,
 			part("fragment") === "" ? "" : `#${part("fragment")}`,
 		].join("");

@@ -160,10 +160,10 @@ export function entryFunctions(context: FunctionContext): FunctionFamily {
 		list: readonly Pair[],
 	): GoValue {
 		const { keys, nests } = targetOf(target);
-		const folders = nests === true ? new Set(list.flatMap(({ Key }) => foldersOf(Key))) : new Set();
+		const dirs = nests === true ? new Set(list.flatMap(({ Key }) => dirsOf(Key))) : new Set();
 		const writable = list.filter(({ Key, Value }) => {
 			if (Key === "" || Key.endsWith("/") || !isWritable(target, Key, Value)) return false;
-			if (!folders.has(Key)) return true;
+			if (!dirs.has(Key)) return true;
 			context.warnOnce(`${target}: key ${JSON.stringify(Key)} is left out because other keys are below it`);
 			return false;
 		});
@@ -223,7 +223,7 @@ function listOf(list: GoValue): { readonly elem: string; readonly raw: readonly 
 }
 
 /** Returns the folders of a key: `a` and `a/b` for `a/b/c`. */
-function foldersOf(key: string): readonly string[] {
+function dirsOf(key: string): readonly string[] {
 	return [...key.matchAll(/\//g)].map(({ index }) => key.slice(0, index));
 }
 

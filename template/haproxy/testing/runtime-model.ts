@@ -65,11 +65,11 @@ export function createModel(version = "2.6.12"): Model {
 			if (only?.[1] !== undefined && !model.backends.has(only[1])) return "Can't find backend.\n\n";
 			if (only !== null) return state(only[1]);
 			model.log.push(command);
-			const answer = change(command, experimental);
+			const reply = change(command, experimental);
 			for (const servers of model.backends.values()) {
 				model.fewest = Math.min(model.fewest, servers.filter((one) => one.admin === "ready" && one.weight > 0).length);
 			}
-			return answer === "" ? "\n" : `${answer}\n\n`;
+			return reply === "" ? "\n" : `${reply}\n\n`;
 		},
 	};
 

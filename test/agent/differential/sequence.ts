@@ -85,7 +85,7 @@ export async function compareState(sides: Sides, comparer: Comparer, waits: bool
 }
 
 /** Returns the differences between the answers to one request, and the answers. */
-export async function compareAnswers(sides: Sides, step: Step, comparer: Comparer) {
+export async function compareResponses(sides: Sides, step: Step, comparer: Comparer) {
 	const [theirs, own] = await sendBoth(sides, step, comparer);
 	if (theirs === undefined) throw new Error(`the reference does not answer ${step.method} ${step.path}`);
 	if (step.gives !== undefined) comparer.learn(step.gives, JSON.parse(theirs.body).ID, JSON.parse(own.body).ID);
@@ -110,7 +110,7 @@ async function settled(sides: Sides, path: string, comparer: Comparer, waits: bo
 	const step: Step = { method: "GET", path };
 	let differences: readonly Difference[] = [];
 	const ask = async () => {
-		({ differences } = await compareAnswers(sides, step, comparer));
+		({ differences } = await compareResponses(sides, step, comparer));
 		return differences.length === 0;
 	};
 	if (!waits) await ask();

@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { ClusterAuthority } from "../../../client/index.ts";
 import { program } from "../../agent/support.ts";
 import { eventually } from "../../support/programs.ts";
-import { formerBuild } from "../former-build.ts";
+import { previousBuild } from "../former-build.ts";
 import type { Machine } from "./machine.ts";
 import { MachineCluster } from "./machine-cluster.ts";
 import { Programs } from "./programs.ts";
@@ -86,8 +86,8 @@ it("five machines become a secure cluster with two commands, and no request fail
 }, async () => {
 	const cluster = await MachineCluster.create(6);
 	try {
-		await begin(cluster, await formerBuild(firstCommit));
-		const programs = await Programs.create(cluster.folder, cluster.token);
+		await begin(cluster, await previousBuild(firstCommit));
+		const programs = await Programs.create(cluster.dir, cluster.token);
 		await live(cluster, programs);
 		expect(programs.failed()).toEqual([]);
 		const [, , , m4] = cluster.machines as Machines;

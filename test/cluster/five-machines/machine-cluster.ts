@@ -1,6 +1,6 @@
 import { copyFile, mkdir, readFile, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
-import { temporaryFolder } from "../../agent/support.ts";
+import { temporaryDir } from "../../agent/support.ts";
 import { type Background, eventually } from "../../support/programs.ts";
 import { SeparateNetworks } from "../separate-networks.ts";
 import { Machine } from "./machine.ts";
@@ -16,7 +16,7 @@ interface Health {
 
 /** Machines whose agents form a cluster. Each agent runs with its defaults. */
 export class MachineCluster {
-	readonly folder = temporaryFolder();
+	readonly dir = temporaryDir();
 	readonly machines: readonly Machine[];
 	/** The management token that `disco cluster init` has stored for its user. */
 	token = "";
@@ -28,7 +28,7 @@ export class MachineCluster {
 	private constructor(networks: SeparateNetworks, count: number) {
 		this.#networks = networks;
 		const numbers = Array.from({ length: count }, (_, at) => at + 1);
-		this.machines = numbers.map((number) => new Machine(`m${number}`, this.folder, networks.inside(number)));
+		this.machines = numbers.map((number) => new Machine(`m${number}`, this.dir, networks.inside(number)));
 	}
 
 	static async create(count: number): Promise<MachineCluster> {
@@ -101,7 +101,7 @@ export class MachineCluster {
 	async close(): Promise<void> {
 		await Promise.all(this.machines.map((machine) => machine.close()));
 		await this.#networks.close();
-		await rm(this.folder, { recursive: true, force: true });
+		await rm(this.dir, { recursive: true, force: true });
 	}
 }
 

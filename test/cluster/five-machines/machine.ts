@@ -19,8 +19,8 @@ export class Machine {
 	readonly #running = new Set<Background>();
 
 	/** `inside` is the beginning of a command that runs in the machine's network (`SeparateNetworks.inside`). */
-	constructor(name: string, folder: string, inside: readonly string[]) {
-		const own = join(folder, name);
+	constructor(name: string, dir: string, inside: readonly string[]) {
+		const own = join(dir, name);
 		this.name = name;
 		this.#inside = inside;
 		this.home = join(own, "home");
@@ -50,10 +50,10 @@ export class Machine {
 	}
 
 	/** Reads from the HTTP API of the machine's agent. */
-	async get<Answer>(path: string, token: string): Promise<Answer> {
+	async get<Response>(path: string, token: string): Promise<Response> {
 		const url = `http://127.0.0.1:8500/v1/${path}`;
 		const [program = "", ...args] = [...this.#inside, "curl", "-sS", "--max-time", "5"];
-		return JSON.parse(await succeed(program, [...args, "-H", `X-Consul-Token: ${token}`, url])) as Answer;
+		return JSON.parse(await succeed(program, [...args, "-H", `X-Consul-Token: ${token}`, url])) as Response;
 	}
 
 	/** Ends all programs without a warning, like a power cut. */

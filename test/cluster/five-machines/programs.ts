@@ -19,8 +19,8 @@ export class Programs {
 		this.#token = token;
 	}
 
-	static async create(folder: string, token: string): Promise<Programs> {
-		const file = join(folder, "program.mjs");
+	static async create(dir: string, token: string): Promise<Programs> {
+		const file = join(dir, "program.mjs");
 		await build({
 			entryPoints: [resolve("test/cluster/five-machines/program.ts")],
 			outfile: file,

@@ -28,27 +28,24 @@ export async function replayWithToken(cluster: MachineCluster, machine: Machine)
  * which is another one here.
  */
 export async function replayOpenWithToken(cluster: MachineCluster, machine: Machine): Promise<readonly string[]> {
-	const folder = join(cluster.folder, "scenarios");
-	await mkdir(folder);
+	const dir = join(cluster.dir, "scenarios");
+	await mkdir(dir);
 	for (const name of await readdir(scenarios)) {
 		const text = await readFile(join(scenarios, name), "utf8");
-		await writeFile(join(folder, name), text.replaceAll(/("X-Consul-Default-ACL-Policy": *)"allow"/g, '$1"deny"'));
+		await writeFile(join(dir, name), text.replaceAll(/("X-Consul-Default-ACL-Policy": *)"allow"/g, '$1"deny"'));
 	}
 
 	// `block-kv-missing` fails next to other writes, also with the real Consul, so its file runs one scenario at a time.
-	const serial = join(cluster.folder, "serial-scenarios");
+	const serial = join(cluster.dir, "serial-scenarios");
 	await mkdir(serial);
-	await rename(join(folder, "blocking.json"), join(serial, "blocking.json"));
+	await rename(join(dir, "blocking.json"), join(serial, "blocking.json"));
 
-	const failures = [
-		...(await run(cluster, machine, "dev", serial, 1)),
-		...(await run(cluster, machine, "dev", folder)),
-	];
+	const failures = [...(await run(cluster, machine, "dev", serial, 1)), ...(await run(cluster, machine, "dev", dir))];
 	return failures.filter((failure) => !needOpenCluster.test(failure));
 }
 
-async function run(cluster: MachineCluster, machine: Machine, profile: string, folder: string, jobs = 8) {
-	const file = join(cluster.folder, `${profile}.json`);
+async function run(cluster: MachineCluster, machine: Machine, profile: string, dir: string, jobs = 8) {
+	const file = join(cluster.dir, `${profile}.json`);
 	const options = {
 		base: "http://127.0.0.1:8500",
 		token: cluster.token,
@@ -58,7 +55,7 @@ async function run(cluster: MachineCluster, machine: Machine, profile: string, f
 		json: file,
 	};
 	const words = Object.entries(options).flatMap(([name, value]) => [`--${name}`, value]);
-	const files = (await readdir(folder)).map((name) => join(folder, name));
+	const files = (await readdir(dir)).map((name) => join(dir, name));
 	// It exits with 1 if anything failed.
 	await machine.outcome([process.execPath, replay, ...words, "--no-slow", ...files]);
 	const { passed, steps } = JSON.parse(await readFile(file, "utf8")) as { passed: number; steps: readonly Step[] };

@@ -3,7 +3,7 @@ import { extname, resolve } from "node:path";
 import { build, type Loader, type Plugin } from "esbuild";
 import { instrument } from "./instrument.ts";
 
-const folder = resolve("node_modules/.cache/fuzz");
+const dir = resolve("node_modules/.cache/fuzz");
 
 /** Bundled CommonJS packages need `require`. */
 const requireLines = `
@@ -32,7 +32,7 @@ export interface Bundles {
 }
 
 export async function bundleTarget(name: string): Promise<Bundles> {
-	mkdirSync(folder, { recursive: true });
+	mkdirSync(dir, { recursive: true });
 	const targetPath = JSON.stringify(resolve(`test/fuzz/targets/${name}.ts`));
 	const loopPath = JSON.stringify(resolve("test/fuzz/engine/loop.ts"));
 	const words = new Set<string>();
@@ -40,7 +40,7 @@ export async function bundleTarget(name: string): Promise<Bundles> {
 import { startLoop } from ${loopPath};
 startLoop(target, { counts: $counts, reached: $reached, restart() { $former = 0; } }, $words);`;
 	const loop = await bundled(entry, [instrumentation(words)]);
-	const bundles = { loop: `${folder}/${name}.loop.mjs`, plain: `${folder}/${name}.mjs` };
+	const bundles = { loop: `${dir}/${name}.loop.mjs`, plain: `${dir}/${name}.mjs` };
 	writeFileSync(bundles.loop, `${requireLines}${edgeLines}const $words = ${JSON.stringify([...words])};\n${loop}`);
 	writeFileSync(bundles.plain, requireLines + (await bundled(`export { target } from ${targetPath};`, [])));
 	return bundles;

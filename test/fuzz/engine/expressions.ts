@@ -7,7 +7,7 @@ import { fakeRandom } from "../../../lib/env/testing/index.ts";
 import { longestPassMs } from "./duration.ts";
 
 /** Programs whose expressions are checked. Those of `cli` and `agent/config` read only what the operator writes. */
-const folders = ["agent", "lib", "registrator", "template"];
+const dirs = ["agent", "lib", "registrator", "template"];
 const left = /\.(?:test|sim|bench)\.ts$|\/testing\/|^agent\/(?:config|sim|ui)\/|^lib\/address-templates\//;
 
 /** Expressions that are slow only for longer texts than they get. */
@@ -66,9 +66,9 @@ export async function checkExpressions(seed: number, say: (line: string) => void
 /** Returns all regular expressions that repeat something, each with the first place where it is written. */
 function expressionsInSources(): Map<string, string> {
 	const found = new Map<string, string>();
-	for (const folder of folders) {
-		for (const file of readdirSync(folder, { recursive: true, encoding: "utf8" }).toSorted()) {
-			const path = `${folder}/${file}`;
+	for (const dir of dirs) {
+		for (const file of readdirSync(dir, { recursive: true, encoding: "utf8" }).toSorted()) {
+			const path = `${dir}/${file}`;
 			if (!path.endsWith(".ts") || left.test(path)) continue;
 			const source = ts.createSourceFile(path, readFileSync(path, "utf8"), ts.ScriptTarget.ESNext, false);
 			const visit = (node: ts.Node): void => {

@@ -5,7 +5,7 @@ export interface Mutator {
 	mutate(input: Buffer): Buffer;
 }
 
-export interface MutatorParts {
+export interface MutatorDependencies {
 	readonly random: Random;
 	/** Known inputs, from which parts are taken. */
 	readonly corpus: readonly Buffer[];
@@ -31,7 +31,7 @@ const texts = [
 	"__proto__",
 ];
 
-export function createMutator({ random, corpus, words, bytesMax }: MutatorParts): Mutator {
+export function createMutator({ random, corpus, words, bytesMax }: MutatorDependencies): Mutator {
 	const below = (limit: number) => Math.floor(random.next() * limit);
 	const oneOf = <Item>(items: readonly Item[]) => items[below(items.length)] as Item;
 	const part = (input: Buffer) => {

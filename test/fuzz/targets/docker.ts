@@ -3,7 +3,7 @@ import { parseEvent } from "../../../registrator/docker/events.ts";
 import { metadataSpelling } from "../../../registrator/mapping/metadata.ts";
 import { servicesFromContainer } from "../../../registrator/mapping/services-from-container.ts";
 import { declarationsOfUnits } from "../../../registrator/sources/systemd.ts";
-import { inspectAnswer } from "../../../registrator/testing/containers.ts";
+import { inspectResponse } from "../../../registrator/testing/containers.ts";
 import { refused, type Target } from "../target.ts";
 
 const options = {
@@ -26,7 +26,7 @@ export const target: Target = {
 	linear: { msPerKiB: 2 },
 	samples: () => [
 		JSON.stringify(
-			inspectAnswer({
+			inspectResponse({
 				published: { "80/tcp": ["0.0.0.0:8001"], "53/udp": ["127.0.0.1:53"] },
 				exposed: ["80/tcp"],
 				environment: { SERVICE_80_NAME: "web", "SERVICE_53,80-90_UDP_TAGS": "a,b\\,c", SERVICE_CHECK_HTTP: "/health" },

@@ -17,8 +17,8 @@ export interface Engine {
 }
 
 /** Simulates the engine's API, so that a container costs no processor time. */
-export async function simulatedEngine(folder: string): Promise<Engine> {
-	const docker = await startDockerApi(join(folder, "docker.sock"));
+export async function simulatedEngine(dir: string): Promise<Engine> {
+	const docker = await startDockerApi(join(dir, "docker.sock"));
 	return {
 		address: docker.address,
 		start: async (name, hostPort) => docker.start(name, hostPort),
@@ -31,8 +31,8 @@ export async function simulatedEngine(folder: string): Promise<Engine> {
 const engineNumber = "42";
 
 /** Starts a real engine in a network namespace of its own. */
-export async function realEngine(folder: string): Promise<Engine> {
-	const home = join(folder, "engine");
+export async function realEngine(dir: string): Promise<Engine> {
+	const home = join(dir, "engine");
 	const script = (...words: readonly string[]) => succeed("bash", ["scripts/docker-engine.sh", ...words]);
 	await script("start", home, engineNumber);
 	const address = `unix://${home}/docker.sock`;

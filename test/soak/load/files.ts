@@ -20,9 +20,9 @@ export class Files implements Load {
 	constructor(world: World, agent: SoakAgent, prefix: string, service: string) {
 		this.#agent = agent;
 		this.#prefix = prefix;
-		const template = join(world.folder, "soak.ctmpl");
-		this.#rendered = join(world.folder, "soak.txt");
-		this.#variables = join(world.folder, "soak.env");
+		const template = join(world.dir, "soak.ctmpl");
+		this.#rendered = join(world.dir, "soak.txt");
+		this.#variables = join(world.dir, "soak.env");
 		const keys = `{{range ls "${prefix.replace(/\/$/, "")}"}}{{.Key}}={{.Value}}\n{{end}}`;
 		writeFileSync(template, `${keys}{{range service "${service}"}}{{.Port}}\n{{end}}`);
 		this.programs = [

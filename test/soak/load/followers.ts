@@ -99,10 +99,10 @@ export class Waiters implements Load {
 				const key = `never/${name}/${at}`;
 				let index = 0;
 				return new Worker(1_000, async () => {
-					const answer = await client.kv.get(key, { index, waitMs, signal: this.#ending.signal });
-					index = answer.index;
+					const response = await client.kv.get(key, { index, waitMs, signal: this.#ending.signal });
+					index = response.index;
 					// Queries for missing keys end with other changes.
-					if (answer.value === undefined) await client.kv.put(key, "");
+					if (response.value === undefined) await client.kv.put(key, "");
 				});
 			}),
 		);

@@ -37,23 +37,23 @@ const token: AclToken = {
 /** Starts an agent whose servers have one policy and one token, and records which methods are called with what. */
 async function start() {
 	const calls: (readonly [string, unknown])[] = [];
-	const answer = (value: unknown) => ({ value, index: 7, knownLeader: true, lastContactMs: 0 });
-	const answers: Readonly<Record<string, (asked: never) => unknown>> = {
-		policy: (asked: { readonly id?: string }) => answer(asked.id === id ? policy : undefined),
-		policies: () => answer([policy]),
+	const response = (value: unknown) => ({ value, index: 7, knownLeader: true, lastContactMs: 0 });
+	const responses: Readonly<Record<string, (asked: never) => unknown>> = {
+		policy: (asked: { readonly id?: string }) => response(asked.id === id ? policy : undefined),
+		policies: () => response([policy]),
 		setPolicy: (given: object) => ({ ...given, ...indexes }),
-		token: () => answer(token),
-		role: () => answer(undefined),
+		token: () => response(token),
+		role: () => response(undefined),
 		setToken: () => token,
 		bootstrap: () => token,
 		deletePolicy: () => undefined,
 		expandedToken: () =>
-			answer({ token, policies: [policy], roles: [], defaultPolicy: "deny", downPolicy: "extend-cache" }),
+			response({ token, policies: [policy], roles: [], defaultPolicy: "deny", downPolicy: "extend-cache" }),
 	};
 	const acl = new Proxy({} as AclEndpoints, {
 		get: (_, method: string) => async (asked: never) => {
 			calls.push([method, asked]);
-			return answers[method]?.(asked);
+			return responses[method]?.(asked);
 		},
 	});
 	const { base } = await agent({}, { endpoints: openToAll({ acl } as Endpoints) });
@@ -70,8 +70,8 @@ async function start() {
 }
 
 const policyHash = "s4paakKwjE4fk+YFGs/2TJ5AoL/EPHHgYHIZWoThzD0=";
-const policyAnswer = { ID: id, Name: "p", Description: "", Hash: policyHash, CreateIndex: 5, ModifyIndex: 6 };
-const tokenAnswer = {
+const policyResponse = { ID: id, Name: "p", Description: "", Hash: policyHash, CreateIndex: 5, ModifyIndex: 6 };
+const tokenResponse = {
 	AccessorID: id,
 	SecretID: "secret",
 	Description: "d",
@@ -89,8 +89,8 @@ const tokenAnswer = {
 describe("/v1/acl/", () => {
 	// Recorded from Consul 1.14.4.
 	it.each([
-		["GET policies", undefined, 200, [{ ...policyAnswer, Datacenters: null }]],
-		[`GET policy/${id}`, undefined, 200, { ...policyAnswer, Rules: "" }],
+		["GET policies", undefined, 200, [{ ...policyResponse, Datacenters: null }]],
+		[`GET policy/${id}`, undefined, 200, { ...policyResponse, Rules: "" }],
 		["GET policy/", undefined, 400, "Missing policy ID"],
 		["GET policy/name/", undefined, 400, "Missing policy Name"],
 		["GET policy/name/x", undefined, 403, "ACL not found"],
@@ -102,11 +102,11 @@ describe("/v1/acl/", () => {
 		[`PUT policy/${id}`, { ID: "x" }, 400, "Policy ID in URL and payload do not match"],
 		["GET role/", undefined, 400, "Missing role ID"],
 		["GET roles?ns=x", undefined, 400, 'Invalid query parameter: "ns" - Namespaces are a Consul Enterprise feature'],
-		["PUT bootstrap?ns=x", undefined, 200, { ID: "secret", ...tokenAnswer }],
+		["PUT bootstrap?ns=x", undefined, 200, { ID: "secret", ...tokenResponse }],
 		[`GET role/${id}`, undefined, 404, ""],
-		[`GET token/${id}`, undefined, 200, tokenAnswer],
-		["PUT token", {}, 200, tokenAnswer],
-		["PUT bootstrap", undefined, 200, { ID: "secret", ...tokenAnswer }],
+		[`GET token/${id}`, undefined, 200, tokenResponse],
+		["PUT token", {}, 200, tokenResponse],
+		["PUT bootstrap", undefined, 200, { ID: "secret", ...tokenResponse }],
 		["PUT token", { Rules: "x" }, 500, "Rules cannot be specified for this token"],
 	])("%s %j answers %d", async (request, body, status, expected) => {
 		const { send } = await start();
@@ -124,8 +124,8 @@ describe("/v1/acl/", () => {
 	it("shows everything that decides about a token's rights", async () => {
 		const { send } = await start();
 		expect((await send(`GET token/${id}?expanded`)).body).toEqual({
-			...tokenAnswer,
-			ExpandedPolicies: [{ ...policyAnswer, Rules: "" }],
+			...tokenResponse,
+			ExpandedPolicies: [{ ...policyResponse, Rules: "" }],
 			ExpandedRoles: null,
 			NamespaceDefaultPolicyIDs: null,
 			NamespaceDefaultRoleIDs: null,
@@ -209,8 +209,8 @@ it("/v1/internal/acl/authorize asks about the caller's own permissions", async (
 		allows: ({ access }: Permission) => access === "read",
 		allowsTree: () => false,
 	};
-	const rights = { rightsOf: () => ({ accessorId: "a", rights: authorizer }) };
-	const { base } = await agent({}, { endpoints: openToAll({ acl: {} } as Endpoints), rights });
+	const permissions = { permissionsOf: () => ({ accessorId: "a", permissions: authorizer }) };
+	const { base } = await agent({}, { endpoints: openToAll({ acl: {} } as Endpoints), permissions });
 	const ask = async (questions: unknown) => {
 		const body = JSON.stringify(questions);
 		const response = await fetch(`${base}/v1/internal/acl/authorize`, { method: "POST", body });

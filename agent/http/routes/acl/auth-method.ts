@@ -43,14 +43,14 @@ export const aclAuthMethodRoutes: readonly Route[] = [
 const encodeMethod = elementOf(listedAuthMethodJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const answer = await acl.authMethods(readOptions(request));
-	return jsonList(answer.value, encodeMethod, { headers: indexHeaders(answer) });
+	const response = await acl.authMethods(readOptions(request));
+	return jsonList(response.value, encodeMethod, { headers: indexHeaders(response) });
 }
 
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const answer = await acl.authMethod(requiredItem(request, "auth method name"), readOptions(request));
+	const response = await acl.authMethod(requiredItem(request, "auth method name"), readOptions(request));
 	// Consul sends no index with this 404.
-	return answer.value === undefined ? empty(404) : json(authMethodJson.shape(answer.value), indexHeaders(answer));
+	return response.value === undefined ? empty(404) : json(authMethodJson.shape(response.value), indexHeaders(response));
 }
 
 /** Creates an auth method, or replaces the one with this name. */

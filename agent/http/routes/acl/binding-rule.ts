@@ -42,14 +42,16 @@ const encodeRule = elementOf(bindingRuleJson.shape);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const authMethod = request.query.first("authmethod") ?? "";
-	const answer = await acl.bindingRules(authMethod === "" ? {} : { authMethod }, readOptions(request));
-	return jsonList(answer.value, encodeRule, { headers: indexHeaders(answer) });
+	const response = await acl.bindingRules(authMethod === "" ? {} : { authMethod }, readOptions(request));
+	return jsonList(response.value, encodeRule, { headers: indexHeaders(response) });
 }
 
 async function read(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const answer = await acl.bindingRule(requiredItem(request, missing), readOptions(request));
+	const response = await acl.bindingRule(requiredItem(request, missing), readOptions(request));
 	// Consul sends no index with this 404.
-	return answer.value === undefined ? empty(404) : json(bindingRuleJson.shape(answer.value), indexHeaders(answer));
+	return response.value === undefined
+		? empty(404)
+		: json(bindingRuleJson.shape(response.value), indexHeaders(response));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -1,7 +1,7 @@
 import { assert, DiscoError, errorCode } from "../../../../lib/errors.ts";
 import { dryRun, openToAll } from "../../../endpoints/index.ts";
 import type { LocalAgent } from "../../../local/index.ts";
-import type { Need, TokenRights } from "../../../security/policy/index.ts";
+import type { Need, TokenPermissions } from "../../../security/policy/index.ts";
 import { authorize } from "../../handler/authorize.ts";
 import { badRequest, failureReply } from "../../handler/failures.ts";
 import { decodePercent, parseQueryString } from "../../handler/query-string.ts";
@@ -45,9 +45,14 @@ export async function runDry(
 		context,
 		caller,
 		sight,
-	}: { readonly request: ApiRequest; readonly context: Context; readonly caller: TokenRights; readonly sight: Sight },
+	}: {
+		readonly request: ApiRequest;
+		readonly context: Context;
+		readonly caller: TokenPermissions;
+		readonly sight: Sight;
+	},
 ): Promise<DryRunResult> {
-	const recorder = new PermissionRecorder(caller.rights, { records: sight !== "anonymous" });
+	const recorder = new PermissionRecorder(caller.permissions, { records: sight !== "anonymous" });
 	const endpoints = dryRun(context.endpoints, recorder);
 	const { operation, path, item, search } = operationOf(given, routes);
 	// A client agent has no endpoints that only read. It explains requests that use none.
@@ -71,7 +76,7 @@ export async function runDry(
 		token: request.token,
 		ownToken: request.ownToken,
 		checkAgain: async () => undefined,
-		caller: { accessorId: caller.accessorId, rights: recorder },
+		caller: { accessorId: caller.accessorId, permissions: recorder },
 		authorizer: recorder,
 		readLimits: request.readLimits,
 		signal: () => request.signal(),

@@ -8,8 +8,8 @@ import {
 	token,
 } from "../../../security/authorization/acl/testing/acl-server.ts";
 import { guardEndpoints } from "../../../security/authorization/guard/guard-endpoints.ts";
-import { createServerRights } from "../../../security/authorization/guard/server-rights.ts";
-import { answerFilters } from "../../answer-filters.ts";
+import { createServerPermissions } from "../../../security/authorization/guard/server-rights.ts";
+import { responseFilters } from "../../answer-filters.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 
 afterEach(closeAgents);
@@ -26,9 +26,9 @@ async function start() {
 		await own.kv.write({ operation: "set", key, value: new Uint8Array(), flags: 0n }, management);
 	}
 	const parts = { datacenter: "dc1", clock, defaultPolicy: "deny", hash: String } as const;
-	const rights = createServerRights({ ...parts, tables: () => store.acl });
-	const guard = { datacenter: "dc1", rights, state: store, filters: answerFilters, keyListPolicy: false };
-	const { base, server } = await agent({}, { rights, endpoints: guardEndpoints(own, guard) });
+	const permissions = createServerPermissions({ ...parts, tables: () => store.acl });
+	const guard = { datacenter: "dc1", permissions, state: store, filters: responseFilters, keyListPolicy: false };
+	const { base, server } = await agent({}, { permissions, endpoints: guardEndpoints(own, guard) });
 	async function explain(question: object, secret = initialManagement) {
 		const response = await fetch(`${base}/v1/acl/explain`, {
 			method: "POST",
@@ -108,10 +108,10 @@ it.each([
 	["/v1/kv/@", "app/a", "app/z"],
 ])("answers %s alike without a token, whether or not the name exists", async (path, present, absent) => {
 	const { explain } = await start();
-	const answer = async (name: string) =>
+	const response = async (name: string) =>
 		JSON.stringify(await explain({ Path: path.replace("@", name) }, "")).replaceAll(name, "@");
-	expect(await answer(present)).toBe(await answer(absent));
-	expect(await answer(present)).toContain('"Partial":true');
+	expect(await response(present)).toBe(await response(absent));
+	expect(await response(present)).toContain('"Partial":true');
 });
 
 it("names a refusal without a token, and no keys that a transaction leaves out", async () => {

@@ -77,10 +77,10 @@ async function explain(
 	// A client agent decides about requests to itself with its own default policy.
 	const given = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
 	const defaultPolicy: DefaultPolicy = given === "allow" ? "allow" : "deny";
-	const rights = await inSlices(compileInSteps(policies, defaultPolicy), context.clock);
-	const caller = { accessorId: expanded.token.accessorId, rights };
+	const permissions = await inSlices(compileInSteps(policies, defaultPolicy), context.clock);
+	const caller = { accessorId: expanded.token.accessorId, permissions };
 	// Callers that may read tokens can see everything that a token cannot.
-	const showsNames = accessorId !== undefined || rights.allows({ resource: "acl", access: "read" }, "");
+	const showsNames = accessorId !== undefined || permissions.allows({ resource: "acl", access: "read" }, "");
 	const isAnonymous = expanded.token.accessorId === anonymousToken.accessorId;
 	const sight = showsNames ? "all" : isAnonymous ? "anonymous" : "own";
 	const result = isRequest

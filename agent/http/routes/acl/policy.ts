@@ -50,14 +50,14 @@ export const aclPolicyRoutes: readonly Route[] = [
 const encodePolicy = elementOf((policy: AclPolicyRecord) => listedPolicyJson.shape(policyMessage(policy)));
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const answer = await hashingPolicies(acl).policies(readOptions(request));
-	return jsonList(answer.value, encodePolicy, { headers: indexHeaders(answer) });
+	const response = await hashingPolicies(acl).policies(readOptions(request));
+	return jsonList(response.value, encodePolicy, { headers: indexHeaders(response) });
 }
 
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
-	const answer = await hashingPolicies(acl).policy(reference, readOptions(request));
-	if (answer.value === undefined) throw aclNotFound();
-	return json(policyJson.shape(policyMessage(answer.value)), indexHeaders(answer));
+	const response = await hashingPolicies(acl).policy(reference, readOptions(request));
+	if (response.value === undefined) throw aclNotFound();
+	return json(policyJson.shape(policyMessage(response.value)), indexHeaders(response));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -13,7 +13,7 @@ export interface Asked {
 
 /** Answers like the rights of a token, and remembers the questions. */
 export class PermissionRecorder implements Authorizer {
-	readonly #rights: Authorizer;
+	readonly #permissions: Authorizer;
 	readonly #asked = new Map<string, { permission: Need["permission"]; shown: Set<string>; hidden: Set<string> }>();
 	/** Questions that were refused before. They are answered with yes, so that the request goes on to its next permission. */
 	readonly #granted = new Set<string>();
@@ -22,17 +22,17 @@ export class PermissionRecorder implements Authorizer {
 	readonly #records: boolean;
 
 	/** Without `records`, only the last question is remembered. */
-	constructor(rights: Authorizer, { records } = { records: true }) {
-		this.#rights = rights;
+	constructor(permissions: Authorizer, { records } = { records: true }) {
+		this.#permissions = permissions;
 		this.#records = records;
 	}
 
 	allows(permission: Permission, name: string): boolean {
-		return this.#answer({ permission, name }, () => this.#rights.allows(permission, name));
+		return this.#answer({ permission, name }, () => this.#permissions.allows(permission, name));
 	}
 
 	allowsTree(prefix: string): boolean {
-		return this.#answer({ permission: "tree", name: prefix }, () => this.#rights.allowsTree(prefix));
+		return this.#answer({ permission: "tree", name: prefix }, () => this.#permissions.allowsTree(prefix));
 	}
 
 	/** Returns the last question, which is the reason if the request was refused, and answers it with yes from now on. */

@@ -52,14 +52,14 @@ const encodeRole = elementOf(shownRole);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const policy = request.query.first("policy") ?? "";
-	const answer = await acl.roles(policy === "" ? {} : { policy }, readOptions(request));
-	return jsonList(answer.value, encodeRole, { headers: indexHeaders(answer) });
+	const response = await acl.roles(policy === "" ? {} : { policy }, readOptions(request));
+	return jsonList(response.value, encodeRole, { headers: indexHeaders(response) });
 }
 
 async function read(request: ApiRequest, acl: AclEndpoints, reference: AclReference): Promise<Reply> {
-	const answer = await acl.role(reference, readOptions(request));
+	const response = await acl.role(reference, readOptions(request));
 	// Consul sends no index with this 404.
-	return answer.value === undefined ? empty(404) : json(shownRole(answer.value), indexHeaders(answer));
+	return response.value === undefined ? empty(404) : json(shownRole(response.value), indexHeaders(response));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

@@ -64,8 +64,8 @@ export const aclTokenRoutes: readonly Route[] = [
 const encodeToken = elementOf(shownToken);
 
 async function list(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const answer = await acl.tokens(filterOf(request.query), readOptions(request));
-	return jsonList(answer.value, encodeToken, { headers: indexHeaders(answer) });
+	const response = await acl.tokens(filterOf(request.query), readOptions(request));
+	return jsonList(response.value, encodeToken, { headers: indexHeaders(response) });
 }
 
 function filterOf(query: Query): AclTokenFilter {
@@ -85,20 +85,20 @@ function filterOf(query: Query): AclTokenFilter {
 async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints): Promise<Reply> {
 	const id = requiredItem(request, "token ID");
 	if (request.query.has("expanded")) {
-		const answer = await hashingPolicies(acl).expandedToken(id, readOptions(request));
-		if (answer.value === undefined) throw aclNotFound();
-		return json(expandedTokenJson(answer.value, config.nodeName), indexHeaders(answer));
+		const response = await hashingPolicies(acl).expandedToken(id, readOptions(request));
+		if (response.value === undefined) throw aclNotFound();
+		return json(expandedTokenJson(response.value, config.nodeName), indexHeaders(response));
 	}
-	const answer = await acl.token(id, readOptions(request));
-	if (answer.value === undefined) throw aclNotFound();
-	return json(shownToken(answer.value), indexHeaders(answer));
+	const response = await acl.token(id, readOptions(request));
+	if (response.value === undefined) throw aclNotFound();
+	return json(shownToken(response.value), indexHeaders(response));
 }
 
 /** Returns the caller's own token. Consul ignores `?expanded` here. */
 async function readOwn(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
-	const answer = await acl.ownToken(readOptions(request));
-	if (answer.value === undefined) throw aclNotFound();
-	return json(shownToken(answer.value), indexHeaders(answer));
+	const response = await acl.ownToken(readOptions(request));
+	if (response.value === undefined) throw aclNotFound();
+	return json(shownToken(response.value), indexHeaders(response));
 }
 
 async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {

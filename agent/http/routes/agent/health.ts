@@ -45,12 +45,12 @@ function byId(request: ApiRequest, context: Context): Reply {
 	const service = context.local.services().get(request.item);
 	if (service === undefined) {
 		const reason = `ServiceId ${request.item} not found`;
-		return answer(request, 404, reason, reason, { AggregatedStatus: "critical", Service: null, Checks: null });
+		return response(request, 404, reason, reason, { AggregatedStatus: "critical", Service: null, Checks: null });
 	}
 	authorize(request, { resource: "service", access: "read" }, service.content.service);
 	const checks = checksOf(service, context);
 	const aggregated = aggregate(checks);
-	return answer(request, statusOf[aggregated], aggregated, aggregated, entryJson(service, checks, context));
+	return response(request, statusOf[aggregated], aggregated, aggregated, entryJson(service, checks, context));
 }
 
 function byName(request: ApiRequest, context: Context): Reply {
@@ -59,12 +59,12 @@ function byName(request: ApiRequest, context: Context): Reply {
 	const services = [...context.local.services().values()].filter(({ content }) => content.service === request.item);
 	if (services.length === 0) {
 		const reason = `ServiceName ${request.item} Not Found`;
-		return answer(request, 404, reason, reason, []);
+		return response(request, 404, reason, reason, []);
 	}
 	const entries = services.map((service) => ({ service, checks: checksOf(service, context) }));
 	const worst = worstOf(entries.map(({ checks }) => aggregate(checks)));
 	const shown = entries.map(({ service, checks }) => entryJson(service, checks, context));
-	return answer(request, statusOf[worst], worst, worst, shown);
+	return response(request, statusOf[worst], worst, worst, shown);
 }
 
 /** Returns the checks of a service and those of the node, because a critical node affects all of its services. */
@@ -86,7 +86,7 @@ function worstOf(all: readonly Aggregated[]): Aggregated {
 }
 
 /** Answers with text or JSON, as requested. Both name the reason in a header. */
-function answer(request: ApiRequest, status: number, reason: string, text: string, body: Encodable): Reply {
+function response(request: ApiRequest, status: number, reason: string, text: string, body: Encodable): Reply {
 	const headers = { "X-Consul-Reason": reason };
 	const asked = request.query.first("format") === "text" || (request.headers.accept ?? "").includes("text/plain");
 	if (!asked) return json(body, headers, status);

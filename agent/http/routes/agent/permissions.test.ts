@@ -3,19 +3,22 @@ import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
 import { type AgentTokens, type LocalAgent, noAgentTokens } from "../../../local/index.ts";
-import { compileRights, parsePolicy, type RightsSource } from "../../../security/policy/index.ts";
+import { compilePermissions, type PermissionsSource, parsePolicy } from "../../../security/policy/index.ts";
 import type { HttpServerOptions } from "../../index.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 
 afterEach(closeAgents);
 
 /** The token of a request is its policy, so that each test shows what it may do. */
-const rights: RightsSource = {
-	rightsOf: (token) => {
+const permissions: PermissionsSource = {
+	permissionsOf: (token) => {
 		if (token === "unknown") throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 		const isAnonymous = token === "" || token === "everything";
 		const rules = token === "everything" ? everything : token;
-		return { accessorId: isAnonymous ? "anonymous" : "a1", rights: compileRights([parsePolicy(rules, "")], "deny") };
+		return {
+			accessorId: isAnonymous ? "anonymous" : "a1",
+			permissions: compilePermissions([parsePolicy(rules, "")], "deny"),
+		};
 	},
 };
 const everything = `
@@ -25,8 +28,8 @@ const everything = `
 const withRules = (rules: string) => (rules === "" ? {} : { "X-Consul-Token": encodeURIComponent(rules) });
 
 async function start(parts: Partial<HttpServerOptions> = {}) {
-	const decoded: RightsSource = { rightsOf: (token) => rights.rightsOf(decodeURIComponent(token)) };
-	const { base } = await agent({}, { rights: decoded, tokens: noAgentTokens, ...parts });
+	const decoded: PermissionsSource = { permissionsOf: (token) => permissions.permissionsOf(decodeURIComponent(token)) };
+	const { base } = await agent({}, { permissions: decoded, tokens: noAgentTokens, ...parts });
 	const ask = async (request: string, rules: string) => {
 		const [method = "", path = "", ...body] = request.split(" ");
 		const response = await fetch(`${base}${path}`, {
@@ -156,7 +159,7 @@ describe("requests without a token", () => {
 			registerService: async (_service: unknown, _checks: unknown, { token }: { readonly token: string }) =>
 				void kept.push(token),
 		} as unknown as LocalAgent;
-		const { base } = await agent({}, { rights, tokens, local });
+		const { base } = await agent({}, { permissions, tokens, local });
 		const register = (body: object, headers = {}) =>
 			fetch(`${base}/v1/agent/service/register`, { method: "PUT", body: JSON.stringify(body), headers });
 		await register({ Name: "web" });
@@ -169,11 +172,11 @@ describe("requests without a token", () => {
 describe("a token that loses its rights during a request", () => {
 	async function startRevocable() {
 		const state = { isRevoked: false, asked: 0 };
-		const revocable: RightsSource = {
-			rightsOf: (token) => {
+		const revocable: PermissionsSource = {
+			permissionsOf: (token) => {
 				if (token !== "root") state.asked++;
 				const isAllowed = token === "root" || !state.isRevoked;
-				return { accessorId: "a1", rights: compileRights([], isAllowed ? "allow" : "deny") };
+				return { accessorId: "a1", permissions: compilePermissions([], isAllowed ? "allow" : "deny") };
 			},
 		};
 		const logs: ((line: string) => void)[] = [];
@@ -185,7 +188,7 @@ describe("a token that loses its rights during a request", () => {
 			},
 		};
 		const clock = new FakeClock();
-		const { base } = await agent({}, { rights: revocable, logger, clock });
+		const { base } = await agent({}, { permissions: revocable, logger, clock });
 		const register = (port: number) =>
 			fetch(`${base}/v1/agent/service/register?token=root`, {
 				method: "PUT",

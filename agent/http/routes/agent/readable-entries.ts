@@ -10,11 +10,11 @@ export function readableBy<Entry>(
 	entries: readonly Entry[],
 	protectedBy: (entry: Entry) => { readonly resource: Resource; readonly name: string },
 ): { readonly entries: readonly Entry[]; readonly headers: Readonly<Record<string, string>> } {
-	const { rights } = request.caller;
-	if (rights === allowAll) return { entries, headers: {} };
+	const { permissions } = request.caller;
+	if (permissions === allowAll) return { entries, headers: {} };
 	const readable = entries.filter((entry) => {
 		const { resource, name } = protectedBy(entry);
-		return rights.allows({ resource, access: "read" }, name);
+		return permissions.allows({ resource, access: "read" }, name);
 	});
 	const isPartial = readable.length < entries.length && request.token !== "";
 	return { entries: readable, headers: isPartial ? { "X-Consul-Results-Filtered-By-Acls": "true" } : {} };

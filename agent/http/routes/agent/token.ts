@@ -35,8 +35,8 @@ export function agentTokenRoutes(options: HttpServerOptions): readonly Route[] {
 				PUT: {
 					permission: { resource: "agent", access: "write", of: (_request, { config }) => config.nodeName },
 					handle: (request, context) => {
-						const { rights, tokens } = options;
-						if (rights === undefined || tokens === undefined) return plainText(401, "ACL support disabled");
+						const { permissions, tokens } = options;
+						if (permissions === undefined || tokens === undefined) return plainText(401, "ACL support disabled");
 						return replaceToken(request, context, tokens);
 					},
 					body: tokenBody,

@@ -22,8 +22,8 @@ export const kvHistoryRoutes: readonly Route[] = [
 async function history(request: ApiRequest, context: Context): Promise<Reply> {
 	const key = keyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
-	const answer = await keysOnServers(context.endpoints, "history")(key, readOptions(request));
-	return json(answer.value.map(revisionJson), indexHeaders(answer));
+	const response = await keysOnServers(context.endpoints, "history")(key, readOptions(request));
+	return json(response.value.map(revisionJson), indexHeaders(response));
 }
 
 function revisionJson(revision: KvRevision): Encodable {

@@ -6,15 +6,15 @@ afterEach(closeAgents);
 async function start() {
 	const { base, store } = await agent({ kvValueBytesMax: 1000 });
 	store.setKvHistoryRules([{ prefix: "", revisionsMax: 10 }]);
-	const answer = async (asked: Promise<Response>) => {
+	const response = async (asked: Promise<Response>) => {
 		const response = await asked;
 		const text = await response.text();
 		return [response.status, response.headers.get("content-type") === "application/json" ? JSON.parse(text) : text];
 	};
 	return {
-		get: (path: string) => answer(fetch(base + path)),
-		put: (path: string, body: unknown = "") => answer(put(base + path, body)),
-		remove: (path: string) => answer(fetch(base + path, { method: "DELETE" })),
+		get: (path: string) => response(fetch(base + path)),
+		put: (path: string, body: unknown = "") => response(put(base + path, body)),
+		remove: (path: string) => response(fetch(base + path, { method: "DELETE" })),
 	};
 }
 

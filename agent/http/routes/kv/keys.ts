@@ -40,10 +40,10 @@ async function page(request: ApiRequest, context: Context): Promise<Reply> {
 		after: query.first("after") ?? "",
 		limit: limitOf(query.first("limit")),
 	};
-	const answer = await keysOnServers(context.endpoints, "page")(question, readOptions(request));
-	const { entries, next, total } = answer.value;
+	const response = await keysOnServers(context.endpoints, "page")(question, readOptions(request));
+	const { entries, next, total } = response.value;
 	const shape = { Entries: entries.map(entryJson), Next: next ?? null, Total: total } satisfies KvPageJson;
-	return json(shape, indexHeaders(answer));
+	return json(shape, indexHeaders(response));
 }
 
 function limitOf(text: string | undefined): number {

@@ -8,8 +8,8 @@ describe("kv", () => {
 		const { base } = await agent();
 		const bytes = new Uint8Array([0, 1, 2, 255]);
 		await fetch(`${base}/v1/kv/a%2F%2Fb?flags=18446744073709551615`, { method: "PUT", body: bytes });
-		const answer = await (await fetch(`${base}/v1/kv/a%2F%2Fb`)).text();
-		expect(answer).toContain('"Key":"a//b","Flags":18446744073709551615,"Value":"AAEC/w=="');
+		const response = await (await fetch(`${base}/v1/kv/a%2F%2Fb`)).text();
+		expect(response).toContain('"Key":"a//b","Flags":18446744073709551615,"Value":"AAEC/w=="');
 		expect(new Uint8Array(await (await fetch(`${base}/v1/kv/a%2F%2Fb?raw`)).arrayBuffer())).toEqual(bytes);
 	});
 

@@ -66,9 +66,9 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const key = keyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
-	const answer = await context.endpoints.kv.get(key, read);
-	const headers = indexHeaders(answer);
-	const record = answer.value;
+	const response = await context.endpoints.kv.get(key, read);
+	const headers = indexHeaders(response);
+	const record = response.value;
 	if (record === undefined) return empty(404, headers);
 	if (request.query.has("raw")) {
 		return {
@@ -83,9 +83,9 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 async function getList(request: ApiRequest, context: Context): Promise<Reply> {
-	const answer = await context.endpoints.kv.list(keyName(request, context), readOptions(request));
-	const headers = indexHeaders(answer);
-	const { value } = answer;
+	const response = await context.endpoints.kv.list(keyName(request, context), readOptions(request));
+	const headers = indexHeaders(response);
+	const { value } = response;
 	if (value.length === 0) return empty(404, headers);
 	return jsonList(value, encodeRecord, { headers, keyOf: keyOfRecord, shared: { source: value, view: "kv" } });
 }
@@ -94,9 +94,9 @@ async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
 	const prefix = keyName(request, context);
 	const separator = query.first("separator") || query.first("seperator") || "";
-	const answer = await context.endpoints.kv.keys(prefix, separator, readOptions(request));
-	const headers = indexHeaders(answer);
-	const { value } = answer;
+	const response = await context.endpoints.kv.keys(prefix, separator, readOptions(request));
+	const headers = indexHeaders(response);
+	const { value } = response;
 	if (value.length === 0 && prefix !== "") return empty(404, headers);
 	return jsonList(value, encodeKey, { headers, keyOf: (name) => name, shared: { source: value, view: "keys" } });
 }

@@ -13,9 +13,9 @@ describe("transactions", () => {
 		['[{"KV":{"Verb":"cas","Key":"a","Index":-1}}]', "whole number from 0 to 2^64-1"],
 	])("refuses %s with 400", async (body, text) => {
 		const { base } = await agent();
-		const answer = await put(`${base}/v1/txn`, body);
-		expect(answer.status).toBe(400);
-		expect(await answer.text()).toContain(text);
+		const response = await put(`${base}/v1/txn`, body);
+		expect(response.status).toBe(400);
+		expect(await response.text()).toContain(text);
 	});
 
 	it("refuses single operations that the token may not do, and does none", async () => {
@@ -23,11 +23,14 @@ describe("transactions", () => {
 			allows: ({ access }: { readonly access: string }, name: string) => access === "read" || name === "a",
 			allowsTree: () => false,
 		};
-		const { base } = await agent({}, { rights: { rightsOf: () => ({ accessorId: "a", rights: authorizer }) } });
+		const { base } = await agent(
+			{},
+			{ permissions: { permissionsOf: () => ({ accessorId: "a", permissions: authorizer }) } },
+		);
 		const set = (key: string) => ({ KV: { Verb: "set", Key: key, Value: "" } });
-		const answer = await put(`${base}/v1/txn`, [set("a"), set("b")]);
-		expect(answer.status).toBe(409);
-		expect(await answer.json()).toMatchObject({ Results: null, Errors: [{ OpIndex: 1 }] });
+		const response = await put(`${base}/v1/txn`, [set("a"), set("b")]);
+		expect(response.status).toBe(409);
+		expect(await response.json()).toMatchObject({ Results: null, Errors: [{ OpIndex: 1 }] });
 		expect((await fetch(`${base}/v1/kv/a`)).status).toBe(404);
 	});
 });

@@ -3,9 +3,9 @@ import { isReadOnlyTxn } from "../../../datacenter/index.ts";
 import type {
 	ReadOptions,
 	ServiceRecord,
-	TxnAnswer,
 	TxnError,
 	TxnOperation,
+	TxnResponse,
 	TxnResult,
 } from "../../../endpoints/index.ts";
 import { keyJson, nodeJson } from "../../../structs/index.ts";
@@ -74,7 +74,7 @@ function refusal(errors: readonly TxnError[]): { readonly [field: string]: Encod
 }
 
 /** Returns the headers of a read, but without an index, because a transaction has no single thing to wait for. */
-function readHeaders({ knownLeader, lastContactMs }: TxnAnswer): Readonly<Record<string, string>> {
+function readHeaders({ knownLeader, lastContactMs }: TxnResponse): Readonly<Record<string, string>> {
 	return {
 		"X-Consul-Knownleader": String(knownLeader),
 		"X-Consul-Lastcontact": String(Math.round(lastContactMs)),

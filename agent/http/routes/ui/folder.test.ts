@@ -7,23 +7,23 @@ import { renderPage } from "./page.ts";
 
 const users = { primaryDatacenter: "dc0" };
 let parent: string;
-let folder: string;
+let dir: string;
 
 beforeAll(() => {
 	parent = mkdtempSync(join(tmpdir(), "ui-folder-"));
-	folder = join(parent, "ui");
-	mkdirSync(join(folder, "assets"), { recursive: true });
-	writeFileSync(join(folder, "index.html"), '<script src="{{.ContentPath}}assets/a.js"></script>{{jsonEncode .}}');
-	writeFileSync(join(folder, "assets/a.js"), "{{.ContentPath}}");
+	dir = join(parent, "ui");
+	mkdirSync(join(dir, "assets"), { recursive: true });
+	writeFileSync(join(dir, "index.html"), '<script src="{{.ContentPath}}assets/a.js"></script>{{jsonEncode .}}');
+	writeFileSync(join(dir, "assets/a.js"), "{{.ContentPath}}");
 	writeFileSync(join(parent, "secret"), "secret");
-	symlinkSync(join(parent, "secret"), join(folder, "link"));
+	symlinkSync(join(parent, "secret"), join(dir, "link"));
 });
 afterAll(() => rmSync(parent, { recursive: true }));
 afterEach(closeAgents);
 
 describe("a folder of the user's", () => {
 	it("is served with index.html for all other paths", async () => {
-		const { base } = await agent({}, { ui: { folder, contentPath: "/my/", users } });
+		const { base } = await agent({}, { ui: { dir, contentPath: "/my/", users } });
 		const script = await fetch(`${base}/my/assets/a.js`);
 		expect(script.headers.get("content-type")).toBe("text/javascript; charset=utf-8");
 		expect(await script.text()).toBe("{{.ContentPath}}");
@@ -35,7 +35,7 @@ describe("a folder of the user's", () => {
 	});
 
 	it("that has no page is reported", async () => {
-		const { base } = await agent({}, { ui: { folder: join(folder, "assets"), contentPath: "/ui/", users } });
+		const { base } = await agent({}, { ui: { dir: join(dir, "assets"), contentPath: "/ui/", users } });
 		expect((await fetch(`${base}/ui/`)).status).toBe(500);
 	});
 });

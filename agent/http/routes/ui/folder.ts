@@ -33,20 +33,20 @@ const headers = { "X-Content-Type-Options": "nosniff", "Cache-Control": "no-cach
  * Serves a folder of the user's in place of disco's web UI (`ui_config.dir`): its files, and `index.html` for all other paths. The files are
  * read for each request, so that changes are visible immediately.
  */
-export function uiFolderRoutes(ui: UiOptions, options: HttpServerOptions): readonly Route[] {
-	const { folder, contentPath } = ui;
+export function uiDirRoutes(ui: UiOptions, options: HttpServerOptions): readonly Route[] {
+	const { dir, contentPath } = ui;
 	const handle = async ({ item }: ApiRequest): Promise<Reply> => {
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
 		try {
-			const file = await fileIn(folder, item);
+			const file = await fileIn(dir, item);
 			if (file !== undefined && item !== "index.html") {
 				return stream(createReadStream(file), contentTypes[extname(file)] ?? "application/octet-stream", headers);
 			}
-			const html = renderPage(await readFile(join(folder, "index.html"), "utf8"), pageData(ui, options));
+			const html = renderPage(await readFile(join(dir, "index.html"), "utf8"), pageData(ui, options));
 			const bytes = new TextEncoder().encode(html);
 			return { status: 200, headers, body: { kind: "bytes", bytes, contentType: "text/html; charset=utf-8" } };
 		} catch (error) {
-			options.logger.warn("failed to read the folder of the web UI", { folder, error: errorMessage(error) });
+			options.logger.warn("failed to read the folder of the web UI", { dir, error: errorMessage(error) });
 			return plainText(500, "The files in ui_config.dir cannot be read; the agent's log has the reason.\n");
 		}
 	};
@@ -54,10 +54,10 @@ export function uiFolderRoutes(ui: UiOptions, options: HttpServerOptions): reado
 }
 
 /** Returns the path of a file in the folder, or undefined if it has no such file. Links that lead out of the folder do not count. */
-async function fileIn(folder: string, item: string): Promise<string | undefined> {
+async function fileIn(dir: string, item: string): Promise<string | undefined> {
 	if (item === "" || item.includes("\0")) return undefined;
 	try {
-		const [root, file] = await Promise.all([realpath(folder), realpath(join(folder, item))]);
+		const [root, file] = await Promise.all([realpath(dir), realpath(join(dir, item))]);
 		return file.startsWith(root + sep) && (await stat(file)).isFile() ? file : undefined;
 	} catch (error) {
 		if (["ENOENT", "ENOTDIR", "ENAMETOOLONG"].includes(errorCode(error) ?? "")) return undefined;
@@ -66,9 +66,9 @@ async function fileIn(folder: string, item: string): Promise<string | undefined>
 }
 
 /** Returns the values that Consul gives to its page. */
-function pageData({ contentPath, users, metrics }: UiOptions, { config, rights }: HttpServerOptions): PageData {
+function pageData({ contentPath, users, metrics }: UiOptions, { config, permissions }: HttpServerOptions): PageData {
 	return {
-		ACLsEnabled: rights !== undefined,
+		ACLsEnabled: permissions !== undefined,
 		ContentPath: contentPath,
 		HCPEnabled: false,
 		LocalDatacenter: config.datacenter,

@@ -5,21 +5,21 @@ import { brotliCompressSync, gzipSync } from "node:zlib";
 import { afterAll, afterEach, beforeAll, describe, expect, it } from "vitest";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 
-let folder: string;
+let dir: string;
 
 beforeAll(() => {
-	folder = mkdtempSync(join(tmpdir(), "ui-"));
-	mkdirSync(join(folder, "assets"));
+	dir = mkdtempSync(join(tmpdir(), "ui-"));
+	mkdirSync(join(dir, "assets"));
 	const page = '<base href="{{base}}"><meta content="{{settings}}"><script src="{{assets}}main-1.js"></script>';
-	writeFileSync(join(folder, "index.html"), page);
-	writeFileSync(join(folder, "assets/main-1.js"), "script");
-	writeFileSync(join(folder, "assets/main-1.js.gz"), gzipSync("script"));
-	writeFileSync(join(folder, "assets/main-1.js.br"), brotliCompressSync("script"));
+	writeFileSync(join(dir, "index.html"), page);
+	writeFileSync(join(dir, "assets/main-1.js"), "script");
+	writeFileSync(join(dir, "assets/main-1.js.gz"), gzipSync("script"));
+	writeFileSync(join(dir, "assets/main-1.js.br"), brotliCompressSync("script"));
 });
-afterAll(() => rmSync(folder, { recursive: true }));
+afterAll(() => rmSync(dir, { recursive: true }));
 afterEach(closeAgents);
 
-const start = (contentPath = "/ui/", compat = false) => agent({ compat }, { ui: { folder, contentPath } });
+const start = (contentPath = "/ui/", compat = false) => agent({ compat }, { ui: { dir, contentPath } });
 
 describe("the web UI", () => {
 	it.each([
@@ -27,12 +27,12 @@ describe("the web UI", () => {
 		["/ui/dc1/services/a.js?filter=x/y", "../../../"],
 		["/ui/dc1/services/a%2Fb", "../../../"],
 	])("answers %s with the page, whose links start at %s", async (path, base) => {
-		const answer = await fetch(`${(await start()).base}${path}`);
-		expect(answer.headers.get("content-security-policy")).toContain(
+		const response = await fetch(`${(await start()).base}${path}`);
+		expect(response.headers.get("content-security-policy")).toContain(
 			"default-src 'none'; script-src 'self'; style-src 'self'",
 		);
-		expect(answer.headers.get("cache-control")).toBe("no-cache");
-		const html = await answer.text();
+		expect(response.headers.get("cache-control")).toBe("no-cache");
+		const html = await response.text();
 		expect(html).toContain(`<base href="${base}">`);
 		expect(html).toContain("&quot;datacenter&quot;:&quot;dc1&quot;");
 		expect(html).toContain('src="ui/assets/main-1.js"');
@@ -83,7 +83,7 @@ describe("the web UI", () => {
 		["http_config.allow_write_http_from", { allowWriteFrom: ["10.0.0.0/8"] }, {}],
 		["", { allowWriteFrom: ["127.0.0.0/8"] }, {}],
 	])("says that %s makes the pages read-only", async (setting, config, ui) => {
-		const { base } = await agent(config, { ui: { folder, contentPath: "/ui/", ...ui } });
+		const { base } = await agent(config, { ui: { dir, contentPath: "/ui/", ...ui } });
 		const html = await (await fetch(`${base}/ui/`)).text();
 		expect(/readOnly&quot;:&quot;(.*?)&quot;/.exec(html)?.[1]).toMatch(setting === "" ? /^$/ : new RegExp(setting));
 	});

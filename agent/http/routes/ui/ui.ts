@@ -51,7 +51,7 @@ interface UiFiles {
 
 /** The web UI: its files below `assets/`. Every other path is a page, because the names of services may contain dots. */
 export function uiRoutes(
-	{ folder, contentPath, isReadOnly, dashboards = {} }: UiOptions,
+	{ dir, contentPath, isReadOnly, dashboards = {} }: UiOptions,
 	options: HttpServerOptions,
 ): readonly Route[] {
 	const restrictions = createRestrictions(options.config);
@@ -64,7 +64,7 @@ export function uiRoutes(
 	const handle = async (request: ApiRequest): Promise<Reply> => {
 		const { item, url, headers } = request;
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
-		reading ??= readFiles(folder);
+		reading ??= readFiles(dir);
 		let files: UiFiles;
 		try {
 			files = await reading;
@@ -99,8 +99,8 @@ export function devRoutes(devStatus: () => unknown): readonly Route[] {
 }
 
 /** Returns the settings for agent/ui/settings.ts. With access control, the page reveals neither the name of the node nor the version. */
-function settingsOf(contentPath: string, { config, rights, devStatus }: HttpServerOptions): object {
-	const acls = rights !== undefined;
+function settingsOf(contentPath: string, { config, permissions, devStatus }: HttpServerOptions): object {
+	const acls = permissions !== undefined;
 	const agent = acls ? { node: "", version: "" } : { node: config.nodeName, version };
 	const domain = config.dnsDomains?.[0] ?? "consul";
 	return { contentPath, datacenter: config.datacenter, domain, ...agent, acls, dev: devStatus !== undefined };
@@ -115,10 +115,10 @@ function baseOf(url: string): string {
 	return "../".repeat(path.split("/").length - 2) || "./";
 }
 
-async function readFiles(folder: string): Promise<UiFiles> {
-	const page = await readFile(join(folder, "index.html"), "utf8");
-	const names = await readdir(join(folder, "assets"));
-	const assets = names.map(async (name) => [name, await readFile(join(folder, "assets", name))] as const);
+async function readFiles(dir: string): Promise<UiFiles> {
+	const page = await readFile(join(dir, "index.html"), "utf8");
+	const names = await readdir(join(dir, "assets"));
+	const assets = names.map(async (name) => [name, await readFile(join(dir, "assets", name))] as const);
 	return { page, assets: new Map(await Promise.all(assets)) };
 }
 

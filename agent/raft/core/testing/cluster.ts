@@ -94,8 +94,8 @@ export class Cluster {
 	}
 
 	boot(id: string, stored: StoredState, ownId = id): Node {
-		const former = this.nodes.get(id);
-		const nowMs = former?.nowMs ?? 0;
+		const previous = this.nodes.get(id);
+		const nowMs = previous?.nowMs ?? 0;
 		const options: RaftOptions = {
 			self: { id: ownId, address: address(id) },
 			timings,

@@ -5,8 +5,8 @@ import type { AclExpandedToken } from "../../../endpoints/index.ts";
 import {
 	type Access,
 	namedResources,
+	PermissionsCache,
 	type Resource,
-	RightsCache,
 	wholeResources,
 } from "../../../security/policy/index.ts";
 
@@ -26,14 +26,14 @@ export async function authorizations(
 	datacenter: string,
 	questions: readonly Question[],
 ): Promise<readonly (Question & { readonly Allow: boolean })[]> {
-	const cache = new RightsCache({
+	const cache = new PermissionsCache({
 		datacenter,
 		defaultPolicy: defaultPolicy === "allow" ? "allow" : "deny",
 		countMax: policies.length + 1,
 	});
 	// Policies of identities and templates are already among the token's.
 	const granted = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
-	const rights = await inSlices(cache.rightsInSteps(granted), nodeClock);
+	const permissions = await inSlices(cache.permissionsInSteps(granted), nodeClock);
 	return questions.map(({ Resource: resource, Segment, Access: access }) => {
 		if (!resources.includes(resource)) {
 			throw new DiscoError("ACL_INVALID", `Invalid ACL resource requested: ${JSON.stringify(resource)}`);
@@ -42,6 +42,6 @@ export async function authorizations(
 			throw new DiscoError("ACL_INVALID", `Invalid access level for ${resource} resource: ${access}`);
 		}
 		const permission = { resource: resource as Resource, access: access as Access };
-		return { Resource: resource, Segment, Access: access, Allow: rights.allows(permission, Segment) };
+		return { Resource: resource, Segment, Access: access, Allow: permissions.allows(permission, Segment) };
 	});
 }

@@ -3,10 +3,10 @@ import {
 	type AclEndpoints,
 	type AclExpandedToken,
 	type AclToken,
-	type Answer,
 	type Endpoints,
 	policyMessage,
 	type ReadOptions,
+	type Result,
 	requestedRole,
 	requestedToken,
 	roleMessage,
@@ -80,14 +80,14 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 			const isSecret = TokenIDType !== "accessor";
 			const options = readOptionsOf(argument, call);
 			const asked = isSecret ? { ...options, token: TokenID } : options;
-			const answer: Answer<AclToken | AclExpandedToken | undefined> = Expanded
+			const reply: Result<AclToken | AclExpandedToken | undefined> = Expanded
 				? await acl.expandedToken(isSecret ? undefined : TokenID, asked)
 				: await (isSecret ? acl.ownToken(asked) : acl.token(TokenID, asked));
-			const { value } = answer;
+			const { value } = reply;
 			const expanded = value !== undefined && "token" in value ? value : undefined;
 			const token = value !== undefined && "token" in value ? value.token : value;
 			return {
-				...metaOf(answer),
+				...metaOf(reply),
 				Token: token === undefined ? null : (isSecret ? tokenForAgents : tokenMessage)(token),
 				Redacted: token?.secretId === hidden,
 				SourceDatacenter: datacenter,
@@ -151,26 +151,26 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 
 /** The methods with which an agent reads the policies and roles of the token that a request to it carries. */
 function resolvesServed(acl: AclEndpoints): ServedMethod[] {
-	async function expanded(options: ReadOptions): Promise<Answer<AclExpandedToken>> {
-		const answer = await acl.expandedToken(undefined, options);
-		if (answer.value === undefined) throw notFound();
-		return { ...answer, value: answer.value };
+	async function expanded(options: ReadOptions): Promise<Result<AclExpandedToken>> {
+		const reply = await acl.expandedToken(undefined, options);
+		if (reply.value === undefined) throw notFound();
+		return { ...reply, value: reply.value };
 	}
 
 	return [
 		servedRead(
 			methods.policyResolve,
 			async ({ PolicyIDs }, options) => {
-				const answer = await expanded(options);
-				return ownOnly({ ...answer, value: answer.value.policies }, PolicyIDs);
+				const reply = await expanded(options);
+				return ownOnly({ ...reply, value: reply.value.policies }, PolicyIDs);
 			},
 			(policies) => ({ Policies: policies.map(policyMessage) }),
 		),
 		servedRead(
 			methods.roleResolve,
 			async ({ RoleIDs }, options) => {
-				const answer = await expanded(options);
-				return ownOnly({ ...answer, value: answer.value.roles }, RoleIDs);
+				const reply = await expanded(options);
+				return ownOnly({ ...reply, value: reply.value.roles }, RoleIDs);
 			},
 			(roles) => ({ Roles: roles.map(roleForAgents) }),
 		),
@@ -182,21 +182,21 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
  * again.
  */
 function ownOnly<Item extends { readonly id: string }>(
-	answer: Answer<readonly Item[]>,
+	reply: Result<readonly Item[]>,
 	ids: readonly string[] | null,
-): Answer<readonly Item[]> {
-	const found = withIds(answer, ids, ({ id }) => id);
+): Result<readonly Item[]> {
+	const found = withIds(reply, ids, ({ id }) => id);
 	if (found.value.length === new Set(ids ?? []).size) return found;
 	throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 }
 
 function withIds<Item>(
-	answer: Answer<readonly Item[]>,
+	reply: Result<readonly Item[]>,
 	ids: readonly string[] | null,
 	idOf: (item: Item) => string,
-): Answer<readonly Item[]> {
+): Result<readonly Item[]> {
 	const wanted = new Set(ids ?? []);
-	return { ...answer, value: answer.value.filter((item) => wanted.has(idOf(item))) };
+	return { ...reply, value: reply.value.filter((item) => wanted.has(idOf(item))) };
 }
 
 function policiesServed(acl: AclEndpoints): ServedMethod[] {

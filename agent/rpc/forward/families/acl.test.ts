@@ -134,11 +134,11 @@ describe("an agent of Consul", () => {
 		const { secretId } = await acl.setToken(token({ policies: [{ name: "p" }] }), true, write);
 		const question = (Access: string, Segment: string) => ({ Resource: "key", Segment, Access });
 		const Requests = [question("read", "ab"), question("write", "ab"), question("read", "b")];
-		const answers = await ask(methods.authorize, {
+		const replies = await ask(methods.authorize, {
 			Token: secretId,
 			Requests,
 		});
-		expect(answers?.map(({ Allow }) => Allow)).toEqual([true, false, false]);
+		expect(replies?.map(({ Allow }) => Allow)).toEqual([true, false, false]);
 	});
 
 	it("gets the anonymous token, and no token for an unknown secret", async () => {

@@ -1,5 +1,5 @@
 import { DiscoError } from "../../../../lib/errors.ts";
-import { type AuthorityEndpoints, type AuthorityRoots, type Endpoints, rootDetails } from "../../../endpoints/index.ts";
+import { type CaEndpoints, type CaRoots, type Endpoints, rootDetails } from "../../../endpoints/index.ts";
 import { timeBytes } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
@@ -14,7 +14,7 @@ export interface AutoEncryptSettings {
 	readonly verifyServerHostname: boolean;
 }
 
-export function authorityClient(caller: Caller): AuthorityEndpoints {
+export function caClient(caller: Caller): CaEndpoints {
 	return {
 		roots: (options) =>
 			ask(caller, methods.roots, {
@@ -47,7 +47,7 @@ export function authorityClient(caller: Caller): AuthorityEndpoints {
 	};
 }
 
-export function authorityServed(
+export function caServed(
 	{ authority }: Endpoints,
 	{
 		datacenter,
@@ -75,7 +75,7 @@ export function authorityServed(
 
 /** Answers the first request of Consul's client agents, which have no certificate yet. */
 function autoEncryptServed(
-	authority: AuthorityEndpoints,
+	ca: CaEndpoints,
 	datacenter: string,
 	settings: () => AutoEncryptSettings | undefined,
 ): ServedMethod {
@@ -83,8 +83,8 @@ function autoEncryptServed(
 		const present = settings();
 		if (present === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptOff);
 		const options = writeOptionsOf(argument);
-		const certificate = await signFor(authority, { csr: argument.CSR, datacenter }, options);
-		const roots = await authority.roots({ ...options, consistency: "default", minIndex: 0, maxWaitMs: 0 });
+		const certificate = await signFor(ca, { csr: argument.CSR, datacenter }, options);
+		const roots = await ca.roots({ ...options, consistency: "default", minIndex: 0, maxWaitMs: 0 });
 		return {
 			IssuedCert: certificate,
 			ConnectCARoots: { ...metaOf(roots), ...wireRoots(roots.value) },
@@ -95,7 +95,7 @@ function autoEncryptServed(
 	});
 }
 
-function wireRoots(given: AuthorityRoots | undefined) {
+function wireRoots(given: CaRoots | undefined) {
 	if (given === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
 	const { trustDomain, roots } = given;
 	const shown = roots.map((root, place) => {

@@ -3,11 +3,11 @@ import { filterInSteps } from "../../../../lib/async/steps.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import {
-	type AnswerFilters,
 	type CatalogEndpoints,
 	type Endpoints,
 	filtered,
 	type ReadOptions,
+	type ResultFilters,
 } from "../../../endpoints/index.ts";
 import type { InstanceRecord, TaggedService } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
@@ -68,15 +68,15 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 
 export function catalogServed(
 	endpoints: Endpoints,
-	{ datacenter, filters }: { readonly datacenter: string; readonly filters?: AnswerFilters },
+	{ datacenter, filters }: { readonly datacenter: string; readonly filters?: ResultFilters },
 ): ServedMethod[] {
 	const { catalog, health } = endpoints;
 	const node = async (argument: { readonly Node: string; readonly Filter: string }, options: ReadOptions) => {
 		const keep = argument.Filter === "" ? undefined : filters?.service(argument.Filter);
-		const answer = await catalog.node(argument.Node, options);
-		if (answer.value === undefined || keep === undefined) return answer;
-		const services = await inSlices(filterInSteps(answer.value.services, keep), nodeClock);
-		return { ...answer, value: { ...answer.value, services } };
+		const reply = await catalog.node(argument.Node, options);
+		if (reply.value === undefined || keep === undefined) return reply;
+		const services = await inSlices(filterInSteps(reply.value.services, keep), nodeClock);
+		return { ...reply, value: { ...reply.value, services } };
 	};
 	return [
 		served(methods.register, async (argument) => {
@@ -92,8 +92,8 @@ export function catalogServed(
 			methods.nodes,
 			async (argument, options) => {
 				const asked = catalog.nodes({ ...options, ...metaOfFilter(argument.NodeMetaFilters) });
-				const answer = await filtered(asked, argument, filters?.node);
-				return nearestFirst(endpoints, argument, answer, (each) => each.node);
+				const reply = await filtered(asked, argument, filters?.node);
+				return nearestFirst(endpoints, argument, reply, (each) => each.node);
 			},
 			(nodes) => ({ Nodes: nodes }),
 		),
@@ -102,10 +102,8 @@ export function catalogServed(
 			async ({ NodeMetaFilters, Filter: expression }, options) => {
 				const keep = expression === "" ? undefined : filters?.listedService(expression);
 				const asked = { ...options, ...metaOfFilter(NodeMetaFilters) };
-				const answer = await catalog.services(asked);
-				return keep === undefined
-					? answer
-					: { ...answer, value: await servicesWith(catalog, answer.value, keep, asked) };
+				const reply = await catalog.services(asked);
+				return keep === undefined ? reply : { ...reply, value: await servicesWith(catalog, reply.value, keep, asked) };
 			},
 			(services) => ({ Services: services }),
 		),
@@ -117,8 +115,8 @@ export function catalogServed(
 					ServiceAddress === "" || health.byAddress === undefined
 						? catalog.service(ServiceName, { ...options, ...metaOfFilter(NodeMetaFilters), ...tagsOf(argument) })
 						: health.byAddress(ServiceAddress, options);
-				const answer = await filtered(asked, argument, filters?.catalogService);
-				return nearestFirst(endpoints, argument, answer, (each) => each.node.node);
+				const reply = await filtered(asked, argument, filters?.catalogService);
+				return nearestFirst(endpoints, argument, reply, (each) => each.node.node);
 			},
 			(instances) => ({ ServiceNodes: instances.map(listedInstance) }),
 		),

@@ -9,7 +9,7 @@ import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller
 
 type Name = Exclude<keyof EnrollmentEndpoints, "follow">;
 /** Calls a method with the JSON text of its argument. */
-type Answer = (enrollment: EnrollmentEndpoints, argument: string, options: WriteOptions) => Promise<unknown>;
+type Reply = (enrollment: EnrollmentEndpoints, argument: string, options: WriteOptions) => Promise<unknown>;
 
 const keyQuestion = objectOf({ node: text, reference: text });
 const tokenInput = objectOf({ kind: text, ttlMs: integer, uses: integer, node: text, noBalancer: boolean });
@@ -28,7 +28,7 @@ const noReport = { nodeId: "", node: "", trusts: [], signerId: "", publicKey: ""
 const consulAgent = objectOf({ node: text, publicKey: text });
 const stageChange = objectOf({ direction: text, isForced: boolean });
 
-const answers: Readonly<Record<Name, Answer>> = {
+const replies: Readonly<Record<Name, Reply>> = {
 	createToken: (enrollment, argument, options) => {
 		const { kind, ttlMs = 0, uses = 0, node = "", noBalancer } = decodeBody(argument, tokenInput);
 		const known = kind === "server" || kind === "datacenter" ? kind : "client";
@@ -103,15 +103,15 @@ export function enrollmentServed({ enrollment }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.enrollment, async (argument) => {
 			const { Method: name, Argument: given } = argument;
-			const answer = Object.hasOwn(answers, name) ? answers[name as Name] : undefined;
-			if (answer === undefined) throw new DiscoError("METHOD_UNKNOWN", `this server does not know ${name}; update it`);
-			const result = await answer(enrollment, given, writeOptionsOf(argument));
+			const reply = Object.hasOwn(replies, name) ? replies[name as Name] : undefined;
+			if (reply === undefined) throw new DiscoError("METHOD_UNKNOWN", `this server does not know ${name}; update it`);
+			const result = await reply(enrollment, given, writeOptionsOf(argument));
 			return { Result: JSON.stringify(result ?? null) };
 		}),
 		servedRead(
 			methods.followEnrollment,
 			({ Report }, options) => enrollment.follow(reportOf(Report), options),
-			(answer) => ({ Answer: JSON.stringify(answer) }),
+			(reply) => ({ Answer: JSON.stringify(reply) }),
 		),
 	];
 }

@@ -1,5 +1,5 @@
 import { flatMapInSteps } from "../../../../lib/async/steps.ts";
-import { type AnswerFilters, type Endpoints, filtered, type HealthEndpoints } from "../../../endpoints/index.ts";
+import { type Endpoints, filtered, type HealthEndpoints, type ResultFilters } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
@@ -58,7 +58,7 @@ function checksOf({ HealthChecks }: { readonly HealthChecks: readonly CheckRecor
 /** Callers that filter themselves get up to this many instances unfiltered, because both agents then have the whole list in their caches. */
 const unfilteredMax = 32;
 
-export function healthServed(endpoints: Endpoints, { filters }: { readonly filters?: AnswerFilters }): ServedMethod[] {
+export function healthServed(endpoints: Endpoints, { filters }: { readonly filters?: ResultFilters }): ServedMethod[] {
 	const { health } = endpoints;
 	return [
 		servedRead(
@@ -71,8 +71,8 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 			async (argument, options) => {
 				const { ServiceName, NodeMetaFilters } = argument;
 				const asked = health.checks(ServiceName, { ...options, ...metaOfFilter(NodeMetaFilters) });
-				const answer = await filtered(asked, argument, filters?.check);
-				return nearestFirst(endpoints, argument, answer, ({ node }) => node);
+				const reply = await filtered(asked, argument, filters?.check);
+				return nearestFirst(endpoints, argument, reply, ({ node }) => node);
 			},
 			wireChecks,
 		),
@@ -81,8 +81,8 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 			async (argument, options) => {
 				const { State, NodeMetaFilters } = argument;
 				const asked = health.state(State, { ...options, ...metaOfFilter(NodeMetaFilters) });
-				const answer = await filtered(asked, argument, filters?.check);
-				return nearestFirst(endpoints, argument, answer, ({ node }) => node);
+				const reply = await filtered(asked, argument, filters?.check);
+				return nearestFirst(endpoints, argument, reply, ({ node }) => node);
 			},
 			wireChecks,
 		),
@@ -95,8 +95,8 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 					Object.assign(options, metaOfFilter(NodeMetaFilters), tagsOf(argument)),
 				);
 				const isWhole = argument.CallerFilters && (await asked).value.length <= unfilteredMax;
-				const answer = await (isWhole ? asked : filtered(asked, argument, filters?.instance));
-				return nearestFirst(endpoints, argument, answer, ({ node }) => node.node);
+				const reply = await (isWhole ? asked : filtered(asked, argument, filters?.instance));
+				return nearestFirst(endpoints, argument, reply, ({ node }) => node.node);
 			},
 			(instances) => ({ Nodes: instances.map(wireInstance) }),
 		),

@@ -4,11 +4,11 @@ import { DiscoError, errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { compareUtf8 } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import {
-	type AnswerFilters,
 	type Endpoints,
 	filtered,
 	type HealthCount,
 	type InternalEndpoints,
+	type ResultFilters,
 } from "../../../endpoints/index.ts";
 import type { InstanceRecord, NodeInfoRecord } from "../../../state/index.ts";
 import type { WireHealthCount, WireNodeInfo } from "../../wire/catalog-structs.ts";
@@ -78,7 +78,7 @@ export function internalServed(
 	{ internal }: Endpoints,
 	options: {
 		readonly fireEvent?: ((datacenter: string, event: EncodedEvent) => Promise<void>) | undefined;
-		readonly filters?: AnswerFilters;
+		readonly filters?: ResultFilters;
 	},
 ): ServedMethod[] {
 	const { fireEvent } = options;
@@ -93,7 +93,7 @@ export function internalServed(
 	];
 }
 
-function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filters?: AnswerFilters }): ServedMethod[] {
+function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filters?: ResultFilters }): ServedMethod[] {
 	const dump = { ImportedDump: null };
 	return [
 		...summariesServed(internal),
@@ -120,9 +120,9 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 			methods.serviceDump,
 			async ({ Filter: expression }, options) => {
 				const keep = expression === "" ? undefined : filters?.instance(expression);
-				const answer = await internal.serviceDump(options);
-				if (keep === undefined) return answer;
-				return { ...answer, value: await inSlices(filterGroupsInSteps(answer.value, keep), nodeClock) };
+				const reply = await internal.serviceDump(options);
+				if (keep === undefined) return reply;
+				return { ...reply, value: await inSlices(filterGroupsInSteps(reply.value, keep), nodeClock) };
 			},
 			(services) => ({ Nodes: services.flat().map(wireInstance), ImportedNodes: null, Gateways: [] }),
 		),

@@ -105,10 +105,10 @@ export function queryServed(
 		served(methods.queryExecute, async (argument, call) => {
 			const { QueryIDOrName, Limit } = argument;
 			const source = { ...sourceOf(argument, own), limit: Limit };
-			const answer = await query.execute(QueryIDOrName, source, readOptionsOf(argument, call));
-			const { service, instances, dnsTtl, datacenter, failovers } = required(answer.value);
+			const reply = await query.execute(QueryIDOrName, source, readOptionsOf(argument, call));
+			const { service, instances, dnsTtl, datacenter, failovers } = required(reply.value);
 			return {
-				...metaOf(answer),
+				...metaOf(reply),
 				Service: service,
 				Nodes: instances.map(wireInstance),
 				DNS: { TTL: dnsTtl },
@@ -119,11 +119,11 @@ export function queryServed(
 		}),
 		served(methods.queryExecuteRemote, async (argument, call) => {
 			const { service, dnsTtl } = argument.Query;
-			const answer = await query.instances(service, argument.Limit, readOptionsOf(argument, call));
+			const reply = await query.instances(service, argument.Limit, readOptionsOf(argument, call));
 			return {
-				...metaOf(answer),
+				...metaOf(reply),
 				Service: service.service,
-				Nodes: answer.value.map(wireInstance),
+				Nodes: reply.value.map(wireInstance),
 				DNS: { TTL: dnsTtl },
 				Datacenter: own,
 				PeerName: "",

@@ -2,7 +2,7 @@ import { X509Certificate } from "node:crypto";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { encodeTime } from "../../../../lib/msgpack/index.ts";
 import { readSigningRequest } from "../../../../lib/x509/index.ts";
-import type { AuthorityEndpoints, SignedCertificate, WriteOptions } from "../../../endpoints/index.ts";
+import type { CaEndpoints, SignedCertificate, WriteOptions } from "../../../endpoints/index.ts";
 
 /** The program that a certificate is for. */
 interface Subject {
@@ -19,7 +19,7 @@ const servicePath = /^(?:\/ap\/[^/]+)?\/ns\/[^/]+\/dc\/(?<datacenter>[^/]+)\/svc
  * URI in the certificate always has the right one. Fails with `SIGNING_REQUEST_INVALID`, and as the methods of the authority do.
  */
 export async function signFor(
-	authority: AuthorityEndpoints,
+	ca: CaEndpoints,
 	{ csr, datacenter: own }: { readonly csr: string; readonly datacenter: string },
 	options: WriteOptions,
 ) {
@@ -30,8 +30,8 @@ export async function signFor(
 	if (datacenter !== own) throw invalid(`it is for datacenter "${datacenter}", but this is "${own}"`);
 	const isAgent = kind === "agent";
 	const signed = isAgent
-		? await authority.signAgent({ node: name, publicKey, dnsNames, ipAddresses }, options)
-		: await authority.signService({ service: name, publicKey }, options);
+		? await ca.signAgent({ node: name, publicKey, dnsNames, ipAddresses }, options)
+		: await ca.signService({ service: name, publicKey }, options);
 	return issued(signed, { isAgent, name });
 }
 

@@ -91,7 +91,7 @@ async function* readAll(connection: Connection, incoming: Incoming): AsyncGenera
 
 /** Returns the handler for connections with first byte 5. It resolves when the answer was sent, and never throws. */
 export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Connection) => Promise<void> {
-	async function answer(connection: Connection, incoming: Incoming): Promise<void> {
+	async function reply(connection: Connection, incoming: Incoming): Promise<void> {
 		const request = await incoming.value(messageParser(snapshotRequest), headBytesMax);
 		if (request === undefined || snapshot === undefined) return;
 		const { Datacenter: datacenter, Token: token, AllowStale, Op } = request;
@@ -116,7 +116,7 @@ export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Con
 
 	return async (connection) => {
 		try {
-			await answer(connection, new Incoming(connection.incoming));
+			await reply(connection, new Incoming(connection.incoming));
 		} catch (error) {
 			const known = error instanceof DiscoError;
 			const reply = {

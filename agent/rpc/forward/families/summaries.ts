@@ -6,10 +6,10 @@ import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { compareUtf8, type Decoder, listOf, mapOf, number, text } from "../../../../lib/json/index.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import {
-	type Answer,
 	type InternalEndpoints,
 	nodeDigests,
 	type ReadOptions,
+	type Result,
 	type ServiceDigest,
 	serviceDigests,
 } from "../../../endpoints/index.ts";
@@ -59,8 +59,8 @@ export function summariesClient(
 			keyOf: nameOfService,
 			check: serviceSummary,
 			otherwise: async (options) => {
-				const answer = await dumps.serviceDump(options);
-				return { ...answer, value: await serviceDigests.all(answer.value) };
+				const reply = await dumps.serviceDump(options);
+				return { ...reply, value: await serviceDigests.all(reply.value) };
 			},
 		}),
 		nodeSummaries: summariesOf<BriefNodeSummary>(caller, methods.nodeSummaries, {
@@ -69,8 +69,8 @@ export function summariesClient(
 			// Servers order nodes without regard to case.
 			compare: (a, b) => compareUtf8(a.toLowerCase(), b.toLowerCase()),
 			otherwise: async (options) => {
-				const answer = await dumps.nodeDump(options);
-				return { ...answer, value: await nodeDigests.all(answer.value) };
+				const reply = await dumps.nodeDump(options);
+				return { ...reply, value: await nodeDigests.all(reply.value) };
 			},
 		}),
 	};
@@ -90,32 +90,32 @@ function summariesOf<Item extends object>(
 		/** Orders the keys as the server does. By default, they are in the order of their bytes. */
 		readonly compare?: (a: string, b: string) => number;
 		/** Asks servers without the method: Consul's and older ones. */
-		readonly otherwise: (options: ReadOptions) => Promise<Answer<readonly Item[]>>;
+		readonly otherwise: (options: ReadOptions) => Promise<Result<readonly Item[]>>;
 	},
-): (options: ReadOptions) => Promise<Answer<readonly Item[]>> {
+): (options: ReadOptions) => Promise<Result<readonly Item[]>> {
 	const { keyOf, check, compare = compareUtf8, otherwise } = parts;
-	const answers = new BoundedMap<string, CachedList<Item>>({ entriesMax: questionsMax });
+	const replies = new BoundedMap<string, CachedList<Item>>({ entriesMax: questionsMax });
 
 	function updatedList(question: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
-		const latest = answers.peek(question);
+		const latest = replies.peek(question);
 		// Callers that asked at the same time get the same list, so that everything made from it is shared.
 		const isCached = latest?.version === delta.version;
 		const before = delta.base === "" ? [] : (base?.list ?? []);
 		const list = isCached ? latest.list : withChanges(before, delta, { keyOf, compare });
-		answers.set(question, { version: delta.version, list });
+		replies.set(question, { version: delta.version, list });
 		return list;
 	}
 
 	return async (options) => {
 		const question = JSON.stringify([options.datacenter, options.token]);
-		const cached = answers.peek(question);
+		const cached = replies.peek(question);
 		try {
 			const fields = { Known: cached?.version ?? "" };
-			const answer = await ask(caller, method, { fields, options, take: (reply) => reply });
-			const { Version: version, Base: base, Items, Removed } = answer.value;
+			const reply = await ask(caller, method, { fields, options, take: (reply) => reply });
+			const { Version: version, Base: base, Items, Removed } = reply.value;
 			const parse = (json: string) => [Object.freeze(checkedJson<Item>(json, check))];
 			const items = await inSlices(flatMapInSteps(Items ?? [], parse), nodeClock);
-			return { ...answer, value: updatedList(question, cached, { version, base, items, removed: Removed ?? [] }) };
+			return { ...reply, value: updatedList(question, cached, { version, base, items, removed: Removed ?? [] }) };
 		} catch (error) {
 			if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 			return otherwise(options);
@@ -132,15 +132,15 @@ export function summariesServed(internal: InternalEndpoints): ServedMethod[] {
 
 function summariesServedBy<Item extends object>(
 	method: SummariesMethod,
-	read: (options: ReadOptions) => Promise<Answer<readonly Item[]>>,
+	read: (options: ReadOptions) => Promise<Result<readonly Item[]>>,
 	keyOf: (item: Item) => string,
 ): ServedMethod {
 	const deltaTo = createListVersions(keyOf);
 	return servedRead(
 		method,
 		async ({ Known: known }, options) => {
-			const answer = await read(options);
-			return { ...answer, value: deltaTo(answer.value, known) };
+			const reply = await read(options);
+			return { ...reply, value: deltaTo(reply.value, known) };
 		},
 		({ version, base, items, removed }) => ({
 			Version: version,

@@ -65,7 +65,7 @@ export function timelineServed({ timeline }: Endpoints): ServedMethod[] {
 		servedRead(
 			methods.timeline,
 			({ Question }, options) => timeline.changes(questionOf(Question), options),
-			(answer) => ({ Answer: JSON.stringify(answer) }),
+			(reply) => ({ Answer: JSON.stringify(reply) }),
 		),
 	];
 }

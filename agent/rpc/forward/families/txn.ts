@@ -1,6 +1,6 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { isReadOnlyTxn } from "../../../datacenter/index.ts";
-import type { Endpoints, TxnAnswer, TxnEndpoints } from "../../../endpoints/index.ts";
+import type { Endpoints, TxnEndpoints, TxnResponse } from "../../../endpoints/index.ts";
 import type { TxnOperation, TxnOutcome, TxnResult } from "../../../state/index.ts";
 import { contentOf, type KvEntry, keyMsgpack, keyRecordOf, newRecord, sessionMsgpack } from "../../../structs/index.ts";
 import { methods } from "../../wire/methods.ts";
@@ -13,7 +13,7 @@ const noBytes = new Uint8Array();
 
 export function txnClient(caller: Caller): TxnEndpoints {
 	return {
-		async run(operations, options): Promise<TxnAnswer> {
+		async run(operations, options): Promise<TxnResponse> {
 			const Ops = operations.map(wireOperation);
 			if (!isReadOnlyTxn(operations)) {
 				const reply = await command(caller, methods.txnApply, { Ops }, options);
@@ -42,8 +42,8 @@ export function txnServed({ txn }: Endpoints): ServedMethod[] {
 			const operations = (argument.Ops ?? []).map(operationOf);
 			if (!isReadOnlyTxn(operations))
 				throw new DiscoError("TXN_INVALID", "Txn.Read takes only operations that read; use Txn.Apply");
-			const answer = await txn.run(operations, { ...readOptionsOf(argument, call), minIndex: 0 });
-			return { ...metaOf({ ...answer, index: 1 }), ...wireOutcome(answer) };
+			const reply = await txn.run(operations, { ...readOptionsOf(argument, call), minIndex: 0 });
+			return { ...metaOf({ ...reply, index: 1 }), ...wireOutcome(reply) };
 		}),
 	];
 }

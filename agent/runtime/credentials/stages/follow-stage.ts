@@ -18,14 +18,14 @@ export interface StageFollower {
 export function followStage(
 	{ kind, stage: first }: Identity,
 	parts: {
-		readonly dataFolder: string;
+		readonly dataDir: string;
 		/** Makes the agent use the changed identity. */
 		readonly onChanged: () => Promise<void>;
 		readonly connections: Pick<RpcTls, "replaced" | "plainPeers">;
 		readonly logger: Logger;
 	},
 ): StageFollower {
-	const { dataFolder, onChanged, connections, logger } = parts;
+	const { dataDir, onChanged, connections, logger } = parts;
 	let present = first;
 	return {
 		report: () => ({
@@ -35,7 +35,7 @@ export function followStage(
 		}),
 		async enter(stage) {
 			if (stage === undefined || stage === present) return;
-			await changeIdentity(dataFolder, (identity) => ({ ...identity, stage }));
+			await changeIdentity(dataDir, (identity) => ({ ...identity, stage }));
 			await onChanged();
 			await connections.replaced();
 			present = stage;

@@ -8,7 +8,7 @@ import type { ActiveConfig } from "../../active-config.ts";
 import { joinCluster } from "./join-cluster.ts";
 
 it("lets an agent join again only if the cluster did not admit it", async () => {
-	const dataFolder = mkdtempSync(join(tmpdir(), "disco-join-"));
+	const dataDir = mkdtempSync(join(tmpdir(), "disco-join-"));
 	const authorityHash = new Uint8Array(32);
 	// Without servers, every request to join fails before a connection is made.
 	const token = encodeJoinToken({
@@ -20,7 +20,7 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 		domain: "consul",
 		servers: [],
 	});
-	const config = { dataFolder, nodeName: "s1", server: true, identity: {} };
+	const config = { dataDir, nodeName: "s1", server: true, identity: {} };
 	const active = { current: () => ({ config }) } as unknown as ActiveConfig;
 	const joined = async (lacks: string, isMoving: boolean) => {
 		const report = {
@@ -34,5 +34,5 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 	await expect(joined("", false)).rejects.toThrow("it has joined already");
 	await expect(joined("it has not reported to the leader yet", true)).rejects.toThrow("it has joined already");
 	await expect(joined("it has not joined", false)).rejects.toMatchObject({ code: "JOIN_FAILED" });
-	rmSync(dataFolder, { recursive: true });
+	rmSync(dataDir, { recursive: true });
 });

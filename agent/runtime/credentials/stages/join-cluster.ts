@@ -28,8 +28,8 @@ export async function joinCluster(
 ): Promise<void> {
 	const { active, nodeId, enrollment, pool } = parts;
 	const { config } = active.current();
-	const { dataFolder, nodeName: node, server } = config;
-	if (dataFolder === "") throw refused("it has no data directory");
+	const { dataDir, nodeName: node, server } = config;
+	if (dataDir === "") throw refused("it has no data directory");
 	const token = decodeJoinToken(text);
 	const kind = server ? "server" : "client";
 	if (token.kind !== kind)
@@ -42,10 +42,10 @@ export async function joinCluster(
 	const present = known.agents.find((each) => each.node === node);
 	const isAdmitted = present === undefined || present.lacks === "" || present.isMoving;
 	if (config.identity !== undefined && isAdmitted) throw refused("it has joined already");
-	const agent = await keptNewAgent(dataFolder, nodeId);
+	const agent = await keptNewAgent(dataDir, nodeId);
 	const identity = joinedIdentity(node, agent, await askToJoin(token, { node, ...agent }));
-	await writeIdentity(dataFolder, identity);
-	await forgetNewAgent(dataFolder);
+	await writeIdentity(dataDir, identity);
+	await forgetNewAgent(dataDir);
 	await active.reload();
 	if (config.identity !== undefined) await pool?.rejoin(identity.gossipKey, identity.join);
 }

@@ -5,7 +5,7 @@ import { requireDataFormat } from "../../../endpoints/index.ts";
 import {
 	createSigner,
 	firstIdentity,
-	type GivenAuthority,
+	type GivenCa,
 	givenSigner,
 	writeIdentity,
 } from "../../../security/identity/index.ts";
@@ -18,7 +18,7 @@ const pollMs = 50;
 export interface SecureRequest {
 	/** The secret of the cluster's first management token. */
 	readonly managementToken: string;
-	readonly authority: GivenAuthority | undefined;
+	readonly authority: GivenCa | undefined;
 }
 
 /**
@@ -38,7 +38,7 @@ export async function secureCluster(
 	const { active, nodeId, server, clock } = parts;
 	const { config } = active.current();
 	const { nodeName: node, datacenter, dns, advertiseAddress, gossip, tls } = config;
-	if (server?.engine.leadership === undefined || config.dataFolder === "")
+	if (server?.engine.leadership === undefined || config.dataDir === "")
 		throw refused("this agent is not a server with a data directory; run the command on a server");
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
@@ -68,7 +68,7 @@ export async function secureCluster(
 			founding: { managementToken },
 			gossipKey: gossip.key || randomBytes(32).toString("base64"),
 		});
-		await writeIdentity(config.dataFolder, { ...identity, stage: "offered" });
+		await writeIdentity(config.dataDir, { ...identity, stage: "offered" });
 		await active.reload();
 	}
 	const untilMs = clock.monotonicMs() + foundedMsMax;

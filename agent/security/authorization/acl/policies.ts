@@ -31,12 +31,12 @@ export function policyEndpoints({
 			if (holder === undefined) return undefined;
 			throw aclInvalid(`Invalid Policy: A Policy with Name ${JSON.stringify(name)} already exists`);
 		}
-		const former = tables().policies.get(id).value;
-		if (former === undefined) throw aclInvalid(`cannot find policy ${id}`);
-		if (holder !== undefined && holder.id !== former.id) {
+		const previous = tables().policies.get(id).value;
+		if (previous === undefined) throw aclInvalid(`cannot find policy ${id}`);
+		if (holder !== undefined && holder.id !== previous.id) {
 			throw aclInvalid(`Invalid Policy: A policy with name ${JSON.stringify(name)} already exists`);
 		}
-		return former;
+		return previous;
 	}
 
 	return {
@@ -52,10 +52,10 @@ export function policyEndpoints({
 		async setPolicy(policy, options) {
 			// This comes first, so that no other write takes the name between its check and the change.
 			const mistake = await inSlices(mistakeIn(policy.rules), nodeClock);
-			const former = replaced(policy);
-			requireSameBuiltin(policy, former);
+			const previous = replaced(policy);
+			requireSameBuiltin(policy, previous);
 			if (mistake !== undefined) throw aclInvalid(`Failed to parse ACL rules: ${mistake}`);
-			const id = former?.id ?? uuid(random);
+			const id = previous?.id ?? uuid(random);
 			await change(options, { kind: "policy-set", policy: { ...policy, id } });
 			return written(tables().policies.get(id).value, "policy");
 		},
@@ -76,13 +76,13 @@ export function written<Value>(record: Value | undefined, kind: string): Value {
 	return record;
 }
 
-function requireSameBuiltin(policy: AclPolicyInput, former: AclPolicyRecord | undefined): void {
-	const name = builtin.find((each) => each.id === former?.id)?.name;
+function requireSameBuiltin(policy: AclPolicyInput, previous: AclPolicyRecord | undefined): void {
+	const name = builtin.find((each) => each.id === previous?.id)?.name;
 	if (name === undefined) return;
 	if (policy.datacenters.length > 0) {
 		throw aclInvalid(`Changing the Datacenters of the builtin ${name} policy is not permitted`);
 	}
-	if (policy.rules !== former?.rules) {
+	if (policy.rules !== previous?.rules) {
 		throw aclInvalid(`Changing the Rules for the builtin ${name} policy is not permitted`);
 	}
 }

@@ -28,12 +28,12 @@ export function roleEndpoints({
 			throw aclInvalid(`Invalid Role: A Role with Name ${JSON.stringify(name)} already exists`);
 		}
 		if (!isUuid(id)) throw aclInvalid("Role ID invalid UUID");
-		const former = tables().roles.get(id).value;
-		if (former === undefined) throw aclInvalid(`cannot find role ${id}`);
-		if (holder !== undefined && holder.id !== former.id) {
+		const previous = tables().roles.get(id).value;
+		if (previous === undefined) throw aclInvalid(`cannot find role ${id}`);
+		if (holder !== undefined && holder.id !== previous.id) {
 			throw aclInvalid(`Invalid Role: A role with name ${JSON.stringify(name)} already exists`);
 		}
-		return former;
+		return previous;
 	}
 
 	return {

@@ -61,14 +61,14 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 		if (rootSecrets.includes(input.secretId)) {
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied: Cannot modify root ACL");
 		}
-		const former = tables().tokens.get(accessorId).value;
-		if (former === undefined || isExpired(former, clock.nowMs())) {
+		const previous = tables().tokens.get(accessorId).value;
+		if (previous === undefined || isExpired(previous, clock.nowMs())) {
 			throw aclInvalid(`Cannot find token ${JSON.stringify(accessorId)}`);
 		}
-		requireSameNature(input, former);
-		const content = { ...contentOf(former), name, description, local, ...grantsOf(input) };
+		requireSameNature(input, previous);
+		const content = { ...contentOf(previous), name, description, local, ...grantsOf(input) };
 		// Another client changed or deleted the token since it was read above.
-		if (!(await write(content, former.modifyIndex, options))) return update(input, options);
+		if (!(await write(content, previous.modifyIndex, options))) return update(input, options);
 		return result(accessorId);
 	}
 
@@ -177,14 +177,15 @@ function contentOf({ createIndex: _, modifyIndex: __, ...content }: AclTokenReco
 }
 
 /** Fails if the input changes something that stays the same for a token's whole life. */
-function requireSameNature(input: AclTokenInput, former: AclTokenRecord): void {
+function requireSameNature(input: AclTokenInput, previous: AclTokenRecord): void {
 	const { accessorId, secretId, local, authMethod = "", expiresAfterMs, expiresMs } = input;
-	if (secretId !== "" && secretId !== former.secretId) throw aclInvalid("Changing a token's SecretID is not permitted");
-	if (local !== former.local) throw aclInvalid(`Cannot toggle local mode of ${accessorId}`);
-	if (authMethod !== "" && authMethod !== former.authMethod) {
+	if (secretId !== "" && secretId !== previous.secretId)
+		throw aclInvalid("Changing a token's SecretID is not permitted");
+	if (local !== previous.local) throw aclInvalid(`Cannot toggle local mode of ${accessorId}`);
+	if (authMethod !== "" && authMethod !== previous.authMethod) {
 		throw aclInvalid(`Cannot change AuthMethod of ${accessorId}`);
 	}
-	if ((expiresAfterMs ?? 0) !== 0 || (expiresMs !== undefined && expiresMs !== former.expiresMs)) {
+	if ((expiresAfterMs ?? 0) !== 0 || (expiresMs !== undefined && expiresMs !== previous.expiresMs)) {
 		throw aclInvalid(`Cannot change expiration time of ${accessorId}`);
 	}
 }

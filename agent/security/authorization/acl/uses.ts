@@ -1,5 +1,5 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
-import { RightsCache, UseLog, usesWithoutRule } from "../../policy/index.ts";
+import { PermissionsCache, UseLog, usesWithoutRule } from "../../policy/index.ts";
 import type { AclFamily } from "./family.ts";
 
 /** Limits the policies that are cached, and the sets of them. */
@@ -16,7 +16,7 @@ export function useEndpoints({
 	tables,
 }: AclFamily): Pick<AclEndpoints, "reportUses" | "uses"> {
 	const log = settings.uses ?? new UseLog();
-	const compiled = new RightsCache({ datacenter, defaultPolicy: "deny", countMax: cachedMax });
+	const compiled = new PermissionsCache({ datacenter, defaultPolicy: "deny", countMax: cachedMax });
 	return {
 		async reportUses(uses) {
 			log.merge(uses);
@@ -27,7 +27,7 @@ export function useEndpoints({
 			const value = log.list().flatMap((seen) => {
 				const token = tokens.get(seen.accessorId).value;
 				if (token === undefined) return [seen];
-				const uses = usesWithoutRule(seen.uses, compiled.rightsOf(tables().resolve(token)));
+				const uses = usesWithoutRule(seen.uses, compiled.permissionsOf(tables().resolve(token)));
 				return uses.length === 0 ? [] : [{ ...seen, uses }];
 			});
 			return { value, index: 1, knownLeader: true, lastContactMs: 0 };

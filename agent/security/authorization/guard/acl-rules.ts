@@ -19,22 +19,22 @@ export const aclRules: FamilyRules<"acl"> = {
 	deleteRole: writes,
 	token: {
 		...reads,
-		shows: (by, answer) =>
-			answer.value === undefined ? answer : { ...answer, value: withoutSecret(by, answer.value) },
+		shows: (by, result) =>
+			result.value === undefined ? result : { ...result, value: withoutSecret(by, result.value) },
 	},
 	ownToken: { open: "the caller has the token already" },
 	expandedToken: {
 		needs: (by, accessorId) => {
 			if (accessorId !== undefined) by.require(aclRead);
 		},
-		shows: (by, answer, accessorId) =>
-			answer.value === undefined || accessorId === undefined
-				? answer
-				: { ...answer, value: expandedWithoutSecret(by, answer.value) },
+		shows: (by, result, accessorId) =>
+			result.value === undefined || accessorId === undefined
+				? result
+				: { ...result, value: expandedWithoutSecret(by, result.value) },
 	},
 	tokens: {
 		...reads,
-		shows: (by, answer) => ({ ...answer, value: answer.value.map((each) => withoutSecret(by, each)) }),
+		shows: (by, result) => ({ ...result, value: result.value.map((each) => withoutSecret(by, each)) }),
 	},
 	setToken: writes,
 	cloneToken: writes,

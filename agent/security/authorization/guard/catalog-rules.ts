@@ -29,26 +29,26 @@ export const catalogRules: FamilyRules<"catalog"> = {
 	},
 	datacenters: { open: "programs must find the datacenters before they have a token for one" },
 	nodes: {
-		shows: (by, answer, { filter: expression }) =>
-			shownList(by, answer, mayReadNode(by), { expression, compile: by.parts.filters.node }),
+		shows: (by, result, { filter: expression }) =>
+			shownList(by, result, mayReadNode(by), { expression, compile: by.parts.filters.node }),
 	},
 	services: {
-		shows: (by, answer, options) =>
-			andThen(listView(answer.value, by.rights, mayReadService(by)), (view) =>
-				withView(by, answer, view, () => hidesInstances(by, answer.value, options)),
+		shows: (by, result, options) =>
+			andThen(listView(result.value, by.permissions, mayReadService(by)), (view) =>
+				withView(by, result, view, () => hidesInstances(by, result.value, options)),
 			),
 	},
 	service: {
-		shows: (by, answer, _name, { filter: expression }) =>
-			shownList(by, answer, mayReadInstance(by), { expression, compile: by.parts.filters.catalogService }),
+		shows: (by, result, _name, { filter: expression }) =>
+			shownList(by, result, mayReadInstance(by), { expression, compile: by.parts.filters.catalogService }),
 	},
 	node: {
-		shows: (by, answer, _name, { filter = "" }) => {
-			const { value } = answer;
-			if (value === undefined) return answer;
-			const view = viewOf<NodeWithServices>(value, by.rights, () => readableNode(by, value));
+		shows: (by, result, _name, { filter = "" }) => {
+			const { value } = result;
+			if (value === undefined) return result;
+			const view = viewOf<NodeWithServices>(value, by.permissions, () => readableNode(by, value));
 			return andThen(view, (shown) =>
-				withView<NodeWithServices | undefined>(by, answer, shown.value === hiddenNode ? noNode : shown, () => {
+				withView<NodeWithServices | undefined>(by, result, shown.value === hiddenNode ? noNode : shown, () => {
 					if (filter === "" || shown.value === hiddenNode) return true;
 					const passes = by.parts.filters.service(filter);
 					return inSlices(

@@ -1,9 +1,9 @@
 import { expect, test } from "vitest";
 import { turnOf } from "../../../datacenter/index.ts";
 import { read, registration, serviceContent, startServer, write } from "../../../datacenter/testing/test-server.ts";
-import { compileRights, parsePolicy } from "../../policy/index.ts";
+import { compilePermissions, parsePolicy } from "../../policy/index.ts";
 import { consumerRules } from "./consumer-rules.ts";
-import { Requester, type RuleParts } from "./requester.ts";
+import { Requester, type RuleDependencies } from "./requester.ts";
 
 test("the programs that read keys reveal no other keys, services and nodes", async () => {
 	const { endpoints, store } = await startServer();
@@ -12,15 +12,15 @@ test("the programs that read keys reveal no other keys, services and nodes", asy
 	const Clients = [reader("app/a"), reader("app/secret")];
 	await endpoints.consumers.report("n1", JSON.stringify({ Clients }), write);
 	const subject = { Kind: "prefix", Name: "app/" } as const;
-	const answer = await endpoints.consumers.list(subject, read);
-	expect(answer.value).toMatchObject([{ Host: "n2", Service: "shop" }, { Request: "/v1/kv/app/secret" }]);
+	const result = await endpoints.consumers.list(subject, read);
+	expect(result.value).toMatchObject([{ Host: "n2", Service: "shop" }, { Request: "/v1/kv/app/secret" }]);
 	const rules =
 		'key_prefix "app/" { policy = "read" } key "app/secret" { policy = "deny" } node "n1" { policy = "read" }';
-	const rights = compileRights([parsePolicy(rules, "test")], "deny");
-	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { list } = consumerRules;
 	if (!("shows" in list) || list.shows === undefined) throw new Error("the rule shows a part of the answer");
-	expect(await list.shows(by, answer, subject, read)).toMatchObject({
+	expect(await list.shows(by, result, subject, read)).toMatchObject({
 		filteredByAcls: true,
 		value: [{ Request: "/v1/kv/app/a", Host: "10.0.0.9", Service: "" }],
 	});
@@ -32,8 +32,8 @@ test("a balancer's routes reveal no other services and nodes", async () => {
 	const Tools = [{ Name: "disco-template", Routes: [route("shop", "n1"), route("secret", "n1"), route("shop", "n2")] }];
 	await endpoints.consumers.report("n1", JSON.stringify({ Tools }), write);
 	const rules = 'agent "n1" { policy = "read" } node "n1" { policy = "read" } service "shop" { policy = "read" }';
-	const rights = compileRights([parsePolicy(rules, "test")], "deny");
-	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { tools } = consumerRules;
 	if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
 	expect(await tools.shows(by, await endpoints.consumers.tools(read), read)).toMatchObject({
@@ -46,17 +46,17 @@ test("the token of a machine sees the state of all tools, but nothing about thei
 	const { endpoints } = await startServer();
 	const Files = [{ Name: "secret", State: "failed", Diff: "secret", Uses: [{ Kind: "key", Name: "secret" }] }];
 	await endpoints.consumers.report("n1", JSON.stringify({ Tools: [{ Name: "disco-template", Files }] }), write);
-	const rights = compileRights([parsePolicy('node_prefix "" { policy = "read" }', "test")], "deny");
+	const permissions = compilePermissions([parsePolicy('node_prefix "" { policy = "read" }', "test")], "deny");
 	const state = { enrollment: { admissions: () => [{ accessorIds: ["machine"], isRemoved: false }] } };
 	const { tools } = consumerRules;
 	const seenBy = async (accessorId: string) => {
 		if (!("shows" in tools) || tools.shows === undefined) throw new Error("the rule shows a part of the answer");
-		const by = new Requester({ accessorId, rights }, true, { state } as unknown as RuleParts);
+		const by = new Requester({ accessorId, permissions }, true, { state } as unknown as RuleDependencies);
 		return tools.shows(by, await endpoints.consumers.tools(read), read);
 	};
-	const answer = await seenBy("machine");
-	expect(answer).toMatchObject({ value: [{ Files: [{ State: "failed" }] }] });
-	expect(JSON.stringify(answer)).not.toMatch(/secret|filteredByAcls/);
+	const result = await seenBy("machine");
+	expect(result).toMatchObject({ value: [{ Files: [{ State: "failed" }] }] });
+	expect(JSON.stringify(result)).not.toMatch(/secret|filteredByAcls/);
 	expect(await seenBy("other")).toMatchObject({ value: [], filteredByAcls: true });
 });
 
@@ -67,7 +67,7 @@ test("the request log reveals no other services, nodes and proxies", async () =>
 	} = await startServer();
 	const question = { Address: "", Route: "", After: "", Follow: false, Limit: 10 };
 	const turn = consumers.balancerTurn("n1", { Balancer: "b" }, { ...read, maxWaitMs: 5_000 });
-	const answer = consumers.requests(question, read);
+	const result = consumers.requests(question, read);
 	const Log = {
 		TrustedProxies: ["10.0.0.1"],
 		Requests: ["shop", "secret", ""].map((Service) => ({ Service, Instance: "web@n2" })),
@@ -76,11 +76,11 @@ test("the request log reveals no other services, nodes and proxies", async () =>
 		...read,
 		signal: AbortSignal.abort(),
 	});
-	const rights = compileRights([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
-	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const permissions = compilePermissions([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
+	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { requests } = consumerRules;
 	if (!("shows" in requests) || requests.shows === undefined) throw new Error("the rule shows a part of the answer");
-	const shown = await requests.shows(by, await answer, question, read);
+	const shown = await requests.shows(by, await result, question, read);
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Requests: [{ Service: "shop", Instance: "web" }] } });
 	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|10\.0/);
 });
@@ -94,18 +94,18 @@ test("the traffic reveals no other services and nodes", async () => {
 		{ Service: "shop", History: { Instances: [{ Name: "web@n2" }] } },
 	];
 	const Routes = turnOf({ Balancer: "b", Log: { Traffic } }).Log?.Traffic ?? [];
-	const answer = {
+	const result = {
 		value: { Balancers: [{ Node: "n1", Routes }], Silent: ["n2"] },
 		index: 1,
 		knownLeader: true,
 		lastContactMs: 0,
 	};
 
-	const rights = compileRights([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
-	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const permissions = compilePermissions([parsePolicy('service "shop" { policy = "read" }', "test")], "deny");
+	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { traffic } = consumerRules;
 	if (!("shows" in traffic) || traffic.shows === undefined) throw new Error("the rule shows a part of the answer");
-	const shown = await traffic.shows(by, answer, { Routes: ["a"], Services: [], View: "counts" }, read);
+	const shown = await traffic.shows(by, result, { Routes: ["a"], Services: [], View: "counts" }, read);
 
 	expect(shown).toMatchObject({ filteredByAcls: true, value: { Balancers: [{ Routes: [{ Service: "shop" }] }] } });
 	expect(JSON.stringify(shown)).not.toMatch(/n1|n2|secret/);

@@ -70,35 +70,35 @@ export const consumerRules: FamilyRules<"consumers"> = {
 	report: { needs: (by, node) => by.require(nodeWrite, node) },
 	list: {
 		needs: (by, { Kind, Name }: Use) => by.require(subjects[Kind], Name),
-		shows: (by, answer, subject) => {
-			const readable = answer.value.filter(
+		shows: (by, result, subject) => {
+			const readable = result.value.filter(
 				({ Node: node, Request: request }) => by.may(nodeRead, node) && mayReadRequest(by, request, subject),
 			);
 			const value = readable.map((consumer) => shownConsumer(by, consumer));
 			const isPartial = value.some((consumer, position) => consumer !== readable[position]);
-			return withView(by, answer, { value, isPartial: isPartial || value.length < answer.value.length });
+			return withView(by, result, { value, isPartial: isPartial || value.length < result.value.length });
 		},
 	},
 	traces: {
 		needs: (by, { service }: { readonly service?: string }) => by.require(serviceRead, service ?? ""),
-		shows: (by, answer) => {
-			const readable = answer.value.filter(
+		shows: (by, result) => {
+			const readable = result.value.filter(
 				({ Node: node, Service }) => by.may(nodeRead, node) && by.may(serviceRead, Service),
 			);
 			const value = readable.map((trace) => shownTrace(by, trace));
 			const isPartial = value.some((trace, position) => trace !== readable[position]);
-			return withView(by, answer, { value, isPartial: isPartial || value.length < answer.value.length });
+			return withView(by, result, { value, isPartial: isPartial || value.length < result.value.length });
 		},
 	},
 	// Only balancers may write these keys.
 	balancerTurn: { needs: (by) => by.require(keyWrite, routeKeys.state) },
 	requests: {
 		needs: requireAnyService,
-		shows: (by, answer) => {
-			const { Requests, Balancers, Silent } = answer.value;
+		shows: (by, result) => {
+			const { Requests, Balancers, Silent } = result.value;
 			const nodeName = (node: string) => (by.may(nodeRead, node) ? node : "a hidden node");
 			const value = {
-				...answer.value,
+				...result.value,
 				Requests: Requests.filter(({ Service }) => by.may(serviceRead, Service)).map((request) => ({
 					...request,
 					Node: nodeName(request.Node),
@@ -113,13 +113,13 @@ export const consumerRules: FamilyRules<"consumers"> = {
 				})),
 				Silent: Silent.map(nodeName),
 			};
-			return withView(by, { ...answer, value }, { value, isPartial: value.Requests.length < Requests.length });
+			return withView(by, { ...result, value }, { value, isPartial: value.Requests.length < Requests.length });
 		},
 	},
 	traffic: {
 		needs: requireAnyService,
-		shows: (by, answer) => {
-			const { Balancers, Silent } = answer.value;
+		shows: (by, result) => {
+			const { Balancers, Silent } = result.value;
 			const nodeName = (node: string) => (by.may(nodeRead, node) ? node : "a hidden node");
 			const shown = Balancers.map(({ Node, Routes }) => ({
 				Node: nodeName(Node),
@@ -128,21 +128,21 @@ export const consumerRules: FamilyRules<"consumers"> = {
 
 			const value = { Balancers: shown, Silent: Silent.map(nodeName) };
 			const isPartial = shown.some(({ Routes }, at) => Routes.length !== Balancers[at]?.Routes.length);
-			return withView(by, { ...answer, value }, { value, isPartial });
+			return withView(by, { ...result, value }, { value, isPartial });
 		},
 	},
 	tools: {
-		shows: (by, answer) => {
+		shows: (by, result) => {
 			const seesStates = isOfMachine(by);
-			const readable = answer.value.flatMap((tool) =>
+			const readable = result.value.flatMap((tool) =>
 				by.may(agentRead, tool.Node) ? tool : seesStates ? withoutFileDetails(tool) : [],
 			);
 			const value = readable.map((tool) =>
 				withReadableRoutes(tool, (resource, name) => by.may(subjects[resource], name)),
 			);
 			const isPartial =
-				value.some((tool, position) => tool !== readable[position]) || value.length < answer.value.length;
-			return withView(by, { ...answer, value }, { value, isPartial });
+				value.some((tool, position) => tool !== readable[position]) || value.length < result.value.length;
+			return withView(by, { ...result, value }, { value, isPartial });
 		},
 	},
 };

@@ -15,56 +15,61 @@ import {
 	wrapMethods,
 } from "../../../endpoints/index.ts";
 import type { TxnOperation } from "../../../state/index.ts";
-import type { Authorizer, RightsSource } from "../../policy/index.ts";
-import { type AnyRule, apply, type Rights, tokenOf } from "./any-rule.ts";
+import type { Authorizer, PermissionsSource } from "../../policy/index.ts";
+import { type AnyRule, apply, type Permissions, tokenOf } from "./any-rule.ts";
 import { guardRead } from "./guard-read.ts";
-import { Requester, type RuleParts } from "./requester.ts";
+import { Requester, type RuleDependencies } from "./requester.ts";
 import { rules } from "./rules.ts";
 
-export interface GuardParts extends Omit<RuleParts, "rightsOf" | "requesterRights"> {
+export interface GuardDependencies extends Omit<RuleDependencies, "permissionsOf" | "requesterPermissions"> {
 	/** This agent's datacenter. */
 	readonly datacenter: string;
-	/** Usually `ServerRights`. */
-	readonly rights: Rights;
+	/** Usually `ServerPermissions`. */
+	readonly permissions: Permissions;
 }
 
 /**
  * Returns a server's own endpoints with a check of each request: what its token may not do fails with `PERMISSION_DENIED`, and what it may not
  * read is left out. Unknown and expired tokens fail with `ACL_NOT_FOUND`.
  */
-export function guardEndpoints<Own extends Endpoints>(own: Own, parts: GuardParts): Own & GuardedEndpoints {
-	const { rights, datacenter } = parts;
-	const rightsOf = (secret: string) => rights.rightsOf(secret);
-	const ruleParts: RuleParts = { ...parts, rightsOf, requesterRights: rightsOf };
+export function guardEndpoints<Own extends Endpoints>(own: Own, deps: GuardDependencies): Own & GuardedEndpoints {
+	const { permissions, datacenter } = deps;
+	const permissionsOf = (secret: string) => permissions.permissionsOf(secret);
+	const ruleParts: RuleDependencies = { ...deps, permissionsOf, requesterPermissions: permissionsOf };
 	return {
-		...guardWith(own, { rights, datacenter, parts: ruleParts }),
+		...guardWith(own, { permissions, datacenter, parts: ruleParts }),
 		[guard]: {
 			dryRun: (given: Authorizer) => {
-				const requesterRights = (secret: string) => andThen(rightsOf(secret), (found) => ({ ...found, rights: given }));
-				const by = { rights: { rightsOf: requesterRights }, datacenter, parts: { ...ruleParts, requesterRights } };
+				const requesterPermissions = (secret: string) =>
+					andThen(permissionsOf(secret), (found) => ({ ...found, permissions: given }));
+				const by = {
+					permissions: { permissionsOf: requesterPermissions },
+					datacenter,
+					parts: { ...ruleParts, requesterPermissions },
+				};
 				return guardWith(withoutWrites(own), by);
 			},
 		},
 	};
 }
 
-/** Guards the user events of a client agent, which keeps them itself. Without `rights`, ACLs are off. */
+/** Guards the user events of a client agent, which keeps them itself. Without `permissions`, ACLs are off. */
 export function guardEvents(
 	events: EventEndpoints,
-	{ datacenter, rights }: { readonly datacenter: string; readonly rights: RightsSource | undefined },
+	{ datacenter, permissions }: { readonly datacenter: string; readonly permissions: PermissionsSource | undefined },
 ): GuardedEvents {
-	if (rights === undefined) return { ...events, [guard]: {} };
+	if (permissions === undefined) return { ...events, [guard]: {} };
 	// The rules for events use only the requester's rights.
-	const parts = undefined as unknown as RuleParts;
-	return { ...guardOwnEvents(events, { rights, datacenter, parts }), [guard]: {} };
+	const parts = undefined as unknown as RuleDependencies;
+	return { ...guardOwnEvents(events, { permissions, datacenter, parts }), [guard]: {} };
 }
 
 type Family = keyof Endpoints;
 
 interface Guard {
-	readonly rights: Rights;
+	readonly permissions: Permissions;
 	readonly datacenter: string;
-	readonly parts: RuleParts;
+	readonly parts: RuleDependencies;
 }
 
 function guardWith<Own extends Endpoints>(own: Own, by: Guard): Own {
@@ -111,12 +116,12 @@ interface Guarded {
 	readonly rule: AnyRule;
 }
 
-function guardMethod({ family, name, method, rule }: Guarded, { rights, parts }: Guard): AnyMethod {
+function guardMethod({ family, name, method, rule }: Guarded, { permissions, parts }: Guard): AnyMethod {
 	const { open, finds } = rule;
 	if (open !== undefined) return method;
 	if (finds !== undefined) return (...asked) => finds(parts, method, ...asked);
 	const requesterOf = (token: string): MaybeLater<Requester> =>
-		andThen(rights.rightsOf(token), (found) => new Requester(found, token !== "", parts));
+		andThen(permissions.permissionsOf(token), (found) => new Requester(found, token !== "", parts));
 	if (name === "serviceNow") return immediately(method, rule, requesterOf);
 	if (!isRead(family, name)) {
 		return async (...asked) => {
@@ -127,7 +132,7 @@ function guardMethod({ family, name, method, rule }: Guarded, { rights, parts }:
 	}
 	// `event.list` has another name for the index.
 	const withoutWait = family === "event" ? { index: 0n } : { minIndex: 0 };
-	return guardRead({ method, rule, rights, parts, withoutWait });
+	return guardRead({ method, rule, permissions, parts, withoutWait });
 }
 
 /** Returns own endpoints of which only those methods work that write nothing. They answer immediately, from this server's state. */

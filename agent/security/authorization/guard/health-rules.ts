@@ -1,4 +1,4 @@
-import type { Answer, ReadOptions } from "../../../endpoints/index.ts";
+import type { ReadOptions, Result } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import type { Requester } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
@@ -9,19 +9,19 @@ export const healthRules: FamilyRules<"health"> = {
 	checks: { shows: checks },
 	state: { shows: checks },
 	service: { shows: instances },
-	serviceNow: { shows: (by, answer, name, options) => answer && nowOnly(instances(by, answer, name, options)) },
+	serviceNow: { shows: (by, result, name, options) => result && nowOnly(instances(by, result, name, options)) },
 	byAddress: {
-		shows: (by, answer, _address, { filter: expression }) =>
-			shownList(by, answer, mayReadInstance(by), { expression, compile: by.parts.filters.catalogService }),
+		shows: (by, result, _address, { filter: expression }) =>
+			shownList(by, result, mayReadInstance(by), { expression, compile: by.parts.filters.catalogService }),
 	},
 };
 
-function checks(by: Requester, answer: Answer<readonly CheckRecord[]>, _name: string, options: ReadOptions) {
-	return shownList(by, answer, mayReadCheck(by), { expression: options.filter, compile: by.parts.filters.check });
+function checks(by: Requester, result: Result<readonly CheckRecord[]>, _name: string, options: ReadOptions) {
+	return shownList(by, result, mayReadCheck(by), { expression: options.filter, compile: by.parts.filters.check });
 }
 
-function instances(by: Requester, answer: Answer<readonly InstanceRecord[]>, _name: string, options: ReadOptions) {
-	return shownList(by, answer, mayReadInstance(by), { expression: options.filter, compile: by.parts.filters.instance });
+function instances(by: Requester, result: Result<readonly InstanceRecord[]>, _name: string, options: ReadOptions) {
+	return shownList(by, result, mayReadInstance(by), { expression: options.filter, compile: by.parts.filters.instance });
 }
 
 /** Returns undefined for an answer that is not ready, so that the caller asks again in the usual way. */

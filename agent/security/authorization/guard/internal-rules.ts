@@ -11,65 +11,65 @@ import { listView, type View, viewOf } from "./views.ts";
 
 export const internalRules: FamilyRules<"internal"> = {
 	serviceDump: {
-		shows: (by, answer, { filter = "" }) =>
+		shows: (by, result, { filter = "" }) =>
 			andThen(
-				viewOf(answer.value, by.rights, () => readableServices(by, answer.value)),
+				viewOf(result.value, by.permissions, () => readableServices(by, result.value)),
 				(view) =>
-					withView(by, answer, view, () => {
+					withView(by, result, view, () => {
 						if (filter === "") return true;
 						const passes = by.parts.filters.instance(filter);
 						const mayRead = mayReadInstance(by);
 						return inSlices(
-							someInSteps(instancesOf(answer.value), (each) => !mayRead(each) && passes(each)),
+							someInSteps(instancesOf(result.value), (each) => !mayRead(each) && passes(each)),
 							nodeClock,
 						);
 					}),
 			),
 	},
 	serviceChanges: {
-		shows: (by, answer) => {
-			const changes = answer.value;
-			if (changes === undefined) return answer;
+		shows: (by, result) => {
+			const changes = result.value;
+			if (changes === undefined) return result;
 			return andThen(
-				listView(changes.Services, by.rights, ({ Service }) => by.may(serviceRead, Service)),
-				({ value, isPartial }) => withView(by, answer, { value: { ...changes, Services: value }, isPartial }),
+				listView(changes.Services, by.permissions, ({ Service }) => by.may(serviceRead, Service)),
+				({ value, isPartial }) => withView(by, result, { value: { ...changes, Services: value }, isPartial }),
 			);
 		},
 	},
 	serviceSummaries: {
-		shows: (by, answer) =>
+		shows: (by, result) =>
 			andThen(
-				viewOf(answer.value, by.rights, () => readableSummaries(by, answer.value)),
-				(view) => withView(by, answer, view),
+				viewOf(result.value, by.permissions, () => readableSummaries(by, result.value)),
+				(view) => withView(by, result, view),
 			),
 	},
 	nodeSummaries: {
-		shows: (by, answer) =>
+		shows: (by, result) =>
 			andThen(
-				viewOf(answer.value, by.rights, () => readableNodeSummaries(by, answer.value)),
-				(view) => withView(by, answer, view),
+				viewOf(result.value, by.permissions, () => readableNodeSummaries(by, result.value)),
+				(view) => withView(by, result, view),
 			),
 	},
 	nodeDump: {
-		shows: (by, answer, { filter = "" }) =>
+		shows: (by, result, { filter = "" }) =>
 			andThen(
-				viewOf(answer.value, by.rights, () => readableNodes(by, answer.value)),
+				viewOf(result.value, by.permissions, () => readableNodes(by, result.value)),
 				(view) =>
-					withView(by, answer, view, () => {
+					withView(by, result, view, () => {
 						if (filter === "") return true;
 						const passes = by.parts.filters.nodeInfo(filter);
 						return inSlices(
-							someInSteps(answer.value, (info) => readableInfo(by, info).isPartial && passes(info)),
+							someInSteps(result.value, (info) => readableInfo(by, info).isPartial && passes(info)),
 							nodeClock,
 						);
 					}),
 			),
 	},
 	nodeInfo: {
-		shows: (by, answer) => {
-			if (answer.value === undefined) return answer;
-			const { value, isPartial } = readableInfo(by, answer.value);
-			return withView<NodeInfoRecord | undefined>(by, answer, {
+		shows: (by, result) => {
+			if (result.value === undefined) return result;
+			const { value, isPartial } = readableInfo(by, result.value);
+			return withView<NodeInfoRecord | undefined>(by, result, {
 				value: value === hidden ? undefined : value,
 				isPartial,
 			});
@@ -139,7 +139,7 @@ function readableServices(by: Requester, services: Services): MaybeLater<View<Se
 	const visited = inSlices(
 		forEachInSteps(services, (service) => {
 			const at = readable.push([]) - 1;
-			const made = andThen(listView(service, by.rights, mayRead), (view) => {
+			const made = andThen(listView(service, by.permissions, mayRead), (view) => {
 				readable[at] = view.value;
 				isPartial ||= view.isPartial;
 			});
@@ -173,16 +173,16 @@ function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLa
 /** Stands for a node that the requester may not read, because only objects can be cached. */
 const hidden = { services: [], checks: [] } as unknown as NodeInfoRecord;
 
-const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["rights"], View<NodeInfoRecord>>>();
+const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["permissions"], View<NodeInfoRecord>>>();
 
 /** Returns a node with the services and checks that may be read, or `hidden`. The result is cached until the node changes. */
 function readableInfo(by: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
-	const byRights = infoViews.get(info) ?? new WeakMap<Requester["rights"], View<NodeInfoRecord>>();
-	infoViews.set(info, byRights);
-	let view = byRights.get(by.rights);
+	const byPermissions = infoViews.get(info) ?? new WeakMap<Requester["permissions"], View<NodeInfoRecord>>();
+	infoViews.set(info, byPermissions);
+	let view = byPermissions.get(by.permissions);
 	if (view === undefined) {
 		view = makeInfoView(by, info);
-		byRights.set(by.rights, view);
+		byPermissions.set(by.permissions, view);
 	}
 	return view;
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from "vitest";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
 import { bytes, read, startServer, write } from "../../../datacenter/testing/test-server.ts";
 import type { KvChange } from "../../../endpoints/kv-types.ts";
-import { compileRights, parsePolicy } from "../../policy/index.ts";
+import { compilePermissions, parsePolicy } from "../../policy/index.ts";
 import { guardEndpoints } from "./guard-endpoints.ts";
 
 const all = () => () => true;
@@ -23,9 +23,9 @@ async function start(rules: string) {
 	for (const key of ["a/1", "a/secret/2", "b/1", "c/1"]) {
 		await own.kv.write({ operation: "set", key, value: bytes(key), flags: 0n }, write);
 	}
-	const rights = compileRights([parsePolicy(rules, "")], "deny");
+	const permissions = compilePermissions([parsePolicy(rules, "")], "deny");
 	const { kv } = guardEndpoints(own, {
-		rights: { rightsOf: () => ({ accessorId: "the-accessor", rights }) },
+		permissions: { permissionsOf: () => ({ accessorId: "the-accessor", permissions }) },
 		datacenter: "dc1",
 		state,
 		filters,

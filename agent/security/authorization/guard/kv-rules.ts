@@ -13,14 +13,14 @@ export const kvRules: FamilyRules<"kv"> = {
 	get: { needs: (by, key) => by.require(keyRead, key) },
 	list: {
 		needs: requireList,
-		shows: (by, answer) => shownList(by, answer, (record: KvRecord) => by.may(keyRead, record.key)),
+		shows: (by, result) => shownList(by, result, (record: KvRecord) => by.may(keyRead, record.key)),
 	},
 	keys: {
 		// The whole names decide, so they are cut only afterwards.
 		runs: async (by, keys, prefix, separator, options) => {
 			requireList(by, prefix);
 			const whole = await keys(prefix, "", options);
-			const view = await listView(whole.value, by.rights, (key) => by.may(keyRead, key));
+			const view = await listView(whole.value, by.permissions, (key) => by.may(keyRead, key));
 			const value = await cutNames(view.value, prefix, separator);
 			return view.isPartial ? withView(by, whole, { value, isPartial: true }) : { ...whole, value };
 		},
@@ -31,21 +31,21 @@ export const kvRules: FamilyRules<"kv"> = {
 			let isPartial = false;
 			const readable = (records: readonly KvRecord[]) =>
 				andThen(
-					listView(records, by.rights, ({ key }) => by.may(keyRead, key)),
+					listView(records, by.permissions, ({ key }) => by.may(keyRead, key)),
 					(view) => {
 						isPartial = view.isPartial;
 						return view.value;
 					},
 				);
-			const answer = await page(question, { ...options, readable });
-			return withView(by, answer, { value: answer.value, isPartial });
+			const result = await page(question, { ...options, readable });
+			return withView(by, result, { value: result.value, isPartial });
 		},
 	},
 	change: {
 		runs: (by, change, given, options) =>
 			change(given, {
 				...options,
-				rights: {
+				permissions: {
 					mayRead: (key) => by.may(keyRead, key),
 					requireWrite: (key) => by.require(keyWrite, key),
 					requireTree: (prefix) => by.requireTree(prefix),

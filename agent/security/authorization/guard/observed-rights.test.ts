@@ -1,12 +1,17 @@
 import { expect, it } from "vitest";
 import { DiscoError } from "../../../../lib/errors.ts";
-import { compileRights, UseLog } from "../../policy/index.ts";
-import { observeServerRights } from "./observed-rights.ts";
+import { compilePermissions, UseLog } from "../../policy/index.ts";
+import { observeServerPermissions } from "./observed-rights.ts";
 
 it("gives unknown tokens the rights of requests without one while refusals are only counted", async () => {
-	const anonymous = { accessorId: "anonymous", rights: compileRights([], "deny"), expiresMs: 0, generation: 0 };
+	const anonymous = {
+		accessorId: "anonymous",
+		permissions: compilePermissions([], "deny"),
+		expiresMs: 0,
+		generation: 0,
+	};
 	const source = {
-		rightsOf(secret: string) {
+		permissionsOf(secret: string) {
 			if (secret !== "") throw new DiscoError("ACL_NOT_FOUND", "ACL not found");
 			return anonymous;
 		},
@@ -14,12 +19,12 @@ it("gives unknown tokens the rights of requests without one while refusals are o
 		whenChanged: () => () => undefined,
 	};
 	const uses = new UseLog();
-	const counted = observeServerRights(source, uses, true);
-	const found = await counted.rightsOf("unknown");
-	expect(found.rights.allows({ resource: "key", access: "read" }, "a")).toBe(true);
+	const counted = observeServerPermissions(source, uses, true);
+	const found = await counted.permissionsOf("unknown");
+	expect(found.permissions.allows({ resource: "key", access: "read" }, "a")).toBe(true);
 	expect(uses.list()).toMatchObject([{ accessorId: "anonymous", uses: [{ permission: "key:read", names: ["a"] }] }]);
 	expect([counted.isCurrent(found), counted.countsOnly]).toEqual([true, true]);
-	const observed = observeServerRights(source, uses);
-	expect(() => observed.rightsOf("unknown")).toThrow("ACL not found");
+	const observed = observeServerPermissions(source, uses);
+	expect(() => observed.permissionsOf("unknown")).toThrow("ACL not found");
 	expect(observed.countsOnly).toBe(false);
 });

@@ -1,27 +1,31 @@
 import { andThen, type MaybeLater } from "../../../../lib/async/in-slices.ts";
 import { errorCode } from "../../../../lib/errors.ts";
 import { observer, type UseLog } from "../../policy/index.ts";
-import type { FoundRights, ServerRights } from "./found-rights.ts";
+import type { FoundPermissions, ServerPermissions } from "./found-rights.ts";
 
 /**
  * Notes in the log what tokens may do only because of the default policy. With `countsOnly`, it notes refusals and allows them, and requests with
  * unknown tokens have the rights of those without a token.
  */
-export function observeServerRights(source: ServerRights, uses: UseLog, countsOnly = false): ServerRights {
+export function observeServerPermissions(
+	source: ServerPermissions,
+	uses: UseLog,
+	countsOnly = false,
+): ServerPermissions {
 	const observe = observer(uses, countsOnly);
-	const originals = new WeakMap<FoundRights, FoundRights>();
-	const originalOf = (found: FoundRights) => originals.get(found) ?? found;
-	function observeFound(found: FoundRights): FoundRights {
+	const originals = new WeakMap<FoundPermissions, FoundPermissions>();
+	const originalOf = (found: FoundPermissions) => originals.get(found) ?? found;
+	function observeFound(found: FoundPermissions): FoundPermissions {
 		const observed = observe(found);
 		originals.set(observed, found);
 		return observed;
 	}
-	const rightsOf = countsOnly
+	const permissionsOf = countsOnly
 		? (secret: string) => orAnonymous(source, secret)
-		: (secret: string) => source.rightsOf(secret);
+		: (secret: string) => source.permissionsOf(secret);
 	return {
 		countsOnly,
-		rightsOf: (secret) => andThen(rightsOf(secret), observeFound),
+		permissionsOf: (secret) => andThen(permissionsOf(secret), observeFound),
 		isCurrent: (found) => source.isCurrent(originalOf(found)),
 		whenChanged: (secret, found, onChange) => source.whenChanged(secret, originalOf(found), onChange),
 	};
@@ -29,15 +33,15 @@ export function observeServerRights(source: ServerRights, uses: UseLog, countsOn
 
 /** Returns the rights of a token, or those of requests without one if it is unknown. */
 export function orAnonymous<Found>(
-	source: { readonly rightsOf: (secret: string) => MaybeLater<Found> },
+	source: { readonly permissionsOf: (secret: string) => MaybeLater<Found> },
 	secret: string,
 ): MaybeLater<Found> {
 	const anonymous = (error: unknown) => {
 		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
-		return source.rightsOf("");
+		return source.permissionsOf("");
 	};
 	try {
-		const found = source.rightsOf(secret);
+		const found = source.permissionsOf(secret);
 		return found instanceof Promise ? found.catch(anonymous) : found;
 	} catch (error) {
 		return anonymous(error);

@@ -61,7 +61,7 @@ export const statusRules: FamilyRules<"status"> = {
 	peers: { open: "load balancers and scripts look for the servers without a token" },
 };
 
-export const authorityRules: FamilyRules<"authority"> = {
+export const caRules: FamilyRules<"authority"> = {
 	roots: { open: "certificates of authorities are public" },
 	signService: { needs: (by, { service }) => by.require(serviceWrite, service) },
 	signAgent: { needs: (by, { node }) => by.require(nodeWrite, node) },

@@ -1,10 +1,10 @@
 import { andThen } from "../../../../lib/async/in-slices.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { hiddenToken } from "../../../datacenter/index.ts";
-import type { Answer, ReadableInstances } from "../../../endpoints/index.ts";
+import type { ReadableInstances, Result } from "../../../endpoints/index.ts";
 import type { InstanceRecord, PreparedQueryContent, PreparedQueryRecord } from "../../../state/index.ts";
 import { anonymousToken } from "../../policy/index.ts";
-import { aclWrite, queryRead, queryWrite, Requester, type RuleParts } from "./requester.ts";
+import { aclWrite, queryRead, queryWrite, Requester, type RuleDependencies } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 import { mayReadInstance, withView } from "./shown.ts";
 import { type View, viewOf } from "./views.ts";
@@ -32,25 +32,25 @@ export const queryRules: FamilyRules<"query"> = {
 	get: { shows: shownQuery },
 	explain: { shows: shownQuery },
 	list: {
-		shows: (by, { value, ...answer }) =>
+		shows: (by, { value, ...result }) =>
 			andThen(
-				viewOf(value, by.rights, () => readableQueries(by, value)),
+				viewOf(value, by.permissions, () => readableQueries(by, value)),
 				(view) =>
-					withView(by, { ...answer, value }, view, () => value.some((query) => isNamed(query) && !mayRead(by, query))),
+					withView(by, { ...result, value }, view, () => value.some((query) => isNamed(query) && !mayRead(by, query))),
 			),
 	},
 	execute: {
 		finds: async (parts, execute, idOrName, source, options) => {
 			const { readable, hasHidden } = readableInstances(parts, options.token);
-			const answer = await execute(idOrName, source, { ...options, readable });
-			return hasHidden() && options.token !== "" ? { ...answer, filteredByAcls: true } : answer;
+			const result = await execute(idOrName, source, { ...options, readable });
+			return hasHidden() && options.token !== "" ? { ...result, filteredByAcls: true } : result;
 		},
 	},
 	instances: {
 		finds: async (parts, instances, service, limit, options) => {
 			const { readable, hasHidden } = readableInstances(parts, options.token);
-			const answer = await instances(service, limit, { ...options, readable });
-			return hasHidden() && options.token !== "" ? { ...answer, filteredByAcls: true } : answer;
+			const result = await instances(service, limit, { ...options, readable });
+			return hasHidden() && options.token !== "" ? { ...result, filteredByAcls: true } : result;
 		},
 	},
 };
@@ -85,17 +85,17 @@ function readableQueries(by: Requester, queries: Queries): View<Queries> {
 }
 
 type Queries = readonly PreparedQueryRecord[];
-type Shown = Answer<PreparedQueryRecord | undefined>;
+type Shown = Result<PreparedQueryRecord | undefined>;
 
 /** A query without a name is shown to everybody who knows its ID. */
-function shownQuery(by: Requester, answer: Shown): Shown {
-	const { value } = answer;
-	if (value === undefined) return answer;
+function shownQuery(by: Requester, result: Shown): Shown {
+	const { value } = result;
+	if (value === undefined) return result;
 	// `disco acl explain` gives the last question as the reason for a refusal, so this one is asked again.
 	if (isNamed(value) && !mayRead(by, value) && !by.may(queryRead, value.name)) {
 		throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 	}
-	return { ...answer, value: withoutToken(by, value) };
+	return { ...result, value: withoutToken(by, value) };
 }
 
 function withoutToken(by: Requester, query: PreparedQueryRecord): PreparedQueryRecord {
@@ -107,14 +107,14 @@ function withoutToken(by: Requester, query: PreparedQueryRecord): PreparedQueryR
  * counts instead of the requester's, which may then be unknown.
  */
 function readableInstances(
-	parts: RuleParts,
+	deps: RuleDependencies,
 	token: string,
 ): { readonly readable: ReadableInstances; readonly hasHidden: () => boolean } {
 	let hasHidden = false;
 	return {
 		async readable(instances: readonly InstanceRecord[], queryToken: string) {
-			const rights = await (queryToken === "" ? parts.requesterRights(token) : parts.rightsOf(queryToken));
-			const readable = instances.filter(mayReadInstance(new Requester(rights, true, parts)));
+			const permissions = await (queryToken === "" ? deps.requesterPermissions(token) : deps.permissionsOf(queryToken));
+			const readable = instances.filter(mayReadInstance(new Requester(permissions, true, deps)));
 			hasHidden ||= readable.length < instances.length;
 			return readable;
 		},

@@ -1,35 +1,35 @@
 import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
-import type { AnswerFilters } from "../../../endpoints/index.ts";
+import type { ResultFilters } from "../../../endpoints/index.ts";
 import type { StateStore } from "../../../state/index.ts";
-import { type Permission, permissionDenied, type TokenRights } from "../../policy/index.ts";
+import { type Permission, permissionDenied, type TokenPermissions } from "../../policy/index.ts";
 
 /** Facts that the rules need in addition to the request. */
-export interface RuleParts {
+export interface RuleDependencies {
 	/** The state of this server. Some permissions depend on it, for example on the node that a session belongs to. */
 	readonly state: StateStore;
 	/** Compiles the expressions of `?filter=`. */
-	readonly filters: AnswerFilters;
+	readonly filters: ResultFilters;
 	/** Whether listing keys needs `key:list` on the prefix (`acl.enable_key_list_policy`). */
 	readonly keyListPolicy: boolean;
 	/** Returns the rights of the requester's token. */
-	readonly requesterRights: (secret: string) => MaybeLater<TokenRights>;
+	readonly requesterPermissions: (secret: string) => MaybeLater<TokenPermissions>;
 	/** Returns the rights of a token in the state: a prepared query can have one. */
-	readonly rightsOf: (secret: string) => MaybeLater<TokenRights>;
+	readonly permissionsOf: (secret: string) => MaybeLater<TokenPermissions>;
 }
 
 /** The program that sent a request, with its rights. */
-export class Requester implements TokenRights {
+export class Requester implements TokenPermissions {
 	readonly accessorId: string;
-	readonly rights: TokenRights["rights"];
+	readonly permissions: TokenPermissions["permissions"];
 	/** Whether the request has a token. Requests without one are not told that entries are missing in an answer. */
 	readonly hasToken: boolean;
-	readonly parts: RuleParts;
+	readonly parts: RuleDependencies;
 
-	constructor({ accessorId, rights }: TokenRights, hasToken: boolean, parts: RuleParts) {
+	constructor({ accessorId, permissions }: TokenPermissions, hasToken: boolean, deps: RuleDependencies) {
 		this.accessorId = accessorId;
-		this.rights = rights;
+		this.permissions = permissions;
 		this.hasToken = hasToken;
-		this.parts = parts;
+		this.parts = deps;
 	}
 
 	/** The description of the token, or its accessor ID if it has none. */
@@ -38,17 +38,17 @@ export class Requester implements TokenRights {
 	}
 
 	may(permission: Permission, name: string): boolean {
-		return this.rights.allows(permission, name);
+		return this.permissions.allows(permission, name);
 	}
 
 	/** Fails with `PERMISSION_DENIED`. */
 	require(permission: Permission, name = ""): void {
-		if (!this.rights.allows(permission, name)) throw permissionDenied(this.accessorId, permission, name);
+		if (!this.permissions.allows(permission, name)) throw permissionDenied(this.accessorId, permission, name);
 	}
 
 	/** Requires the permission to delete all keys that begin with `prefix`. */
 	requireTree(prefix: string): void {
-		if (!this.rights.allowsTree(prefix)) throw permissionDenied(this.accessorId, keyWrite, prefix);
+		if (!this.permissions.allowsTree(prefix)) throw permissionDenied(this.accessorId, keyWrite, prefix);
 	}
 }
 

@@ -1,6 +1,6 @@
 import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
 import type { Endpoints } from "../../../endpoints/index.ts";
-import type { Requester, RuleParts } from "./requester.ts";
+import type { Requester, RuleDependencies } from "./requester.ts";
 
 /**
  * Says how the guard treats a method.
@@ -18,11 +18,11 @@ export type Rule<Method> = Method extends (...asked: infer Asked extends readonl
 			| { readonly open: string }
 			| {
 					readonly needs: (by: Requester, ...asked: Asked) => void;
-					readonly shows?: (by: Requester, answer: Awaited<Result>, ...asked: Asked) => MaybeLater<Awaited<Result>>;
+					readonly shows?: (by: Requester, result: Awaited<Result>, ...asked: Asked) => MaybeLater<Awaited<Result>>;
 			  }
-			| { readonly shows: (by: Requester, answer: Awaited<Result>, ...asked: Asked) => MaybeLater<Awaited<Result>> }
+			| { readonly shows: (by: Requester, result: Awaited<Result>, ...asked: Asked) => MaybeLater<Awaited<Result>> }
 			| { readonly runs: (by: Requester, method: Method, ...asked: Asked) => Result }
-			| { readonly finds: (parts: RuleParts, method: Method, ...asked: Asked) => Result }
+			| { readonly finds: (deps: RuleDependencies, method: Method, ...asked: Asked) => Result }
 	: never;
 
 type Methods<Family extends keyof Endpoints> = Required<NonNullable<Endpoints[Family]>>;

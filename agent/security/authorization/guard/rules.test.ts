@@ -1,7 +1,7 @@
 import { describe, expect, it } from "vitest";
 import { withoutPause } from "../../../../lib/async/steps.ts";
 import { errorCode, errorMessage } from "../../../../lib/errors.ts";
-import { createAuthority } from "../../../../lib/x509/index.ts";
+import { createCa } from "../../../../lib/x509/index.ts";
 import {
 	bytes,
 	checkContent,
@@ -15,12 +15,12 @@ import { dryRun } from "../../../endpoints/guarded-endpoints.ts";
 import {
 	type Authorizer,
 	allowAll,
-	compileRights,
+	compilePermissions,
 	explainNeed,
 	type Need,
 	namedResources,
+	type Permissions,
 	parsePolicy,
-	type Rights,
 	type RuleWords,
 	ruleText,
 	smallestPolicy,
@@ -34,7 +34,7 @@ import { coordinate, methodSamples, query, type SampleIds } from "./testing/meth
 
 type Method = (...asked: unknown[]) => unknown;
 
-const authority = createAuthority({ commonName: "disco dc1" }, { days: 1, nowMs: 0 }).certificate;
+const authority = createCa({ commonName: "disco dc1" }, { days: 1, nowMs: 0 }).certificate;
 const admitted = {
 	...({ nodeId: "id-1", node: "n1", kind: "client", keyHash: "", tokenId: "" } as const),
 	admittedMs: 0,
@@ -80,10 +80,10 @@ const filters = {
 };
 
 /** Returns the outcome of a call with these rights: the answer, or the error. */
-async function outcome(family: keyof Endpoints, name: string, rights: Authorizer): Promise<unknown> {
+async function outcome(family: keyof Endpoints, name: string, permissions: Authorizer): Promise<unknown> {
 	const { own, store: state, ids } = await start();
 	const guarded = guardEndpoints<Endpoints>(own, {
-		rights: { rightsOf: () => ({ accessorId: "a", rights }) },
+		permissions: { permissionsOf: () => ({ accessorId: "a", permissions }) },
 		datacenter: "dc1",
 		state,
 		filters,
@@ -92,8 +92,8 @@ async function outcome(family: keyof Endpoints, name: string, rights: Authorizer
 	const samples = methodSamples(ids) as unknown as Record<string, Record<string, unknown[]>>;
 	const method = (guarded[family] as unknown as Record<string, Method>)[name] as Method;
 	try {
-		const answer = await method(...(samples[family]?.[name] ?? []));
-		return name === "save" ? "an archive" : answer;
+		const result = await method(...(samples[family]?.[name] ?? []));
+		return name === "save" ? "an archive" : result;
 	} catch (error) {
 		return [errorCode(error), errorMessage(error)];
 	}
@@ -115,8 +115,8 @@ function recorder(): Authorizer & { readonly needs: Need[] } {
 	};
 }
 
-function rightsFrom(words: readonly RuleWords[]): Rights {
-	return compileRights([parsePolicy(words.map((rule) => ruleText(rule)).join("\n"), "")], "deny");
+function permissionsFrom(words: readonly RuleWords[]): Permissions {
+	return compilePermissions([parsePolicy(words.map((rule) => ruleText(rule)).join("\n"), "")], "deny");
 }
 
 function resourceOf({ permission }: Need): string {
@@ -141,14 +141,14 @@ describe("each method", () => {
 			expect(full).toEqual(await outcome(family, name, allowAll));
 			expect(asked.needs).not.toEqual([]);
 			// The smallest policy is enough.
-			expect(await outcome(family, name, rightsFrom(smallestPolicy([], "deny", asked.needs)))).toEqual(full);
+			expect(await outcome(family, name, permissionsFrom(smallestPolicy([], "deny", asked.needs)))).toEqual(full);
 			for (const need of asked.needs) {
 				// Without one permission, the outcome differs: the call is refused, or its answer has less.
 				const resource = resourceOf(need);
 				// `acl:write` also shows all prepared queries.
 				const hasSubstitute = resource === "query" && ["get", "explain", "list"].includes(name);
 				const others = asked.needs.filter((each) => each !== need && !(hasSubstitute && resourceOf(each) === "acl"));
-				const without = rightsFrom(smallestPolicy([], "deny", others));
+				const without = permissionsFrom(smallestPolicy([], "deny", others));
 				if (explainNeed(without, need).allowed) continue;
 				expect(await outcome(family, name, without), JSON.stringify(need)).not.toEqual(full);
 				// All other permissions do not replace it, except that a node\'s may also remove its services.
@@ -156,7 +156,7 @@ describe("each method", () => {
 				const denied = everything.filter(
 					(rule) => rule.resource !== resource && !(hasSubstitute && rule.resource === "acl"),
 				);
-				expect(await outcome(family, name, rightsFrom(denied)), JSON.stringify(need)).not.toEqual(full);
+				expect(await outcome(family, name, permissionsFrom(denied)), JSON.stringify(need)).not.toEqual(full);
 			}
 		},
 	);
@@ -173,7 +173,7 @@ describe("a dry run", () => {
 		const parts = { datacenter: "dc1", state, filters, keyListPolicy: false };
 		const guarded = guardEndpoints(own, {
 			...parts,
-			rights: { rightsOf: () => ({ accessorId: "a", rights: allowAll }) },
+			permissions: { permissionsOf: () => ({ accessorId: "a", permissions: allowAll }) },
 		});
 		const before = JSON.stringify([
 			withoutPause(state.kvList("")).index,
@@ -185,14 +185,14 @@ describe("a dry run", () => {
 		for (const { family, name } of methods) {
 			const asked = samples[family]?.[name];
 			if (!Array.isArray(asked)) continue;
-			const rights = recorder();
-			const dry = dryRun(guarded, rights)?.[family] as unknown as Record<string, Method>;
+			const permissions = recorder();
+			const dry = dryRun(guarded, permissions)?.[family] as unknown as Record<string, Method>;
 			const method = dry[name] as Method;
 			await Promise.resolve(method(...(asked as unknown[]))).catch((error: unknown) => {
 				expect(errorCode(error), `${family}.${name}`).toBe("DRY_RUN");
 			});
 			// The stored query is executed with its own token.
-			if (name !== "execute") expect(rights.needs, `${family}.${name}`).not.toEqual([]);
+			if (name !== "execute") expect(permissions.needs, `${family}.${name}`).not.toEqual([]);
 		}
 		expect(
 			JSON.stringify([withoutPause(state.kvList("")).index, state.nodes(), state.sessions(), state.preparedQueries()]),

@@ -7,7 +7,7 @@ import { coordinateRules, eventRules } from "./gossip-rules.ts";
 import { healthRules } from "./health-rules.ts";
 import { internalRules } from "./internal-rules.ts";
 import { kvRules } from "./kv-rules.ts";
-import { authorityRules, operatorRules, snapshotRules, statusRules } from "./operator-rules.ts";
+import { caRules, operatorRules, snapshotRules, statusRules } from "./operator-rules.ts";
 import { queryRules } from "./query-rules.ts";
 import type { Rules } from "./rule.ts";
 import { sessionRules } from "./session-rules.ts";
@@ -28,7 +28,7 @@ export const rules: Rules = {
 	operator: operatorRules,
 	snapshot: snapshotRules,
 	internal: internalRules,
-	authority: authorityRules,
+	authority: caRules,
 	agents: agentsRules,
 	timeline: timelineRules,
 	consumers: consumerRules,

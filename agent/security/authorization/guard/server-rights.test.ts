@@ -5,22 +5,22 @@ import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { AclTables, AclTokenContent } from "../../../state/index.ts";
 import { allowAll, anonymousToken, type DefaultPolicy } from "../../policy/index.ts";
-import type { FoundRights } from "./found-rights.ts";
-import { createServerRights, type RightsElsewhere } from "./server-rights.ts";
+import type { FoundPermissions } from "./found-rights.ts";
+import { createServerPermissions, type PermissionsElsewhere } from "./server-rights.ts";
 import { newAclTables, token } from "./testing/acl-records.ts";
 
 const keyRead = { resource: "key", access: "read" } as const;
 
 interface Given {
 	readonly defaultPolicy?: DefaultPolicy;
-	readonly elsewhere?: (secret: string) => RightsElsewhere | Promise<RightsElsewhere>;
+	readonly elsewhere?: (secret: string) => PermissionsElsewhere | Promise<PermissionsElsewhere>;
 }
 
-function start({ defaultPolicy = "deny", ...given }: Given = {}, rightsClock?: Clock) {
+function start({ defaultPolicy = "deny", ...given }: Given = {}, permissionsClock?: Clock) {
 	const clock = new FakeClock();
 	let tables = newAclTables();
 	let hashed = 0;
-	const rights = createServerRights({
+	const permissions = createServerPermissions({
 		...given,
 		tables: () => tables,
 		hash: (secret) => {
@@ -29,13 +29,13 @@ function start({ defaultPolicy = "deny", ...given }: Given = {}, rightsClock?: C
 		},
 		datacenter: "dc1",
 		defaultPolicy,
-		clock: rightsClock ?? clock,
+		clock: permissionsClock ?? clock,
 	});
 	return {
 		clock,
-		rights,
+		permissions,
 		/** Tokens in the tables are found immediately. */
-		source: { rightsOf: (secret: string) => rights.rightsOf(secret) as FoundRights },
+		source: { permissionsOf: (secret: string) => permissions.permissionsOf(secret) as FoundPermissions },
 		tables,
 		hashed: () => hashed,
 		replaceTables: (next: AclTables) => {
@@ -48,18 +48,18 @@ const policy = (id: string, rules: string) => ({ id, name: id, description: "", 
 
 describe("the rights of a token on a server", () => {
 	it("are those at the end of the compilation of a large policy", async () => {
-		const { rights, tables } = start({}, hurriedClock(setImmediate));
+		const { permissions, tables } = start({}, hurriedClock(setImmediate));
 		const rules = (name: string) =>
 			Array.from({ length: 20_000 }, (_, at) => `key "${name}${at}" { policy = "read" }`).join("\n");
 		tables.policies.set(1, policy("p", rules("a")));
 		tables.tokens.set(2, token("t", { policies: ["p"] }), 0);
-		const first = rights.rightsOf("secret-t");
+		const first = permissions.permissionsOf("secret-t");
 		expect(first).toBeInstanceOf(Promise);
 		tables.policies.set(3, policy("p", rules("b")));
 		const found = await first;
-		expect(["a7", "b7"].map((key) => found.rights.allows(keyRead, key))).toEqual([false, true]);
+		expect(["a7", "b7"].map((key) => found.permissions.allows(keyRead, key))).toEqual([false, true]);
 		tables.policies.set(4, policy("p", rules("c")));
-		const second = rights.rightsOf("secret-t");
+		const second = permissions.permissionsOf("secret-t");
 		tables.tokens.delete(5, "t");
 		await expect(second).rejects.toThrow("ACL not found");
 	});
@@ -68,51 +68,51 @@ describe("the rights of a token on a server", () => {
 		const { source, tables } = start();
 		tables.policies.set(1, policy("p", 'key "a" { policy = "read" }'));
 		tables.tokens.set(2, token("t", { policies: ["p"] }), 0);
-		const mayRead = (key: string) => source.rightsOf("secret-t").rights.allows(keyRead, key);
-		expect(source.rightsOf("secret-t").accessorId).toBe("t");
+		const mayRead = (key: string) => source.permissionsOf("secret-t").permissions.allows(keyRead, key);
+		expect(source.permissionsOf("secret-t").accessorId).toBe("t");
 		expect([mayRead("a"), mayRead("b")]).toEqual([true, false]);
 		tables.policies.set(3, policy("p", 'key "b" { policy = "read" }'));
 		expect([mayRead("a"), mayRead("b")]).toEqual([false, true]);
 		tables.policies.delete(4, "p");
 		expect([mayRead("a"), mayRead("b")]).toEqual([false, false]);
 		tables.tokens.delete(5, "t");
-		expect(() => source.rightsOf("secret-t")).toThrow("ACL not found");
+		expect(() => source.permissionsOf("secret-t")).toThrow("ACL not found");
 	});
 
 	it("end with the token's time", () => {
 		const { source, tables, clock } = start();
 		tables.tokens.set(1, token("t", { expiresMs: clock.nowMs() + 1000 }), 0);
-		source.rightsOf("secret-t");
+		source.permissionsOf("secret-t");
 		clock.advance(999);
-		source.rightsOf("secret-t");
+		source.permissionsOf("secret-t");
 		clock.advance(1);
-		expect(() => source.rightsOf("secret-t")).toThrow("ACL not found");
+		expect(() => source.permissionsOf("secret-t")).toThrow("ACL not found");
 	});
 
 	it("are one object for tokens with the same policies", () => {
 		const { source, tables } = start();
 		tables.policies.set(1, policy("p", ""));
 		for (const id of ["a", "b"]) tables.tokens.set(2, token(id, { policies: ["p"] }), 0);
-		expect(source.rightsOf("secret-a").rights).toBe(source.rightsOf("secret-b").rights);
+		expect(source.permissionsOf("secret-a").permissions).toBe(source.permissionsOf("secret-b").permissions);
 	});
 
 	it("are looked up anew after a snapshot has replaced the tables", () => {
 		const { source, tables, replaceTables } = start();
 		tables.tokens.set(1, token("t"), 0);
-		source.rightsOf("secret-t");
+		source.permissionsOf("secret-t");
 		const restored = newAclTables();
 		restored.tokens.set(1, token("other"), 0);
 		replaceTables(restored);
-		expect(() => source.rightsOf("secret-t")).toThrow("ACL not found");
-		expect(source.rightsOf("secret-other").accessorId).toBe("other");
+		expect(() => source.permissionsOf("secret-t")).toThrow("ACL not found");
+		expect(source.permissionsOf("secret-other").accessorId).toBe("other");
 	});
 
 	it("cost one hash", () => {
 		const { source, tables, hashed } = start();
 		tables.tokens.set(1, token("t"), 0);
-		source.rightsOf("secret-t");
+		source.permissionsOf("secret-t");
 		const before = hashed();
-		source.rightsOf("secret-t");
+		source.permissionsOf("secret-t");
 		expect(hashed()).toBe(before + 1);
 	});
 });
@@ -122,9 +122,9 @@ describe("requests without a token", () => {
 		"have the default policy (%s) before the anonymous token exists",
 		(defaultPolicy) => {
 			const { source } = start({ defaultPolicy });
-			const { accessorId, rights } = source.rightsOf("");
+			const { accessorId, permissions } = source.permissionsOf("");
 			expect(accessorId).toBe(anonymousToken.accessorId);
-			expect(rights.allows(keyRead, "a")).toBe(defaultPolicy === "allow");
+			expect(permissions.allows(keyRead, "a")).toBe(defaultPolicy === "allow");
 		},
 	);
 
@@ -133,17 +133,17 @@ describe("requests without a token", () => {
 		tables.policies.set(1, policy("p", 'key "a" { policy = "read" }'));
 		const anonymous: Partial<AclTokenContent> = { secretId: anonymousToken.secretId, policies: ["p"] };
 		tables.tokens.set(2, token(anonymousToken.accessorId, anonymous), 0);
-		expect(source.rightsOf("").rights.allows(keyRead, "a")).toBe(true);
+		expect(source.permissionsOf("").permissions.allows(keyRead, "a")).toBe(true);
 	});
 
 	it("cannot use the names of built-in rights as secrets", () => {
 		const { source } = start({ defaultPolicy: "allow" });
-		for (const secret of ["allow", "deny", "manage"]) expect(() => source.rightsOf(secret)).toThrow("root ACL");
+		for (const secret of ["allow", "deny", "manage"]) expect(() => source.permissionsOf(secret)).toThrow("root ACL");
 	});
 });
 
 describe("tokens of the primary datacenter", () => {
-	const all: RightsElsewhere = { accessorId: "far", rights: allowAll, untilMs: 0 };
+	const all: PermissionsElsewhere = { accessorId: "far", permissions: allowAll, untilMs: 0 };
 
 	function startWithPrimary() {
 		const asked: string[] = [];
@@ -162,25 +162,25 @@ describe("tokens of the primary datacenter", () => {
 	}
 
 	it("are looked up there once until their time is over", async () => {
-		const { rights, clock, asked, tables } = startWithPrimary();
+		const { permissions, clock, asked, tables } = startWithPrimary();
 		tables.tokens.set(1, token("t"), 0);
-		expect(rights.rightsOf("secret-t")).toMatchObject({ accessorId: "t" });
+		expect(permissions.permissionsOf("secret-t")).toMatchObject({ accessorId: "t" });
 		expect(asked).toEqual([]);
-		const found = await rights.rightsOf("far");
+		const found = await permissions.permissionsOf("far");
 		expect(found.accessorId).toBe("far");
-		expect(rights.rightsOf("far")).toBe(found);
-		expect(rights.isCurrent(found)).toBe(true);
+		expect(permissions.permissionsOf("far")).toBe(found);
+		expect(permissions.isCurrent(found)).toBe(true);
 		clock.advance(1000);
-		expect(rights.isCurrent(found)).toBe(false);
-		await rights.rightsOf("far");
+		expect(permissions.isCurrent(found)).toBe(false);
+		await permissions.permissionsOf("far");
 		expect(asked).toEqual(["far", "far"]);
 	});
 
 	it("end a waiting request when they are deleted there, and not before", async () => {
-		const { rights, clock, fail } = startWithPrimary();
-		const found = await rights.rightsOf("far");
+		const { permissions, clock, fail } = startWithPrimary();
+		const found = await permissions.permissionsOf("far");
 		let changes = 0;
-		rights.whenChanged("far", found, () => changes++);
+		permissions.whenChanged("far", found, () => changes++);
 		await clock.advanceAsync(5000);
 		expect(changes).toBe(0);
 		fail(new DiscoError("ACL_NOT_FOUND", "ACL not found"));
@@ -189,11 +189,11 @@ describe("tokens of the primary datacenter", () => {
 	});
 
 	it("include the anonymous token, which may not exist yet", async () => {
-		const { rights } = startWithPrimary();
-		expect((await rights.rightsOf("")).accessorId).toBe("far");
+		const { permissions } = startWithPrimary();
+		expect((await permissions.permissionsOf("")).accessorId).toBe("far");
 		const other = startWithPrimary();
 		other.fail(new DiscoError("ACL_NOT_FOUND", "ACL not found"));
-		expect((await other.rights.rightsOf("")).accessorId).toBe(anonymousToken.accessorId);
-		await expect(other.rights.rightsOf("far")).rejects.toThrow("ACL not found");
+		expect((await other.permissions.permissionsOf("")).accessorId).toBe(anonymousToken.accessorId);
+		await expect(other.permissions.permissionsOf("far")).rejects.toThrow("ACL not found");
 	});
 });

@@ -3,9 +3,9 @@ import { BoundedMap } from "../../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../../lib/errors.ts";
 import type { AclTables, AclTokenRecord, HashSecret } from "../../../state/index.ts";
-import { anonymousToken, type DefaultPolicy, RightsCache, type TokenRights } from "../../policy/index.ts";
-import type { FoundRights, ServerRights } from "./found-rights.ts";
-import { watchRights } from "./watch-rights.ts";
+import { anonymousToken, type DefaultPolicy, PermissionsCache, type TokenPermissions } from "../../policy/index.ts";
+import type { FoundPermissions, ServerPermissions } from "./found-rights.ts";
+import { watchPermissions } from "./watch-rights.ts";
 
 /** Limits the tokens whose rights are cached, and the compiled policies. */
 const cachedMax = 4096;
@@ -14,7 +14,7 @@ const cachedMax = 4096;
 const rootSecrets: ReadonlySet<string> = new Set(["allow", "deny", "manage"]);
 
 /** The rights of a token that is not stored in this datacenter. */
-export interface RightsElsewhere extends TokenRights {
+export interface PermissionsElsewhere extends TokenPermissions {
 	/** Wall-clock time at which they have to be looked up again. */
 	readonly untilMs: number;
 }
@@ -23,7 +23,7 @@ export interface RightsElsewhere extends TokenRights {
  * Returns the source of rights of a server. A token's rights are compiled when it is first used, and again after any change of a policy,
  * role or token. `hash` must be the function that the tables use.
  */
-export function createServerRights(parts: {
+export function createServerPermissions(parts: {
 	/** Returns the present tables, because restoring a snapshot replaces them. */
 	readonly tables: () => AclTables;
 	readonly hash: HashSecret;
@@ -31,12 +31,12 @@ export function createServerRights(parts: {
 	readonly defaultPolicy: DefaultPolicy;
 	readonly clock: Clock;
 	/** Finds tokens that are not in the tables. Fails with `ACL_NOT_FOUND`. Without this function, such tokens are unknown. */
-	readonly elsewhere?: ((secret: string) => MaybeLater<RightsElsewhere>) | undefined;
-}): ServerRights {
+	readonly elsewhere?: ((secret: string) => MaybeLater<PermissionsElsewhere>) | undefined;
+}): ServerPermissions {
 	const { hash, clock, elsewhere } = parts;
-	const compiled = new RightsCache({ ...parts, countMax: cachedMax });
+	const compiled = new PermissionsCache({ ...parts, countMax: cachedMax });
 	/** Rights by the hash of the secret, as of `tables` and `index`. */
-	const cache = new BoundedMap<string, FoundRights>({ entriesMax: cachedMax });
+	const cache = new BoundedMap<string, FoundPermissions>({ entriesMax: cachedMax });
 	let tables = parts.tables();
 	let index = tables.index;
 	let generation = 0;
@@ -50,61 +50,61 @@ export function createServerRights(parts: {
 		index = present.index;
 	}
 
-	function compile(token: AclTokenRecord, secret: string): MaybeLater<FoundRights> {
+	function compile(token: AclTokenRecord, secret: string): MaybeLater<FoundPermissions> {
 		const { accessorId, expiresMs = Number.POSITIVE_INFINITY } = token;
-		const rights = inSlices(compiled.rightsInSteps(tables.resolve(token)), clock);
+		const permissions = inSlices(compiled.permissionsInSteps(tables.resolve(token)), clock);
 		// The token can change while large policies are compiled. If it has not, the second attempt finds them in the cache.
-		if (rights instanceof Promise) return rights.then(() => rightsOf(secret));
-		return { accessorId, rights, expiresMs, generation };
+		if (permissions instanceof Promise) return permissions.then(() => permissionsOf(secret));
+		return { accessorId, permissions, expiresMs, generation };
 	}
 
-	function find(secret: string, key: string): MaybeLater<FoundRights> {
+	function find(secret: string, key: string): MaybeLater<FoundPermissions> {
 		if (rootSecrets.has(secret)) throw new DiscoError("ACL_ROOT_DENIED", "Cannot resolve root ACL");
 		const token = tables.tokens.withSecret(secret).value;
 		if (token !== undefined) return compile(token, secret);
 		if (elsewhere !== undefined) return findElsewhere(elsewhere(secret), key);
 		if (secret !== anonymousToken.secretId) throw tokenNotFound();
-		return anonymousRights();
+		return anonymousPermissions();
 	}
 
-	function findElsewhere(asked: MaybeLater<RightsElsewhere>, key: string): MaybeLater<FoundRights> {
-		const found = ({ accessorId, rights, untilMs: expiresMs }: RightsElsewhere) => {
-			return { accessorId, rights, expiresMs, generation };
+	function findElsewhere(asked: MaybeLater<PermissionsElsewhere>, key: string): MaybeLater<FoundPermissions> {
+		const found = ({ accessorId, permissions, untilMs: expiresMs }: PermissionsElsewhere) => {
+			return { accessorId, permissions, expiresMs, generation };
 		};
 		if (!(asked instanceof Promise)) return found(asked);
 		return asked.then(
-			(answer) => {
+			(result) => {
 				forgetOutdated();
-				return cached(key, found(answer));
+				return cached(key, found(result));
 			},
 			(error: unknown) => {
 				const isAnonymous = key === hash(anonymousToken.secretId);
-				if (isAnonymous && errorCode(error) === "ACL_NOT_FOUND") return anonymousRights();
+				if (isAnonymous && errorCode(error) === "ACL_NOT_FOUND") return anonymousPermissions();
 				throw error;
 			},
 		);
 	}
 
 	/** The first leader creates the anonymous token. Until then, it has no policies. */
-	function anonymousRights(): FoundRights {
+	function anonymousPermissions(): FoundPermissions {
 		return {
 			accessorId: anonymousToken.accessorId,
-			rights: compiled.rightsOf(nothing),
+			permissions: compiled.permissionsOf(nothing),
 			expiresMs: Number.POSITIVE_INFINITY,
 			generation,
 		};
 	}
 
-	function hasExpired({ expiresMs }: FoundRights): boolean {
+	function hasExpired({ expiresMs }: FoundPermissions): boolean {
 		return expiresMs !== Number.POSITIVE_INFINITY && expiresMs <= clock.nowMs();
 	}
 
-	function cached(key: string, found: FoundRights): FoundRights {
+	function cached(key: string, found: FoundPermissions): FoundPermissions {
 		cache.set(key, found);
 		return found;
 	}
 
-	function rightsOf(given: string): MaybeLater<FoundRights> {
+	function permissionsOf(given: string): MaybeLater<FoundPermissions> {
 		forgetOutdated();
 		const secret = given === "" ? anonymousToken.secretId : given;
 		const key = hash(secret);
@@ -117,12 +117,12 @@ export function createServerRights(parts: {
 	}
 
 	return {
-		rightsOf,
+		permissionsOf,
 		isCurrent(found) {
 			forgetOutdated();
 			return found.generation === generation && !hasExpired(found);
 		},
-		whenChanged: watchRights({ tables: parts.tables, rightsOf, clock }),
+		whenChanged: watchPermissions({ tables: parts.tables, permissionsOf, clock }),
 	};
 }
 

@@ -9,19 +9,19 @@ export const sessionRules: FamilyRules<"session"> = {
 	destroy: { needs: requireSession },
 	renew: { needs: requireSession },
 	get: {
-		shows: (by, answer) =>
-			answer.value === undefined || mayRead(by)(answer.value)
-				? answer
-				: withView<SessionRecord | undefined>(by, answer, { value: undefined, isPartial: true }),
+		shows: (by, result) =>
+			result.value === undefined || mayRead(by)(result.value)
+				? result
+				: withView<SessionRecord | undefined>(by, result, { value: undefined, isPartial: true }),
 	},
-	list: { shows: (by, answer) => shownList(by, answer, mayRead(by)) },
-	node: { shows: (by, answer) => shownList(by, answer, mayRead(by)) },
+	list: { shows: (by, result) => shownList(by, result, mayRead(by)) },
+	node: { shows: (by, result) => shownList(by, result, mayRead(by)) },
 	locks: {
-		shows: (by, answer) => {
-			const sessions = answer.value.filter(({ node }) => by.may(sessionRead, node));
+		shows: (by, result) => {
+			const sessions = result.value.filter(({ node }) => by.may(sessionRead, node));
 			const value = sessions.map((each) => withReadableKeys(by, each));
-			const isPartial = sessions.length < answer.value.length || value.some((each, at) => each !== sessions[at]);
-			return withView(by, answer, { value, isPartial });
+			const isPartial = sessions.length < result.value.length || value.some((each, at) => each !== sessions[at]);
+			return withView(by, result, { value, isPartial });
 		},
 	},
 	nodeChecksOf: { open: "it only reads a session that the caller already has" },

@@ -1,7 +1,7 @@
 import { andThen, inSlices, type MaybeLater } from "../../../../lib/async/in-slices.ts";
 import { someInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
-import type { Answer } from "../../../endpoints/index.ts";
+import type { Result } from "../../../endpoints/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../../state/index.ts";
 import { nodeRead, type Requester, serviceRead } from "./requester.ts";
 import { listView, type View } from "./views.ts";
@@ -22,14 +22,14 @@ export function mayReadCheck(by: Requester): (check: CheckRecord) => boolean {
 /** Returns the answer with a view in place of its value. `hidesAnything` decides whether requesters with a token learn that it is partial. */
 export function withView<Value>(
 	by: Requester,
-	answer: Answer<Value>,
+	result: Result<Value>,
 	{ value, isPartial }: View<Value>,
 	hidesAnything: () => MaybeLater<boolean> = () => true,
-): MaybeLater<Answer<Value>> {
-	if (!isPartial) return answer;
-	if (!by.hasToken) return { ...answer, value };
+): MaybeLater<Result<Value>> {
+	if (!isPartial) return result;
+	if (!by.hasToken) return { ...result, value };
 	return andThen(hidesAnything(), (hides) =>
-		hides ? { ...answer, value, filteredByAcls: true } : { ...answer, value },
+		hides ? { ...result, value, filteredByAcls: true } : { ...result, value },
 	);
 }
 
@@ -45,12 +45,12 @@ interface Filtering<Item> {
  */
 export function shownList<Item>(
 	by: Requester,
-	answer: Answer<readonly Item[]>,
+	result: Result<readonly Item[]>,
 	mayRead: (item: Item) => boolean,
 	filtering?: Filtering<Item>,
-): MaybeLater<Answer<readonly Item[]>> {
-	return andThen(listView(answer.value, by.rights, mayRead), (view) =>
-		withView(by, answer, view, () => hidesPassing(answer.value, mayRead, filtering)),
+): MaybeLater<Result<readonly Item[]>> {
+	return andThen(listView(result.value, by.permissions, mayRead), (view) =>
+		withView(by, result, view, () => hidesPassing(result.value, mayRead, filtering)),
 	);
 }
 

@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { read } from "../../../datacenter/testing/test-server.ts";
-import type { Answer } from "../../../endpoints/endpoints.ts";
+import type { Result } from "../../../endpoints/endpoints.ts";
 import { isAclOff, openToAll } from "../../../endpoints/index.ts";
 import { aclTestSettings, startAclServer } from "../acl/testing/acl-server.ts";
 import { switchEndpoints } from "./switched-endpoints.ts";
@@ -25,12 +25,12 @@ it("turns access control on and off", async () => {
 
 it("answers a request that waits as the present endpoints do", async () => {
 	const { open } = await start();
-	let answer: (value: Answer<undefined>) => void = () => {};
-	const slow = () => new Promise<Answer<undefined>>((resolve) => (answer = resolve));
+	let result: (value: Result<undefined>) => void = () => {};
+	const slow = () => new Promise<Result<undefined>>((resolve) => (result = resolve));
 	const refusing = async () => Promise.reject(new Error("refused"));
 	const { endpoints, switchTo } = switchEndpoints({ ...open, kv: { ...open.kv, get: slow } });
 	const waiting = endpoints.kv.get("a", { ...read, minIndex: 1, maxWaitMs: 60_000 });
 	switchTo({ ...open, kv: { ...open.kv, get: refusing } });
-	answer({ value: undefined, index: 2, knownLeader: true, lastContactMs: 0 });
+	result({ value: undefined, index: 2, knownLeader: true, lastContactMs: 0 });
 	await expect(waiting).rejects.toThrow("refused");
 });

@@ -36,10 +36,10 @@ export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 		return (...asked) => {
 			const options = asked[asked.length - 1] as ReadOptions;
 			const begun = method;
-			const answer = begun(...asked);
-			if (!(options.minIndex > 0)) return answer;
+			const result = begun(...asked);
+			if (!(options.minIndex > 0)) return result;
 			// The answer to a long wait may contain what is not allowed any more.
-			return (answer as Promise<unknown>).then((value) =>
+			return (result as Promise<unknown>).then((value) =>
 				method === begun ? value : method(...asked.slice(0, -1), { ...options, minIndex: 0 }),
 			);
 		};

@@ -9,8 +9,8 @@ import {
 	write,
 } from "../../../datacenter/testing/test-server.ts";
 import type { TimelineQuestion } from "../../../state/index.ts";
-import { compileRights, parsePolicy } from "../../policy/index.ts";
-import { Requester, type RuleParts } from "./requester.ts";
+import { compilePermissions, parsePolicy } from "../../policy/index.ts";
+import { Requester, type RuleDependencies } from "./requester.ts";
 import { timelineRules } from "./timeline-rules.ts";
 
 test("the timeline has only changes of objects that the token may read, and says if others exist", async () => {
@@ -26,8 +26,8 @@ test("the timeline has only changes of objects that the token may read, and says
 	await endpoints.catalog.register(registration("n2"), write);
 	expect((await endpoints.timeline.changes({ limit: 100 }, read)).value.changes.length).toBe(6);
 	const rules = 'key_prefix "app/" { policy = "read" } node "n1" { policy = "read" } service "web" { policy = "read" }';
-	const rights = compileRights([parsePolicy(rules, "test")], "deny");
-	const by = new Requester({ accessorId: "", rights }, true, { state: store } as RuleParts);
+	const permissions = compilePermissions([parsePolicy(rules, "test")], "deny");
+	const by = new Requester({ accessorId: "", permissions }, true, { state: store } as RuleDependencies);
 	const { changes } = timelineRules;
 	if (!("runs" in changes)) throw new Error("the rule calls the method");
 	const ask = async (question: Partial<TimelineQuestion>) => {

@@ -16,8 +16,8 @@ export const timelineRules: FamilyRules<"timeline"> = {
 				return may;
 			};
 			// The state caches the answer to each question object. This one must not be used with other rights.
-			const answer = await changes({ ...question }, { ...options, mayRead: isReadable });
-			return withView(by, answer, { value: answer.value, isPartial });
+			const result = await changes({ ...question }, { ...options, mayRead: isReadable });
+			return withView(by, result, { value: result.value, isPartial });
 		},
 	},
 };

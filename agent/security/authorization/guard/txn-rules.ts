@@ -22,10 +22,10 @@ export const txnRules: FamilyRules<"txn"> = {
 				const error = refusal(by, operation);
 				if (error !== undefined) denied.set(position, error);
 			}
-			const answer = await run(operations, { ...options, denied });
-			const results = answer.results.filter((result) => mayRead(by, result));
-			if (results.length === answer.results.length) return answer;
-			return { ...answer, results, ...(by.hasToken ? { filteredByAcls: true } : {}) };
+			const result = await run(operations, { ...options, denied });
+			const results = result.results.filter((result) => mayRead(by, result));
+			if (results.length === result.results.length) return result;
+			return { ...result, results, ...(by.hasToken ? { filteredByAcls: true } : {}) };
 		},
 	},
 };

@@ -19,13 +19,13 @@ const views = new WeakMap<Authorizer, WeakMap<object, MaybeLater<View<unknown>>>
  */
 export function viewOf<Value extends object>(
 	whole: Value,
-	rights: Authorizer,
+	permissions: Authorizer,
 	make: () => MaybeLater<View<Value>>,
 ): MaybeLater<View<Value>> {
-	let byValue = views.get(rights);
+	let byValue = views.get(permissions);
 	if (byValue === undefined) {
 		byValue = new WeakMap();
-		views.set(rights, byValue);
+		views.set(permissions, byValue);
 	}
 	// Views that are stored for a value were made from it, so they have its type.
 	const known = byValue.get(whole) as MaybeLater<View<Value>> | undefined;
@@ -45,11 +45,11 @@ export function viewOf<Value extends object>(
 /** Returns the view of a list with the elements that `mayRead` accepts. */
 export function listView<Item>(
 	list: readonly Item[],
-	rights: Authorizer,
+	permissions: Authorizer,
 	mayRead: (item: Item) => boolean,
 ): MaybeLater<View<readonly Item[]>> {
 	if (list.length === 0) return { value: list, isPartial: false };
-	return viewOf(list, rights, () => {
+	return viewOf(list, permissions, () => {
 		const readable: Item[] = [];
 		const visited = inSlices(
 			forEachInSteps(list, (item) => {

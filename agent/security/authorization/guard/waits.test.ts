@@ -12,7 +12,7 @@ import type { Endpoints } from "../../../endpoints/endpoints.ts";
 import type { AclPolicyContent } from "../../../state/index.ts";
 import { allowAll } from "../../policy/index.ts";
 import { guardEndpoints } from "./guard-endpoints.ts";
-import { createServerRights } from "./server-rights.ts";
+import { createServerPermissions } from "./server-rights.ts";
 import { token } from "./testing/acl-records.ts";
 import { listView } from "./views.ts";
 
@@ -41,7 +41,7 @@ async function start() {
 		end: () => acl.tokens.delete(++index, "t"),
 	};
 	change.policy(everything);
-	const rights = createServerRights({
+	const permissions = createServerPermissions({
 		tables: () => store.acl,
 		hash: String,
 		datacenter: "dc1",
@@ -49,7 +49,7 @@ async function start() {
 		clock,
 	});
 	const endpoints = guardEndpoints<Endpoints>(own, {
-		rights,
+		permissions,
 		datacenter: "dc1",
 		state: store,
 		filters,

@@ -3,20 +3,20 @@ import type { Steps } from "../../../../lib/async/steps.ts";
 import type { Clock, Timer } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { type AclTables, WatchSet } from "../../../state/index.ts";
-import type { FoundRights, ServerRights } from "./found-rights.ts";
+import type { FoundPermissions, ServerPermissions } from "./found-rights.ts";
 
 interface Waiting {
 	/** Ends the wait if these rights of the token are not those that the request began with. */
-	readonly compare: (present: FoundRights | undefined) => void;
+	readonly compare: (present: FoundPermissions | undefined) => void;
 }
 
-/** Returns `ServerRights.whenChanged`. It watches the ACL tables only while requests wait. */
-export function watchRights(parts: {
+/** Returns `ServerPermissions.whenChanged`. It watches the ACL tables only while requests wait. */
+export function watchPermissions(parts: {
 	readonly tables: () => AclTables;
-	readonly rightsOf: ServerRights["rightsOf"];
+	readonly permissionsOf: ServerPermissions["permissionsOf"];
 	readonly clock: Clock;
-}): ServerRights["whenChanged"] {
-	const { tables, rightsOf, clock } = parts;
+}): ServerPermissions["whenChanged"] {
+	const { tables, permissionsOf, clock } = parts;
 	/** The requests that wait, by secret, so that each token is looked up once. */
 	const waiting = new Map<string, Set<Waiting>>();
 	let isWatching = false;
@@ -36,7 +36,7 @@ export function watchRights(parts: {
 
 	function* notify(): Steps<void> {
 		for (const [secret, requests] of [...waiting]) {
-			const present = presentRights(secret);
+			const present = presentPermissions(secret);
 			for (const each of [...requests]) {
 				if (requests.has(each)) void andThen(present, (found) => each.compare(found));
 				yield;
@@ -45,22 +45,22 @@ export function watchRights(parts: {
 	}
 
 	/** Returns undefined if the token does not exist any more. */
-	function presentRights(secret: string): MaybeLater<FoundRights | undefined> {
+	function presentPermissions(secret: string): MaybeLater<FoundPermissions | undefined> {
 		try {
-			const found = rightsOf(secret);
-			return found instanceof Promise ? found.catch(noRights) : found;
+			const found = permissionsOf(secret);
+			return found instanceof Promise ? found.catch(noPermissions) : found;
 		} catch (error) {
-			return noRights(error);
+			return noPermissions(error);
 		}
 	}
 
-	return (secret, { rights, expiresMs }, onChange) => {
+	return (secret, { permissions, expiresMs }, onChange) => {
 		let timer: Timer | undefined;
 		const requests = waiting.get(secret) ?? new Set();
 		const request: Waiting = {
 			compare(present) {
 				if (!requests.has(request)) return;
-				if (present?.rights === rights) {
+				if (present?.permissions === permissions) {
 					lookAgainAt(present.expiresMs);
 					return;
 				}
@@ -76,7 +76,7 @@ export function watchRights(parts: {
 		const lookAgainAt = (timeMs: number) => {
 			timer?.cancel();
 			if (timeMs === Number.POSITIVE_INFINITY) return;
-			timer = clock.after(timeMs - clock.nowMs(), () => void andThen(presentRights(secret), request.compare));
+			timer = clock.after(timeMs - clock.nowMs(), () => void andThen(presentPermissions(secret), request.compare));
 		};
 		waiting.set(secret, requests.add(request));
 		lookAgainAt(expiresMs);
@@ -85,7 +85,7 @@ export function watchRights(parts: {
 	};
 }
 
-function noRights(error: unknown): undefined {
+function noPermissions(error: unknown): undefined {
 	if (error instanceof DiscoError) return undefined;
 	throw error;
 }

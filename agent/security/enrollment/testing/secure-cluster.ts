@@ -7,8 +7,8 @@ import type { ServerPool } from "../../../endpoints/server-pool.ts";
 import type { AgentKind } from "../../../state/index.ts";
 import { aclTestSettings, startAclServer } from "../../authorization/acl/testing/acl-server.ts";
 import {
-	authorityId,
 	type BoundJoinRequest,
+	caId,
 	createAgentKey,
 	createSigner,
 	decodeJoinToken,
@@ -65,7 +65,7 @@ export async function startCluster(
 	store.enrollmentChange(1_000, { kind: "create", content });
 	const { enrollment } = endpoints;
 	const first = await join(enrollment, clock, { number: 1, kind: "server", key: access.privateKey });
-	return { enrollment, clock, store, first, former: authorityId(signer.certificate) };
+	return { enrollment, clock, store, first, previous: caId(signer.certificate) };
 }
 
 /** Returns the fields that prove that an agent has its key (PEM). */
@@ -97,11 +97,11 @@ export async function join(
 	return {
 		node,
 		authorityKey,
-		trusts: () => authorities.map(authorityId),
+		trusts: () => authorities.map(caId),
 		signerId: () => signerIdOf({ authorities, certificate }),
 		/** Reports, and adopts what has changed. */
 		async look() {
-			const report = { nodeId, node, trusts: authorities.map(authorityId), publicKey };
+			const report = { nodeId, node, trusts: authorities.map(caId), publicKey };
 			const signerId = signerIdOf({ authorities, certificate });
 			const { value } = await enrollment.follow({ ...report, signerId }, read);
 			({ authorities } = value);

@@ -1,7 +1,7 @@
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import {
-	compileRights,
+	compilePermissions,
 	explain,
 	explainNeed,
 	explainTree,
@@ -42,11 +42,11 @@ describe("compiled rights", () => {
 					random.defaultPolicy,
 					fc.array(random.request, { minLength: 1, maxLength: 20 }),
 					(policies, defaultPolicy, requests) => {
-						const rights = compileRights(policies, defaultPolicy);
+						const permissions = compilePermissions(policies, defaultPolicy);
 						for (const { name, ...permission } of requests) {
 							const allowed = slowAllows(policies, defaultPolicy, permission, name);
-							same(rights.allows(permission, name), allowed);
-							const { missing, blocking, ...explained } = explain(rights, permission, name);
+							same(permissions.allows(permission, name), allowed);
+							const { missing, blocking, ...explained } = explain(permissions, permission, name);
 							same(explained.allowed, allowed);
 							// The deciding rule alone leads to the same answer, and so do all rules without those that it overruled.
 							const { decided } = explained;
@@ -89,14 +89,14 @@ describe("compiled rights", () => {
 					random.treePrefix,
 					fc.array(random.treePrefix, { maxLength: 10 }),
 					(policies, defaultPolicy, prefix, names) => {
-						const rights = compileRights(policies, defaultPolicy);
+						const permissions = compilePermissions(policies, defaultPolicy);
 						const allowed = slowAllowsTree(policies, defaultPolicy, prefix);
-						same(rights.allowsTree(prefix), allowed);
-						const { missing, blocking, decided, ...explained } = explainTree(rights, prefix);
+						same(permissions.allowsTree(prefix), allowed);
+						const { missing, blocking, decided, ...explained } = explainTree(permissions, prefix);
 						same(explained.allowed, allowed);
 						if (decided !== undefined) same(decided.level === "write", allowed);
 						for (const name of allowed ? names : []) {
-							same(rights.allows({ resource: "key", access: "write" }, prefix + name), true);
+							same(permissions.allows({ resource: "key", access: "write" }, prefix + name), true);
 						}
 						same(missing.length > 0 || blocking.length > 0, !allowed);
 						if (missing.length === 0) return;
@@ -126,8 +126,8 @@ describe("compiled rights", () => {
 					random.defaultPolicy,
 					fc.array(need, { minLength: 1, maxLength: 6 }),
 					(policies, defaultPolicy, needs) => {
-						const rights = compileRights(policies, defaultPolicy);
-						const possible = needs.filter((each) => explainNeed(rights, each).blocking.length === 0);
+						const permissions = compilePermissions(policies, defaultPolicy);
+						const possible = needs.filter((each) => explainNeed(permissions, each).blocking.length === 0);
 						const smallest = smallestPolicy(policies, defaultPolicy, possible);
 						const allowsAll = (rules: readonly RuleWords[]) =>
 							possible.every(({ permission, name }) =>

@@ -34,14 +34,14 @@ export function Explain({ accessorId }: { readonly accessorId?: string }) {
 			/>
 			{explanation.value !== undefined && (
 				<div role="status">
-					<Answer {...explanation.value} />
+					<Response {...explanation.value} />
 				</div>
 			)}
 		</section>
 	);
 }
 
-function Answer({
+function Response({
 	Needs: needs,
 	Lists: lists = [],
 	OtherError: error,

@@ -33,9 +33,9 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 		.map((object) => {
 			const { Name: name, Description: about = "" } = object;
 			const id = idOf(object);
-			return { id, name: name || about || id, about: name ? about : id, rights: grantsText(object) };
+			return { id, name: name || about || id, about: name ? about : id, permissions: grantsText(object) };
 		})
-		.filter(({ name, about, rights }) => matchesFilter(name, about, rights))
+		.filter(({ name, about, permissions }) => matchesFilter(name, about, permissions))
 		.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 	if (rows.length === 0) return <NoMatches />;
 	const isToken = kind === "token";
@@ -57,7 +57,13 @@ function List({ objects, kind, path }: ObjectListProps & { readonly objects: rea
 				},
 				...(kind === "policy"
 					? []
-					: [{ label: "Permissions", class: "below", cell: ({ rights }: { readonly rights: string }) => rights }]),
+					: [
+							{
+								label: "Permissions",
+								class: "below",
+								cell: ({ permissions }: { readonly permissions: string }) => permissions,
+							},
+						]),
 			]}
 		/>
 	);

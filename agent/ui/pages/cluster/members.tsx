@@ -25,20 +25,22 @@ const failed = 4;
 
 /** The agents of the datacenter, failed ones first. */
 export function Members({ members }: { readonly members: readonly AgentMember[] }) {
-	const answers = useSignal<ReadonlyMap<string, number | null> | undefined>(undefined);
+	const responses = useSignal<ReadonlyMap<string, number | null> | undefined>(undefined);
 	const sorted = members.toSorted((a, b) => b.Status - a.Status || (a.Name < b.Name ? -1 : 1));
 	const check = async () => {
 		try {
-			answers.value = await measureReachability();
-			const missing = [...answers.value.values()].filter((each) => each === null).length;
-			notify(missing === 0 ? "All members responded." : `${missing} of ${answers.value.size} members did not respond.`);
+			responses.value = await measureReachability();
+			const missing = [...responses.value.values()].filter((each) => each === null).length;
+			notify(
+				missing === 0 ? "All members responded." : `${missing} of ${responses.value.size} members did not respond.`,
+			);
 		} catch (error) {
 			notify(`The members could not be asked: ${messageOf(error)}`);
 		}
 	};
 	const answerOf = ({ Name: name }: AgentMember) => {
-		const ms = answers.value?.get(name);
-		return answers.value && (typeof ms === "number" ? `Responded after ${ms.toFixed(1)} ms` : "No response");
+		const ms = responses.value?.get(name);
+		return responses.value && (typeof ms === "number" ? `Responded after ${ms.toFixed(1)} ms` : "No response");
 	};
 	const refusal = refusalOf({ Resource: "operator", Access: "read" }).value;
 	return (
@@ -76,11 +78,11 @@ export function Members({ members }: { readonly members: readonly AgentMember[] 
 					{
 						label: "Address",
 						width: 168,
-						class: answers.value ? "quiet" : "below quiet",
+						class: responses.value ? "quiet" : "below quiet",
 						cell: ({ Addr, Port }) => <code>{Addr.includes(":") ? `[${Addr}]:${Port}` : `${Addr}:${Port}`}</code>,
 					},
 					{ label: "Version", width: 112, class: "quiet", cell: programOf },
-					{ label: "Response", head: "", class: answers.value ? "below quiet" : "", cell: answerOf },
+					{ label: "Response", head: "", class: responses.value ? "below quiet" : "", cell: answerOf },
 					{
 						label: "Actions",
 						head: "",

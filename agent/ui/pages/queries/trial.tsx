@@ -72,13 +72,13 @@ function Instances({
 
 const shownMax = 20;
 
-function Dns({ Name: name, Code: code, Answers: answers, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
-	const lines = [...answers, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
+function Dns({ Name: name, Code: code, Answers: responses, Additional: additional, UDPAnswerLimit: limit }: DnsAnswer) {
+	const lines = [...responses, ...additional].map((each) => `${each.Name}. ${each.TTL} IN ${each.Type} ${each.Data}`);
 	return (
 		<>
 			<h3>DNS: {name} SRV</h3>
 			<pre>{lines.length === 0 ? code : [...new Set(lines)].slice(0, 2 * shownMax).join("\n")}</pre>
-			{answers.length > limit && (
+			{responses.length > limit && (
 				<p class="quiet">Clients that ask over UDP without EDNS get {limit} of these answers, chosen at random.</p>
 			)}
 		</>

@@ -44,8 +44,8 @@ export function commandSettings(traefik: Container): Settings {
 	const settings = new Map<string, string>();
 	for (const [name, value] of options.length > 0 ? options : variables) {
 		const key = name.toLowerCase().replaceAll(/\[(\d+)\]/g, ".$1");
-		const former = /(?:middlewares|trustedips|sans)$/.test(key) ? settings.get(key) : undefined;
-		settings.set(key, former === undefined ? value : `${former},${value}`);
+		const previous = /(?:middlewares|trustedips|sans)$/.test(key) ? settings.get(key) : undefined;
+		settings.set(key, previous === undefined ? value : `${previous},${value}`);
 	}
 	settings.delete("configfile");
 	return settings;

@@ -15,7 +15,7 @@ export interface InputFile {
 	readonly name: string;
 	readonly bytes: Uint8Array;
 	/** Set if the user named only its folder, which may have files of other programs. */
-	readonly isInFolder?: boolean;
+	readonly isInDir?: boolean;
 }
 
 export interface Variables {
@@ -44,7 +44,7 @@ export function parseDocument(file: InputFile, variables: Variables): unknown {
 	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
 	if (/^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine) || /\.toml$/i.test(name)) return fromToml(text, name);
 	const documents = readYamlDocuments(text, { name, scalars: "source" }).filter((each) => each !== null);
-	if (documents.length > 1 && !file.isInFolder)
+	if (documents.length > 1 && !file.isInDir)
 		throw invalid(`${name} has several documents, and Traefik reads only the first; give each one as a file`);
 	return plainYaml(documents[0] ?? null);
 }

@@ -25,7 +25,7 @@ export async function readInputs(paths: readonly string[], io: CommandIo): Promi
 		});
 		if (names.length === 0) throw invalid(`${path} has no file *.yml, *.yaml, *.toml or acme*.json`);
 		if (files.length + names.length > filesMax) throw invalid(`${path}: an import reads at most ${filesMax} files`);
-		for (const name of names) files.push({ name, bytes: await readFile(name, io), isInFolder: name !== path });
+		for (const name of names) files.push({ name, bytes: await readFile(name, io), isInDir: name !== path });
 	}
 	return files;
 }

@@ -27,14 +27,14 @@ export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, m
 	const kept = new Set<string>();
 	const conflicts: string[] = [];
 	const write = (key: string, value: string, flags: number) => {
-		const former = stored.get(key);
-		if (former?.text !== value) operations.push({ verb: "cas", key, value, flags, index: former?.index ?? 0 });
+		const previous = stored.get(key);
+		if (previous?.text !== value) operations.push({ verb: "cas", key, value, flags, index: previous?.index ?? 0 });
 	};
 	const offer = (key: string, value: string, provider: Provider, isUnusable: boolean) => {
-		const former = stored.get(key);
-		if (mayReplace || former === undefined || former.text === value || former.flags === marks[provider])
+		const previous = stored.get(key);
+		if (mayReplace || previous === undefined || previous.text === value || previous.flags === marks[provider])
 			write(key, value, marks[provider]);
-		else if (isUnusable && former.flags === 0) kept.add(key);
+		else if (isUnusable && previous.flags === 0) kept.add(key);
 		else conflicts.push(key);
 	};
 	// This comes first, so that routes are closed while an import in parts is incomplete.
@@ -56,7 +56,7 @@ export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, m
 /** Adds names to the line `use` of a set, and keeps its other lines. */
 function withSets(text: string, names: readonly string[]): string {
 	const line = /^[ \t]*use[ \t]*=(.*)$/im;
-	const former = line.exec(text)?.[1];
-	const use = `use=${[...new Set([...(former?.match(/[^\s,]+/g) ?? []), ...names])].join(",")}`;
-	return former === undefined ? `${text.trimEnd()}\n${use}\n`.trimStart() : text.replace(line, () => use);
+	const previous = line.exec(text)?.[1];
+	const use = `use=${[...new Set([...(previous?.match(/[^\s,]+/g) ?? []), ...names])].join(",")}`;
+	return previous === undefined ? `${text.trimEnd()}\n${use}\n`.trimStart() : text.replace(line, () => use);
 }

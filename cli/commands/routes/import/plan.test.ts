@@ -2,7 +2,7 @@ import { expect, test } from "vitest";
 import { parseContainer } from "../../../../registrator/docker/container.ts";
 import { traefikSettings } from "../../../../registrator/mapping/labels/index.ts";
 import { servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
-import { type ContainerDraft, inspectAnswer } from "../../../../registrator/testing/containers.ts";
+import { type ContainerDraft, inspectResponse } from "../../../../registrator/testing/containers.ts";
 import { plainMapping } from "../../../../registrator/testing/mapping.ts";
 import { keyChanges } from "./keys.ts";
 import { planOf } from "./plan.ts";
@@ -23,8 +23,8 @@ async function sets(...texts: readonly (string | Buffer)[]) {
 function inspection(...drafts: readonly (ContainerDraft & { readonly command?: readonly string[] })[]): string {
 	return JSON.stringify(
 		drafts.map((draft, at) => {
-			const answer = inspectAnswer(draft) as { Config: object };
-			return { ...answer, Id: `id${at}`, Config: { ...answer.Config, Cmd: draft.command } };
+			const response = inspectResponse(draft) as { Config: object };
+			return { ...response, Id: `id${at}`, Config: { ...response.Config, Cmd: draft.command } };
 		}),
 	);
 }
@@ -191,7 +191,7 @@ test.each<[string, Record<string, string>, object]>([
 	const { variables } = await plan(lan, "providers: { docker: {} }", JSON.stringify({ http }), inspection({ labels }));
 	const traefik = traefikSettings(Object.fromEntries(variables.map((line) => line.split(/=(.*)/s))));
 	const options = { ...plainMapping, internal: true, explicit: true, dialects: ["traefik"], traefik } as const;
-	const { services } = servicesFromContainer(parseContainer(inspectAnswer({ labels })), undefined, "", options);
+	const { services } = servicesFromContainer(parseContainer(inspectResponse({ labels })), undefined, "", options);
 	const routes = services.flatMap(({ port, meta }) =>
 		meta["route"] ? [[port, [meta["route"], meta["route_use"], meta["route_problem"]].join(" ").trim()]] : [],
 	);

@@ -98,7 +98,7 @@ function addDocument(setUp: SetUp, tree: unknown, file: InputFile): void {
 				: tree === null
 					? "it is empty"
 					: "it has none of Traefik's sections, such as http or entryPoints";
-		if (!file.isInFolder) throw invalid(reason);
+		if (!file.isInDir) throw invalid(reason);
 		setUp.leftOut.push(`${file.name}: ${reason}`);
 		return;
 	}

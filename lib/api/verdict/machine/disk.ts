@@ -2,7 +2,7 @@ import { access, constants, stat, statfs } from "node:fs/promises";
 
 /** The data folder, as this process sees it. It is unknown if the agent runs on another machine. */
 export interface DiskFact {
-	readonly folder: string;
+	readonly dir: string;
 	readonly freeBytes: number;
 	/** Number of files that can still be created; undefined if the file system does not count them. */
 	readonly freeFiles: number | undefined;
@@ -11,15 +11,15 @@ export interface DiskFact {
 	readonly mode: number;
 }
 
-export async function diskOf(folder: string): Promise<DiskFact | undefined> {
+export async function diskOf(dir: string): Promise<DiskFact | undefined> {
 	try {
-		const { bavail, bsize, files, ffree } = await statfs(folder);
-		const { mode } = await stat(folder);
+		const { bavail, bsize, files, ffree } = await statfs(dir);
+		const { mode } = await stat(dir);
 		return {
-			folder,
+			dir,
 			freeBytes: bavail * bsize,
 			freeFiles: files === 0 ? undefined : ffree,
-			isWritable: await canWrite(folder),
+			isWritable: await canWrite(dir),
 			mode: mode & 0o777,
 		};
 	} catch {
@@ -27,9 +27,9 @@ export async function diskOf(folder: string): Promise<DiskFact | undefined> {
 	}
 }
 
-async function canWrite(folder: string): Promise<boolean> {
+async function canWrite(dir: string): Promise<boolean> {
 	try {
-		await access(folder, constants.W_OK);
+		await access(dir, constants.W_OK);
 		return true;
 	} catch {
 		return false;

@@ -11,9 +11,9 @@ export interface ProcessFact {
 }
 
 /** Reads the process that has locked a data folder. Returns undefined if the agent runs on another machine or has no such folder. */
-export async function processOf(dataFolder: string): Promise<ProcessFact | undefined> {
+export async function processOf(dataDir: string): Promise<ProcessFact | undefined> {
 	try {
-		const holder = parseFirstJson(await readFile(join(dataFolder, "lock"), "utf8"));
+		const holder = parseFirstJson(await readFile(join(dataDir, "lock"), "utf8"));
 		if (!isObject(holder) || holder.get("host") !== hostname()) return undefined;
 		const pid = Number(holder.get("pid"));
 		const limits = await readFile(`/proc/${pid}/limits`, "utf8");

@@ -58,7 +58,7 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 				],
 	({ disk, members, node }) => {
 		if (disk === undefined) return [];
-		const { folder, freeBytes, freeFiles, isWritable, mode } = disk;
+		const { dir, freeBytes, freeFiles, isWritable, mode } = disk;
 		const room =
 			freeBytes < freeBytesMin
 				? `${Math.floor(freeBytes / 1024 / 1024)} MiB`
@@ -68,13 +68,13 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 		return [
 			...(room === undefined || announcesFullDisk({ members }, node)
 				? []
-				: [failure("disk-full", `${folder} has ${room} left; an agent that cannot write stops`, diskAdvice)]),
+				: [failure("disk-full", `${dir} has ${room} left; an agent that cannot write stops`, diskAdvice)]),
 			...(isWritable
 				? []
 				: [
 						failure(
 							"folder-unwritable",
-							`this user cannot write to ${folder}`,
+							`this user cannot write to ${dir}`,
 							"run disco doctor as the agent's user; if the agent cannot write either, make it the directory's owner (chown)",
 						),
 					]),
@@ -83,8 +83,8 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 				: [
 						warning(
 							"folder-open",
-							`other users may write to ${folder} (mode ${mode.toString(8)})`,
-							`chmod 700 ${shellWord(folder)}`,
+							`other users may write to ${dir} (mode ${mode.toString(8)})`,
+							`chmod 700 ${shellWord(dir)}`,
 						),
 					]),
 		];

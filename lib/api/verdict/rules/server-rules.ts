@@ -112,7 +112,7 @@ function noLeader(facts: Facts, nowMs: number): readonly Found[] {
 
 /** Returns the steps after the loss of a majority. The servers that are left may have the only copy of the data. */
 export function recoveryAdvice(
-	facts: Pick<Facts, "servers" | "dataFolder" | "nodeId">,
+	facts: Pick<Facts, "servers" | "dataDir" | "nodeId">,
 	voters: readonly ServerFact[],
 ): string {
 	const left = facts.servers.filter(({ isAlive }) => isAlive);
@@ -124,7 +124,7 @@ export function recoveryAdvice(
 		replaced.length === 0
 			? ""
 			: ` ${names(replaced)} ${replaced.length === 1 ? "runs without its" : "run without their"} previous data. The others must return before the cluster continues, because only they may have the newest writes.`;
-	const path = isHere ? shellWord(`${facts.dataFolder}/raft/peers.json`) : "raft/peers.json in its data directory";
+	const path = isHere ? shellWord(`${facts.dataDir}/raft/peers.json`) : "raft/peers.json in its data directory";
 	return [
 		`keep the data directories of ${left.length === 0 ? "all servers" : names(left)}: they may have the only copy of the data. Do not use force-leave, remove-peer or -bootstrap.`,
 		`1. Start ${names(lost)} again with ${lost.length === 1 ? "its" : "their"} data ${lost.length === 1 ? "folder" : "folders"}. That is all if it works.${withoutData}`,
@@ -174,14 +174,14 @@ function noSpareServer(facts: Facts): readonly Found[] {
 	];
 	if (spare <= 0 && (voters.length > 1 || lost.length > 0)) {
 		const text = lost.length === 0 ? `${voters.length} servers` : `${lost.join(", ")} ${isOrAre(lost)} lost`;
-		const folder = isOnEtcd ? "" : " with the old data directory";
+		const dir = isOnEtcd ? "" : " with the old data directory";
 		return [
 			warning(
 				"no-spare-server",
 				`${text}: when one more server fails, nothing can be written`,
 				lost.length === 0
 					? `add a third server (${joinHint})`
-					: `start ${lost.join(", ")} again${folder}, or add a new server (${joinHint}) before you remove the lost one`,
+					: `start ${lost.join(", ")} again${dir}, or add a new server (${joinHint}) before you remove the lost one`,
 				// The problem about a lost server already asks for a replacement.
 				"error" in facts.lostServers || facts.lostServers.length === 0 ? {} : { IsDetail: true },
 			),

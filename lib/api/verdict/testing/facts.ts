@@ -50,7 +50,7 @@ export const healthy: Facts = {
 	nodeId: "n1",
 	isServer: true,
 	isDev: false,
-	dataFolder: "/data",
+	dataDir: "/data",
 	advertiseAddress: "10.0.0.1",
 	httpAddresses: ["tcp://127.0.0.1:8500"],
 	remoteScripts: true,
@@ -80,7 +80,7 @@ export const healthy: Facts = {
 	unchecked: [],
 	closedPorts: [],
 	nodes: [{ node: "n1", address: "10.0.0.1", isExternal: false, hasAgentCheck: true, services: [] }],
-	disk: { folder: "/data", freeBytes: 1e12, freeFiles: 1e6, isWritable: true, mode: 0o700 },
+	disk: { dir: "/data", freeBytes: 1e12, freeFiles: 1e6, isWritable: true, mode: 0o700 },
 	process: { pid: 1, openFiles: 40, openFilesMax: 65_536 },
 	certificates: [],
 };

@@ -2,7 +2,7 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { showInvisible } from "../../../../lib/text/index.ts";
 
 /** An authority, for as long as this balancer holds the lock. Its methods fail with an `AcmeError`. */
-export interface Authority {
+export interface Ca {
 	/** Creates an order and a private key for it. `replaces` is the renewal ID of the present certificate. */
 	order(host: string, replaces: string | undefined): Promise<StartedOrder>;
 	/** Continues an order from whichever state it has, until the certificate is issued. `serve` gives an HTTP-01 token to the balancers. */

@@ -10,7 +10,7 @@ import type { Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { ChallengePlace } from "./challenge-place.ts";
 
-interface Parts {
+interface Dependencies {
 	readonly records: Records;
 	readonly secret: Secret;
 	readonly clock: Clock;
@@ -26,17 +26,17 @@ const triedMsMax = 7 * dayMs;
 
 /** Notes each TXT record in the key/value store before it is added, so that any balancer can remove exactly our values after a crash. */
 export class ChallengeRecords {
-	readonly #parts: Parts;
+	readonly #deps: Dependencies;
 	readonly #inUse = new Set<string>();
 	readonly #sweeps = new Map<string, Promise<void>>();
 
-	constructor(parts: Parts) {
-		this.#parts = parts;
+	constructor(deps: Dependencies) {
+		this.#deps = deps;
 	}
 
 	/** Publishes values while `work` runs. A removal that fails is repeated later, and does not fail the work. */
 	async during(place: ChallengePlace, values: readonly string[], work: () => Promise<void>): Promise<void> {
-		const { records, clock } = this.#parts;
+		const { records, clock } = this.#deps;
 		const { name, zone } = place;
 		const used = new Map<string, string>();
 		try {
@@ -61,7 +61,7 @@ export class ChallengeRecords {
 
 	/** Notes the wildcard copies that `work` adds, and removes them afterwards. The note is sealed, so that a forged one cannot delete addresses. */
 	async withCopies(name: string, copies: readonly DnsRecord[], work: () => Promise<void>): Promise<void> {
-		const { records, secret, clock } = this.#parts;
+		const { records, secret, clock } = this.#deps;
 		const text = JSON.stringify(copies);
 		const key = storeKeys.challenges + hashOf(text);
 
@@ -76,7 +76,7 @@ export class ChallengeRecords {
 	}
 
 	async #releaseCopies(key: string, name: string, copies: readonly DnsRecord[]): Promise<void> {
-		const { records } = this.#parts;
+		const { records } = this.#deps;
 		const notes = [...records.keys()]
 			.filter((each) => each.startsWith(storeKeys.challenges))
 			.map((each) => records.get(each));
@@ -86,7 +86,7 @@ export class ChallengeRecords {
 
 		const failure = areNeeded
 			? new DnsError("its TXT record still exists")
-			: await failureOf(this.#parts.removeCopies(name, copies));
+			: await failureOf(this.#deps.removeCopies(name, copies));
 		await this.#note(key, failure);
 	}
 
@@ -94,7 +94,7 @@ export class ChallengeRecords {
 	removalMs(key: string): number {
 		return this.#inUse.has(key)
 			? Number.POSITIVE_INFINITY
-			: (numberOf(this.#parts.records.get(key)?.["removeAtMs"]) ?? 0);
+			: (numberOf(this.#deps.records.get(key)?.["removeAtMs"]) ?? 0);
 	}
 
 	/** Removes a record that was left behind. */
@@ -105,20 +105,20 @@ export class ChallengeRecords {
 	}
 
 	async #sweep(key: string): Promise<void> {
-		const { records, clock } = this.#parts;
+		const { records, clock } = this.#deps;
 		await records.update([key], () => undefined);
 		if (this.removalMs(key) > clock.nowMs()) return;
 		const [name = "", zone, value = ""] = ["name", "zone", "value"].map((field) => textOf(records.get(key)?.[field]));
 
 		const sealed = textOf(records.get(key)?.["copies"]);
-		const copies = sealed && this.#parts.secret.open(sealed, key);
+		const copies = sealed && this.#deps.secret.open(sealed, key);
 		if (copies) return this.#releaseCopies(key, name, JSON.parse(copies));
 		if (sealed)
-			this.#parts.log.warn(`the note about the wildcard copies for ${name} does not open; remove them yourself`);
+			this.#deps.log.warn(`the note about the wildcard copies for ${name} does not open; remove them yourself`);
 
 		// Operators can write these keys, too, and only the value of a challenge may be removed.
 		const isChallenge = /^\w[\w.-]*$/.test(name) && /^[\w-]{43}$/.test(value);
-		const remove = async () => (await this.#parts.placeOf(name, zone)).remove(value);
+		const remove = async () => (await this.#deps.placeOf(name, zone)).remove(value);
 		await this.#note(key, isChallenge ? await failureOf(remove()) : undefined);
 	}
 
@@ -130,7 +130,7 @@ export class ChallengeRecords {
 	}
 
 	async #note(key: string, failure: DnsError | undefined): Promise<void> {
-		const { records, clock, log } = this.#parts;
+		const { records, clock, log } = this.#deps;
 		const note = records.get(key);
 		if (note === undefined) return;
 		const nowMs = clock.nowMs();

@@ -11,9 +11,9 @@ import { AcmeError, type Challenge } from "./authority.ts";
 import type { ChallengePlace } from "./challenge-place.ts";
 import { ChallengeRecords } from "./challenge-records.ts";
 import { namesBetween, planCopies, removeCopies } from "./wildcard-copies.ts";
-import { findPlace, type ZoneParts, zonePlace } from "./zone-place.ts";
+import { findPlace, type ZoneDependencies, zonePlace } from "./zone-place.ts";
 
-interface Parts extends Omit<ZoneParts, "provider"> {
+interface Dependencies extends Omit<ZoneDependencies, "provider"> {
 	readonly provider: (DnsProvider & HostProvider) | undefined;
 	/** The user's command. It serves the wildcards outside of the provider's zones, or all hosts. */
 	readonly command: { readonly isForAll: boolean; placeOf(name: string): ChallengePlace } | undefined;
@@ -35,7 +35,7 @@ const trialValidMs = 10 * minuteMs;
 /** Decides which subjects are validated by DNS, and publishes their records. */
 export class DnsChallenges {
 	readonly records: ChallengeRecords;
-	readonly #parts: Parts;
+	readonly #deps: Dependencies;
 	readonly #lanes = new Map<number, InOrder>();
 	/** Challenges below one name take turns while they need wildcard copies, because they would share them. */
 	readonly #branches = new Map<string, InOrder>();
@@ -43,10 +43,10 @@ export class DnsChallenges {
 	/** Until when each zone is known to pass new records on to its name servers. */
 	readonly #provenUntilMs = new Map<string | undefined, number>();
 
-	constructor(parts: Parts) {
-		this.#parts = parts;
+	constructor(deps: Dependencies) {
+		this.#deps = deps;
 		this.records = new ChallengeRecords({
-			...parts,
+			...deps,
 			placeOf: (name, zone) => this.#notedPlace(name, zone),
 			removeCopies: async (name, copies) => {
 				const { zone, provider } = await this.#zoneOf(name);
@@ -63,12 +63,12 @@ export class DnsChallenges {
 		const place = await lane.run(() => this.#find(host, signal));
 		if (typeof place !== "string") return undefined;
 		const problem = await checkHttp(host);
-		return problem === undefined || this.#parts.provider === undefined ? problem : `${problem}; ${place}`;
+		return problem === undefined || this.#deps.provider === undefined ? problem : `${problem}; ${place}`;
 	}
 
 	/** Chooses the challenge. For DNS it adds and removes a record, because only that proves the right to write. Error: `AcmeError`. */
 	async prepare(subject: string, checkHttp: HttpCheck, signal: AbortSignal, hasFailed: boolean): Promise<Challenge> {
-		const { clock, log, command, waitMs } = this.#parts;
+		const { clock, log, command, waitMs } = this.#deps;
 		const found = await this.#find(subject, signal);
 		if (!hasWildcard(subject)) {
 			if (typeof found === "string") return "http-01";
@@ -111,7 +111,7 @@ export class DnsChallenges {
 		validate: () => Promise<void>,
 		signal: AbortSignal,
 	): Promise<void> {
-		const { clock, waitMs } = this.#parts;
+		const { clock, waitMs } = this.#deps;
 		const found = await this.#find(subject, signal);
 		// The options or the zones have changed since the order began.
 		if (typeof found === "string") throw new AcmeError("host", found);
@@ -159,12 +159,12 @@ export class DnsChallenges {
 
 	/** Returns the place, why the subject has none, or why this is unknown. */
 	async #find(subject: string, signal: AbortSignal): Promise<ChallengePlace | string | DnsError> {
-		const { provider, command } = this.#parts;
+		const { provider, command } = this.#deps;
 		const name = challengeName(subject);
 		signal.throwIfAborted();
 		try {
 			const found =
-				provider === undefined ? "-dns-provider is not set" : await findPlace(name, { ...this.#parts, provider });
+				provider === undefined ? "-dns-provider is not set" : await findPlace(name, { ...this.#deps, provider });
 			const isForCommand = command !== undefined && (command.isForAll || hasWildcard(subject));
 			return typeof found === "string" && isForCommand ? command.placeOf(name) : found;
 		} catch (error) {
@@ -174,14 +174,14 @@ export class DnsChallenges {
 	}
 
 	async #notedPlace(name: string, zoneName: string | undefined): Promise<ChallengePlace> {
-		const { command } = this.#parts;
+		const { command } = this.#deps;
 		if (zoneName === undefined && command !== undefined) return command.placeOf(name);
 		const { zone, provider } = await this.#zoneOf(name);
-		return zonePlace(zone, name, { ...this.#parts, provider });
+		return zonePlace(zone, name, { ...this.#deps, provider });
 	}
 
 	async #zoneOf(name: string): Promise<{ readonly zone: Zone; readonly provider: DnsProvider & HostProvider }> {
-		const { provider } = this.#parts;
+		const { provider } = this.#deps;
 		const zone = await provider?.findZone(name);
 		if (provider === undefined || zone === undefined)
 			throw new DnsError("this balancer has no DNS provider for its zone");

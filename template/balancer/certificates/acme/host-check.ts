@@ -27,9 +27,9 @@ export async function checkHost(host: string, options: HostCheckOptions): Promis
 	const addresses = await addressesOf(host, options);
 	if (typeof addresses === "string") return addresses;
 	const token = hostCheckPrefix + Buffer.from(options.random.bytes(16)).toString("hex");
-	const answers = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
-	const strangers = addresses.filter((_, index) => answers[index] === "other");
-	if (strangers.length === 0 && answers.includes("balancer")) return undefined;
+	const responses = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
+	const strangers = addresses.filter((_, index) => responses[index] === "other");
+	if (strangers.length === 0 && responses.includes("balancer")) return undefined;
 	return `resolves to ${(strangers.length > 0 ? strangers : addresses).join(" and ")}, where no balancer responds`;
 }
 
@@ -42,10 +42,10 @@ export async function awaitToken(host: string, token: string, clock: Clock, opti
 	while (!options.signal.aborted && clock.monotonicMs() < startMs + servedMsMax) {
 		// The pause comes first, because several balancers can be behind one address.
 		await pause(pollMs, clock, options.signal);
-		const answers = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
-		if (answers.includes("other")) continue;
+		const responses = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
+		if (responses.includes("other")) continue;
 
-		const isConfirmed = answers.length > 0 && !answers.includes("silent");
+		const isConfirmed = responses.length > 0 && !responses.includes("silent");
 		if (isConfirmed || clock.monotonicMs() >= startMs + blindMs) return;
 	}
 }

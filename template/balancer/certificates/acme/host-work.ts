@@ -7,7 +7,7 @@ import { timeText } from "../pair.ts";
 import type { Secret } from "../secret.ts";
 import type { Changes, Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
-import { AcmeError, type Authority, type Challenge, type IssuedCertificate, type StartedOrder } from "./authority.ts";
+import { AcmeError, type Ca, type Challenge, type IssuedCertificate, type StartedOrder } from "./authority.ts";
 import {
 	afterCertificate,
 	afterCheck,
@@ -20,7 +20,7 @@ import {
 	withoutOutage,
 } from "./schedule.ts";
 
-export interface WorkParts {
+export interface WorkDependencies {
 	readonly records: Records;
 	readonly secret: Secret;
 	/** The hash of the authority's directory. */
@@ -32,7 +32,7 @@ export interface WorkParts {
 
 /** The parts that a balancer uses while it holds the lock. */
 export interface Term {
-	readonly authority: Authority;
+	readonly authority: Ca;
 	/** Returns why the host does not reach a balancer; undefined if it does. */
 	check(host: string): Promise<string | undefined>;
 	/** Chooses the challenge of an order, and tries the DNS provider if it is needed. Error: `AcmeError`. */
@@ -47,17 +47,17 @@ export interface Term {
  */
 export class HostWork {
 	readonly #host: string;
-	readonly #parts: WorkParts;
+	readonly #deps: WorkDependencies;
 	readonly #key: string;
 	readonly #limitsKey: string;
 	/** Failures of the DNS provider are not stored, so that a restart with corrected credentials tries immediately. */
 	#unprepared = { failures: 0, untilMs: 0 };
 
-	constructor(host: string, parts: WorkParts) {
+	constructor(host: string, deps: WorkDependencies) {
 		this.#host = host;
-		this.#parts = parts;
-		this.#key = storeKeys.host(host, parts.authority);
-		this.#limitsKey = storeKeys.limits(parts.authority);
+		this.#deps = deps;
+		this.#key = storeKeys.host(host, deps.authority);
+		this.#limitsKey = storeKeys.limits(deps.authority);
 	}
 
 	/** No order begins before this time, because the DNS provider has failed. */
@@ -66,7 +66,7 @@ export class HostWork {
 	}
 
 	state(): OrderState {
-		const { records } = this.#parts;
+		const { records } = this.#deps;
 		return {
 			host: this.#host,
 			record: hostRecordOf(records.get(this.#key)),
@@ -77,7 +77,7 @@ export class HostWork {
 	async recordCheck(problem: string | undefined): Promise<void> {
 		const { checkProblem, dnsProblem } = this.state().record;
 		if (checkProblem === problem && (problem === undefined || dnsProblem === undefined)) return;
-		if (problem !== undefined) this.#parts.log.warn(`${this.#host} ${problem}`);
+		if (problem !== undefined) this.#deps.log.warn(`${this.#host} ${problem}`);
 		await this.#change((state, nowMs) =>
 			nowMs < (state.record.certificate?.renewAtMs ?? 0)
 				? undefined
@@ -96,7 +96,7 @@ export class HostWork {
 		if (!isCounted) return;
 		await this.#finish(term, before, async () => {
 			const started = await term.authority.order(this.#host, before.certificate?.renewalId);
-			const sealedKey = this.#parts.secret.seal(started.privateKey, this.#key);
+			const sealedKey = this.#deps.secret.seal(started.privateKey, this.#key);
 			await this.#change((state, nowMs) => ({
 				...state,
 				record: {
@@ -114,7 +114,7 @@ export class HostWork {
 		const { order } = record;
 		if (order === undefined || !isDue()) return;
 		await this.#finish(term, record, async () => {
-			const privateKey = this.#parts.secret.open(order.sealedKey, this.#key);
+			const privateKey = this.#deps.secret.open(order.sealedKey, this.#key);
 			if (privateKey === undefined) throw new AcmeError("host", "the private key of the order is damaged");
 			return { url: order.url, privateKey, challenge: order.challenge };
 		});
@@ -133,12 +133,12 @@ export class HostWork {
 			const window = await term.authority.renewalWindow(certificate.renewalId ?? "");
 			await this.#change((state, nowMs) => ({
 				...state,
-				record: changed(state, afterWindow(certificate, window, this.#parts.random, nowMs)),
+				record: changed(state, afterWindow(certificate, window, this.#deps.random, nowMs)),
 				limits: withoutOutage(state.limits, nowMs),
 			}));
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
-			this.#parts.log.warn(`failed to ask when to renew ${this.#host}: ${error.message}`);
+			this.#deps.log.warn(`failed to ask when to renew ${this.#host}: ${error.message}`);
 			await this.#change((state, nowMs) => ({
 				...state,
 				record: changed(state, afterFailedAsk(certificate, error, nowMs)),
@@ -149,20 +149,20 @@ export class HostWork {
 
 	/** Stores a certificate. */
 	async store(issued: IssuedCertificate, isDue = () => true): Promise<boolean> {
-		const key = storeKeys.certificate(this.#host, this.#parts.authority);
+		const key = storeKeys.certificate(this.#host, this.#deps.authority);
 		const change = (state: OrderState, nowMs: number) => ({
 			...state,
 			record: afterCertificate(state.record, hashOf(issued.pem), issued, nowMs),
 			limits: withoutOutage(state.limits, nowMs),
 		});
 		return this.#change((state, nowMs) => (isDue() ? change(state, nowMs) : undefined), {
-			[key]: this.#parts.secret.seal(issued.pem, key),
+			[key]: this.#deps.secret.seal(issued.pem, key),
 		});
 	}
 
 	/** Returns undefined if no order should be sent. */
 	async #prepare(term: Term): Promise<Challenge | undefined> {
-		const { clock, log } = this.#parts;
+		const { clock, log } = this.#deps;
 		try {
 			const challenge = await term.prepare(this.#host, this.state().record.failures !== undefined);
 			this.#unprepared = { failures: 0, untilMs: 0 };
@@ -187,7 +187,7 @@ export class HostWork {
 	}
 
 	async #finish(term: Term, before: HostRecord, start: () => Promise<StartedOrder>): Promise<void> {
-		const { log } = this.#parts;
+		const { log } = this.#deps;
 		try {
 			const issued = await term.authority.finish(this.#host, await start(), (token) => this.#serve(token));
 			await this.store(issued);
@@ -202,7 +202,7 @@ export class HostWork {
 	}
 
 	#change(change: (state: OrderState, nowMs: number) => OrderState | undefined, more: Changes = {}): Promise<boolean> {
-		const { records, clock } = this.#parts;
+		const { records, clock } = this.#deps;
 		return records.update([this.#key, this.#limitsKey], () => {
 			const state = this.state();
 			const next = change(state, clock.nowMs());

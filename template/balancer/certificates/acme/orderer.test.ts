@@ -8,14 +8,14 @@ import { hostRecordOf, limitsOf } from "../order-records.ts";
 import { Secret } from "../secret.ts";
 import type { Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
-import { AcmeError, type Authority, type Challenge, type RenewalWindow } from "./authority.ts";
+import { AcmeError, type Ca, type Challenge, type RenewalWindow } from "./authority.ts";
 import { Orderer } from "./orderer.ts";
 
 const shop = "shop.example.com";
 const wrong = "resolves to 203.0.113.9, where no balancer responds";
 
 /** Simulates the agent, DNS and an authority for one balancer, which can be restarted. */
-class World {
+class Dependencies {
 	readonly clock = new FakeClock();
 	readonly startMs = this.clock.nowMs();
 	readonly hosts: Set<string>;
@@ -65,7 +65,7 @@ class World {
 		return this.orders.map(({ atMs }) => Math.round(atMs / unitMs));
 	}
 
-	#authority(signal: AbortSignal): Authority {
+	#ca(signal: AbortSignal): Ca {
 		const { clock } = this;
 		return {
 			order: async (host, replaces) => {
@@ -128,7 +128,7 @@ class World {
 			},
 			begin: async (signal) => ({
 				signal,
-				authority: this.#authority(signal),
+				authority: this.#ca(signal),
 				prepare: async () => this.prepare(),
 				check: async (host) => this.check(host),
 			}),
@@ -143,7 +143,7 @@ function failing(...args: ConstructorParameters<typeof AcmeError>): () => never 
 }
 
 test("orders once, releases the lock, and renews after two thirds of the lifetime", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	await world.run(minuteMs);
 	expect([world.problem(), world.isLocked]).toEqual([undefined, false]);
 	await world.restart();
@@ -153,7 +153,7 @@ test("orders once, releases the lock, and renews after two thirds of the lifetim
 });
 
 test("orders without a successful check after 1, 10 and 100 minutes and then daily, also across restarts", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.check = () => wrong;
 	world.onFinish = failing("host", "connection refused");
 	await world.run(5_000);
@@ -167,7 +167,7 @@ test("orders without a successful check after 1, 10 and 100 minutes and then dai
 });
 
 test.each([0.1, 1.1, 10.1, 101])("orders within 30 seconds if DNS is corrected after %d minutes", async (minutes) => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.check = () => wrong;
 	world.onFinish = failing("host", "connection refused");
 	await world.run(minutes * minuteMs);
@@ -178,14 +178,14 @@ test.each([0.1, 1.1, 10.1, 101])("orders within 30 seconds if DNS is corrected a
 });
 
 test("a network that cannot reach its own address gets and renews its certificate", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.check = () => wrong;
 	await world.run(61 * dayMs);
 	expect([world.orderTimes(minuteMs), world.problem()]).toEqual([[1, 60 * 1_440 + 2], undefined]);
 });
 
 test("a refused renewal keeps the certificate, and is repeated at most four times in an hour and finally daily", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	await world.run(minuteMs);
 	const { certificate } = world.state().record;
 	world.onFinish = failing("host", "CAA forbids it");
@@ -201,7 +201,7 @@ test("a refused renewal keeps the certificate, and is repeated at most four time
 });
 
 test("a check that comes and goes does not lead to more than four failures in an hour", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.check = () => (world.orders.length < 2 ? wrong : undefined);
 	world.onFinish = failing("host", "refused");
 	await world.run(5 * hourMs);
@@ -212,7 +212,7 @@ test("a check that comes and goes does not lead to more than four failures in an
 
 test("many new hosts stay within the limit of orders, also across restarts, and renewals come first", async () => {
 	const count = process.env["DISCO_EXPLORE"] === undefined ? 300 : 1_000;
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.lifetimeMs = 15 * minuteMs;
 	await world.run(0);
 	world.lifetimeMs = 90 * dayMs;
@@ -228,7 +228,10 @@ test("many new hosts stay within the limit of orders, also across restarts, and 
 });
 
 test("one domain gets 50 certificates, and then one every 202 minutes", async () => {
-	const world = new World([...Array.from({ length: 60 }, (_, index) => `h${index}.example.co.uk`), "other.co.uk"]);
+	const world = new Dependencies([
+		...Array.from({ length: 60 }, (_, index) => `h${index}.example.co.uk`),
+		"other.co.uk",
+	]);
 	await world.run(410 * minuteMs);
 	expect(world.orderTimes(minuteMs).slice(50)).toEqual([0, 202, 404]);
 	expect(["a.b.example.com", "*.example.com.au", "example.de", "intranet"].map(registeredDomain)).toEqual([
@@ -240,7 +243,7 @@ test("one domain gets 50 certificates, and then one every 202 minutes", async ()
 });
 
 test("hosts with wrong records do not delay a right one", async () => {
-	const world = new World(Array.from({ length: 300 }, (_, index) => `site${index}.com`));
+	const world = new Dependencies(Array.from({ length: 300 }, (_, index) => `site${index}.com`));
 	world.check = (host) => (host === shop ? undefined : wrong);
 	world.onFinish = (host) => (host === shop ? undefined : failing("host", "refused")());
 	await world.run(2 * minuteMs);
@@ -250,7 +253,7 @@ test("hosts with wrong records do not delay a right one", async () => {
 });
 
 test("an authority that is down is asked with growing pauses for all hosts together", async () => {
-	const world = new World(Array.from({ length: 40 }, (_, index) => `site${index}.com`));
+	const world = new Dependencies(Array.from({ length: 40 }, (_, index) => `site${index}.com`));
 	world.onOrder = failing("authority", "cannot reach the CA");
 	await world.run(20 * minuteMs);
 	await world.restart();
@@ -268,7 +271,7 @@ test.each([
 	["domain", [10, 300, 502]],
 	["host", [10, 10, 300]],
 ] as const)("obeys a Retry-After that concerns the %s", async (scope, minutes) => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.onOrder = failing(scope, "too many", { retryAtMs: world.startMs + 300 * minuteMs });
 	await world.run(10 * minuteMs);
 	world.onOrder = () => {};
@@ -279,7 +282,7 @@ test.each([
 });
 
 test("an interrupted or slow order is continued instead of repeated", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.onFinish = (_host, signal) =>
 		new Promise((_resolve, reject) =>
 			signal.addEventListener("abort", () => reject(new AcmeError("authority", "aborted"))),
@@ -295,7 +298,7 @@ test("an interrupted or slow order is continued instead of repeated", async () =
 });
 
 test("follows the authority's renewal window, and a later change of it", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	const between = (from: number, to: number) => ({
 		startMs: world.startMs + from * dayMs,
 		endMs: world.startMs + to * dayMs,
@@ -317,7 +320,7 @@ test("follows the authority's renewal window, and a later change of it", async (
 });
 
 test("removes the records of an unwanted host after its certificate has expired, and ignores damaged records", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.values.set(storeKeys.host(shop, "ca"), { certificate: 7, retryAtMs: "soon", failedMs: {} });
 	await world.run(minuteMs);
 	world.hosts.clear();
@@ -328,7 +331,7 @@ test("removes the records of an unwanted host after its certificate has expired,
 });
 
 test("a DNS provider that fails costs no order and no certificate, and is tried immediately after a restart", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.lifetimeMs = 3 * hourMs;
 	await world.run(minuteMs);
 	const before = world.state();
@@ -352,7 +355,7 @@ test("takes registered domains from the Public Suffix List", () => {
 });
 
 test("resumes an order that the CA does not find for ten minutes, and then places another", async () => {
-	const world = new World([shop]);
+	const world = new Dependencies([shop]);
 	world.onFinish = () => {
 		throw new AcmeError("pending", "not found", { type: "notFound" });
 	};

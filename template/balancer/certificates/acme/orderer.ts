@@ -6,11 +6,11 @@ import { hourMs, minuteMs } from "../order-limits.ts";
 import { hostRecordOf, isNewerThan } from "../order-records.ts";
 import { storeKeys } from "../store-keys.ts";
 import type { ChallengeRecords } from "./challenge-records.ts";
-import { HostWork, type Term, type WorkParts } from "./host-work.ts";
+import { HostWork, type Term, type WorkDependencies } from "./host-work.ts";
 import { readIssued } from "./issued.ts";
 import { type LastCheck, nextStep, removalMs, type Step, unreportedChecks } from "./schedule.ts";
 
-export interface OrdererParts extends WorkParts {
+export interface OrdererDependencies extends WorkDependencies {
 	/** The wanted subjects (subjects.ts). The set changes, and `wake` is called then. */
 	readonly hosts: ReadonlySet<string>;
 	readonly challenges: Pick<ChallengeRecords, "removalMs" | "sweep">;
@@ -44,15 +44,15 @@ const closeMsMax = 3_000;
 
 /** Takes the lock whenever a step is due, and releases it when no step is due within a minute. */
 export class Orderer {
-	readonly #parts: OrdererParts;
+	readonly #deps: OrdererDependencies;
 	readonly #closing = new AbortController();
 	readonly #hosts = new Map<string, { readonly work: HostWork; check?: LastCheck | undefined }>();
 	readonly #running: Promise<void>;
 	#wake: (() => void) | undefined;
 	#problem: string | undefined;
 
-	constructor(parts: OrdererParts) {
-		this.#parts = parts;
+	constructor(deps: OrdererDependencies) {
+		this.#deps = deps;
 		this.#running = this.#run();
 	}
 
@@ -70,12 +70,12 @@ export class Orderer {
 	async close(): Promise<void> {
 		const ended = new AbortController();
 		this.#closing.abort();
-		await Promise.race([this.#running, pause(closeMsMax, this.#parts.clock, ended.signal)]);
+		await Promise.race([this.#running, pause(closeMsMax, this.#deps.clock, ended.signal)]);
 		ended.abort();
 	}
 
 	async #run(): Promise<void> {
-		const { clock, log } = this.#parts;
+		const { clock, log } = this.#deps;
 		const { signal } = this.#closing;
 		while (!signal.aborted) {
 			const dueMs = earliest(this.#tasks());
@@ -99,22 +99,22 @@ export class Orderer {
 	#report(problem: string | undefined): void {
 		if (problem === this.#problem) return;
 		this.#problem = problem;
-		this.#parts.onChange();
+		this.#deps.onChange();
 	}
 
 	async #withLock(): Promise<void> {
 		const { signal } = this.#closing;
 		// The wait for the lock can be long, and a former problem may be over.
-		const cleared = this.#parts.clock.after(retryMs, () => this.#report(undefined));
+		const cleared = this.#deps.clock.after(retryMs, () => this.#report(undefined));
 		try {
-			const lock = await this.#parts.lock(signal);
+			const lock = await this.#deps.lock(signal);
 			if (lock === undefined) return;
 			const ended = new AbortController();
 			const end = () => ended.abort(new Error("the lock was lost"));
 			setMaxListeners(0, ended.signal);
 			for (const each of [signal, lock.lost]) each.addEventListener("abort", end);
 			try {
-				if (!signal.aborted) await this.#lead(await this.#parts.begin(ended.signal), ended);
+				if (!signal.aborted) await this.#lead(await this.#deps.begin(ended.signal), ended);
 			} finally {
 				end();
 				signal.removeEventListener("abort", end);
@@ -126,16 +126,16 @@ export class Orderer {
 	}
 
 	async #lead(term: Term, ended: AbortController): Promise<void> {
-		const { clock } = this.#parts;
+		const { clock } = this.#deps;
 		const jobs = new Map<string, Promise<void>>();
 		const counts = { checks: 0, requests: 0 };
 		while (!ended.signal.aborted) {
 			const nowMs = clock.nowMs();
 			const tasks = this.#tasks().filter(({ name }) => !jobs.has(name));
-			if (jobs.size === 0 && (earliest(tasks) > nowMs + idleMsMax || !this.#parts.hasAccount())) return;
+			if (jobs.size === 0 && (earliest(tasks) > nowMs + idleMsMax || !this.#deps.hasAccount())) return;
 			for (const task of this.#ranked(tasks.filter(({ atMs }) => atMs <= nowMs))) {
 				const lane = task.kind === "check" ? "checks" : "requests";
-				if (counts[lane] >= (lane === "checks" ? checksMax : requestsMax) || !this.#parts.hasAccount()) continue;
+				if (counts[lane] >= (lane === "checks" ? checksMax : requestsMax) || !this.#deps.hasAccount()) continue;
 				counts[lane]++;
 				const job = this.#carryOut(task, term).catch((error: unknown) => ended.abort(error));
 				jobs.set(
@@ -155,7 +155,7 @@ export class Orderer {
 
 	/** Waits until a time or `wake`. The wall clock can jump, so no wait is longer than an hour. */
 	async #sleep(untilMs: number, signal: AbortSignal): Promise<void> {
-		const { clock } = this.#parts;
+		const { clock } = this.#deps;
 		const woken = new AbortController();
 		const wake = () => woken.abort(null);
 		this.#wake = wake;
@@ -165,16 +165,16 @@ export class Orderer {
 	}
 
 	#entry(host: string) {
-		const entry = this.#hosts.get(host) ?? { work: new HostWork(host, this.#parts) };
+		const entry = this.#hosts.get(host) ?? { work: new HostWork(host, this.#deps) };
 		this.#hosts.set(host, entry);
 		return entry;
 	}
 
 	#taskOf(host: string): Task {
-		const { clock, authority } = this.#parts;
+		const { clock, authority } = this.#deps;
 		const { work, check } = this.#entry(host);
 		const state = work.state();
-		const copy = this.#parts.copyOf(host);
+		const copy = this.#deps.copyOf(host);
 		const nowMs = clock.nowMs();
 		if (isNewerThan(copy, state.record.certificate, authority) && nowMs < (copy?.notAfterMs ?? 0)) {
 			return { kind: "restore", atMs: 0, name: host };
@@ -184,7 +184,7 @@ export class Orderer {
 	}
 
 	#tasks(): Task[] {
-		const { hosts, records, authority, challenges } = this.#parts;
+		const { hosts, records, authority, challenges } = this.#deps;
 		for (const host of this.#hosts.keys()) if (!hosts.has(host)) this.#hosts.delete(host);
 		const tasks = [...hosts].map((host) => this.#taskOf(host));
 		for (const key of records.keys()) {
@@ -208,9 +208,9 @@ export class Orderer {
 	}
 
 	async #carryOut({ kind, name }: Task, term: Term): Promise<void> {
-		const { clock } = this.#parts;
+		const { clock } = this.#deps;
 		if (kind === "remove") return this.#remove(name);
-		if (kind === "sweep") return this.#parts.challenges.sweep(name);
+		if (kind === "sweep") return this.#deps.challenges.sweep(name);
 		const entry = this.#entry(name);
 		const isDue = () => {
 			const task = this.#taskOf(name);
@@ -237,14 +237,14 @@ export class Orderer {
 			case "ask":
 				return entry.work.ask(term, isDue);
 			case "restore":
-				await entry.work.store(readIssued(name, this.#parts.copyOf(name)?.pem ?? ""), isDue);
+				await entry.work.store(readIssued(name, this.#deps.copyOf(name)?.pem ?? ""), isDue);
 		}
 	}
 
 	async #remove(key: string): Promise<void> {
-		const { records, clock } = this.#parts;
-		const [host = "", authority = ""] = key.slice(storeKeys.hosts.length).split("/");
-		const changes = { [key]: undefined, [storeKeys.certificate(host, authority)]: undefined };
+		const { records, clock } = this.#deps;
+		const [host = "", ca = ""] = key.slice(storeKeys.hosts.length).split("/");
+		const changes = { [key]: undefined, [storeKeys.certificate(host, ca)]: undefined };
 		const isDue = () => records.get(key) !== undefined && removalMs(hostRecordOf(records.get(key))) <= clock.nowMs();
 		await records.update([key], () => (isDue() ? changes : undefined));
 	}

@@ -9,28 +9,28 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { FakeClock, fakeRandom } from "../../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
 import { keyId, renewalId } from "../../../../lib/x509/index.ts";
-import { testAuthority } from "../../../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../../../lib/x509/testing/test-authority.ts";
 import { accountKind } from "./account-key.ts";
 import { checkHost } from "./host-check.ts";
 import { readIssued } from "./issued.ts";
-import { AcmeAuthority, type ProtocolOptions } from "./protocol.ts";
+import { AcmeCa, type ProtocolOptions } from "./protocol.ts";
 
 // These are the answers that Debian's Pebble never sends. test/routes has the tests with Pebble.
 
-type Answer = readonly [status: number, body: unknown, headers?: OutgoingHttpHeaders];
+type Response = readonly [status: number, body: unknown, headers?: OutgoingHttpHeaders];
 
 const clock = new FakeClock();
 const { signal } = new AbortController();
 const shop = "shop.example.com";
 const problem = (type: string, detail: string) => ({ type: `urn:ietf:params:acme:error:${type}`, detail });
-let answer: (path: string, payload: Record<string, unknown>) => Answer;
+let reply: (path: string, payload: Record<string, unknown>) => Response;
 let origin: string;
 let port: number;
 const server = createServer((request, response) => void respond(request, response));
 
 async function respond(request: IncomingMessage, response: ServerResponse): Promise<void> {
 	const { payload = "" } = JSON.parse(Buffer.concat(await request.toArray()).toString() || "{}");
-	const fixed: Record<string, Answer> = {
+	const fixed: Record<string, Response> = {
 		"/dir": [
 			200,
 			Object.fromEntries(
@@ -42,7 +42,7 @@ async function respond(request: IncomingMessage, response: ServerResponse): Prom
 	};
 	const path = request.url ?? "";
 	const [status, body, headers] =
-		fixed[path] ?? answer(path, JSON.parse(Buffer.from(payload, "base64url").toString() || "{}"));
+		fixed[path] ?? reply(path, JSON.parse(Buffer.from(payload, "base64url").toString() || "{}"));
 	response
 		.writeHead(status, { "replay-nonce": "nonce", connection: "close", ...headers })
 		.end(typeof body === "string" ? body : JSON.stringify(body));
@@ -55,10 +55,10 @@ beforeAll(async () => {
 });
 afterAll(() => void server.close());
 
-function connect(path = "/dir", more: Partial<ProtocolOptions> = {}): AcmeAuthority {
+function connect(path = "/dir", more: Partial<ProtocolOptions> = {}): AcmeCa {
 	const { privateKey, publicPart: thumbprint } = accountKind.create();
 	const account = { email: "test@example.com", caFile: undefined, privateKey, thumbprint };
-	return new AcmeAuthority({
+	return new AcmeCa({
 		...account,
 		directory: origin + path,
 		variables: {},
@@ -70,7 +70,7 @@ function connect(path = "/dir", more: Partial<ProtocolOptions> = {}): AcmeAuthor
 	});
 }
 
-test.each<[string, Answer, number | undefined]>([
+test.each<[string, Response, number | undefined]>([
 	["authority", [503, "<html>", { "retry-after": "Thu, 01 Jan 2026 00:02:00 GMT" }], 120],
 	[
 		"authority",
@@ -99,7 +99,7 @@ test.each<[string, Answer, number | undefined]>([
 		undefined,
 	],
 ])("a refusal concerns the %s (%#)", async (scope, refusal, seconds) => {
-	answer = () => refusal;
+	reply = () => refusal;
 	await expect(connect().order(shop, undefined)).rejects.toMatchObject({
 		scope,
 		retryAtMs: seconds && clock.nowMs() + seconds * 1_000,
@@ -108,7 +108,7 @@ test.each<[string, Answer, number | undefined]>([
 });
 
 test("names a wrong directory", async () => {
-	answer = () => [200, "<html>"];
+	reply = () => [200, "<html>"];
 	await expect(connect("/").order(shop, undefined)).rejects.toMatchObject({
 		scope: "authority",
 		message: "-acme-directory is not the URL of an ACME directory",
@@ -117,7 +117,7 @@ test("names a wrong directory", async () => {
 
 test("names the replaced certificate, and leaves it out if the authority objects", async () => {
 	const named: unknown[] = [];
-	answer = (_path, { replaces }) => {
+	reply = (_path, { replaces }) => {
 		named.push(replaces);
 		return replaces === undefined ? [201, {}, { location: `${origin}/order` }] : [409, problem("alreadyReplaced", "")];
 	};
@@ -125,7 +125,7 @@ test("names the replaced certificate, and leaves it out if the authority objects
 });
 
 test("does not wait for an order whose Retry-After is long", async () => {
-	answer = () => [200, { status: "processing" }, { "retry-after": "600" }];
+	reply = () => [200, { status: "processing" }, { "retry-after": "600" }];
 	await expect(connect().finish(shop, { url: `${origin}/order`, privateKey: "" })).rejects.toMatchObject({
 		scope: "pending",
 		retryAtMs: clock.nowMs() + 600_000,
@@ -141,20 +141,20 @@ async function finish(privateKey: string) {
 }
 
 test("finishes an order despite lagging replicas, and a Retry-After of a day on unfinished objects", async () => {
-	const { cert, key } = testAuthority("Issuer").issue([shop]);
+	const { cert, key } = testCa("Issuer").issue([shop]);
 	const links = { authorizations: [`${origin}/authz`], finalize: `${origin}/finalize`, certificate: `${origin}/cert` };
 	const challenges = [{ type: "http-01", status: "pending", token: "t".repeat(43), url: `${origin}/challenge` }];
 	const states = (...all: string[]) =>
-		all.map((status): Answer => [200, { status, challenges, ...links }, { "retry-after": "86400" }]);
-	const missing: Answer = [404, problem("malformed", "not found")];
-	const script: Record<string, Answer[]> = {
+		all.map((status): Response => [200, { status, challenges, ...links }, { "retry-after": "86400" }]);
+	const missing: Response = [404, problem("malformed", "not found")];
+	const script: Record<string, Response[]> = {
 		"/order": [missing, ...states("pending", "ready", "ready", "valid")],
 		"/authz": [missing, ...states("pending", "pending", "valid")],
 		"/challenge": [missing, ...states("processing")],
 		"/finalize": [missing, ...states("processing")],
 		"/cert": [missing, [200, cert]],
 	};
-	answer = (path) => script[path]?.shift() ?? missing;
+	reply = (path) => script[path]?.shift() ?? missing;
 
 	expect((await finish(key)).pem).toContain(cert);
 	expect(Object.values(script).flat()).toEqual([]);
@@ -163,7 +163,7 @@ test("finishes an order despite lagging replicas, and a Retry-After of a day on 
 
 test("deactivates the account of a retired key if the CA cannot change keys", async () => {
 	const asked: unknown[] = [];
-	answer = (path, { status }) => {
+	reply = (path, { status }) => {
 		asked.push([path, status]);
 		return [200, {}, { location: `${origin}/order` }];
 	};
@@ -175,7 +175,7 @@ test("deactivates the account of a retired key if the CA cannot change keys", as
 });
 
 test("reads the renewal window of a certificate, and refuses an empty one", async () => {
-	const issuer = testAuthority("Issuer");
+	const issuer = testCa("Issuer");
 	const { cert, key } = issuer.issue([shop]);
 	const leaf = new X509Certificate(cert);
 	const id = [keyId(new X509Certificate(issuer.cert).publicKey), Buffer.from(leaf.serialNumber, "hex")]
@@ -183,7 +183,7 @@ test("reads the renewal window of a certificate, and refuses an empty one", asyn
 		.join(".");
 	expect([renewalId(leaf.raw), readIssued(shop, key + cert).renewalId]).toEqual([id, id]);
 	const [start, end] = ["2026-02-01T00:00:00Z", "2026-02-03T00:00:00Z"];
-	answer = (path) => [
+	reply = (path) => [
 		200,
 		{ suggestedWindow: { start, end: path === `/renewalInfo/${id}` ? end : start } },
 		{ "retry-after": "60" },
@@ -197,7 +197,7 @@ test("reads the renewal window of a certificate, and refuses an empty one", asyn
 });
 
 test("refuses a certificate for another host or key", () => {
-	const issuer = testAuthority("Issuer");
+	const issuer = testCa("Issuer");
 	const [one, other] = [issuer.issue([shop]), issuer.issue(["other.example.com"])];
 	expect(() => readIssued(shop, other.key + other.cert)).toThrow(`it is not a certificate for ${shop}`);
 	expect(() => readIssued(shop, other.key + one.cert)).toThrow("its private key does not match");
@@ -212,21 +212,18 @@ describe("the check before an order", () => {
 	};
 
 	test("passes only with the account's thumbprint", async () => {
-		answer = (path) => [200, `${path.split("/").at(-1)}.print`];
+		reply = (path) => [200, `${path.split("/").at(-1)}.print`];
 		expect(await check(["127.0.0.1"])).toBeUndefined();
-		answer = (path) => [200, `${path.split("/").at(-1)}.other${"x".repeat(100_000)}`];
+		reply = (path) => [200, `${path.split("/").at(-1)}.other${"x".repeat(100_000)}`];
 		expect(await check(["127.0.0.1"])).toBe("resolves to 127.0.0.1, where no balancer responds");
 	});
 
 	test("prefers the hosts file", async ({ onTestFinished }) => {
-		const folder = mkdtempSync(join(tmpdir(), "disco-hosts-"));
-		onTestFinished(() => rmSync(folder, { recursive: true }));
-		writeFileSync(
-			join(folder, "hosts"),
-			`# ::1 ${shop}\r\n::1 my${shop}\r\n127.0.0.1\tother Shop.example.com # ours\r\n`,
-		);
-		answer = () => [404, ""];
-		expect(await check("ENOTFOUND", join(folder, "hosts"))).toBe("resolves to 127.0.0.1, where no balancer responds");
+		const dir = mkdtempSync(join(tmpdir(), "disco-hosts-"));
+		onTestFinished(() => rmSync(dir, { recursive: true }));
+		writeFileSync(join(dir, "hosts"), `# ::1 ${shop}\r\n::1 my${shop}\r\n127.0.0.1\tother Shop.example.com # ours\r\n`);
+		reply = () => [404, ""];
+		expect(await check("ENOTFOUND", join(dir, "hosts"))).toBe("resolves to 127.0.0.1, where no balancer responds");
 	});
 
 	test("distinguishes a missing record from a failing resolver", async () => {

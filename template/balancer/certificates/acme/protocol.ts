@@ -10,7 +10,7 @@ import { hasWildcard, namesIn } from "../subjects.ts";
 import { newKey } from "./account-key.ts";
 import {
 	AcmeError,
-	type Authority,
+	type Ca,
 	type Challenge,
 	type IssuedCertificate,
 	type RenewalWindow,
@@ -37,7 +37,7 @@ const processingHintMsMax = 10 * minuteMs;
 const notFoundPausesMs = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
 /** Orders with HTTP-01 or DNS-01 (RFC 8555 §7), and reads renewal information (RFC 9773). */
-export class AcmeAuthority implements Authority {
+export class AcmeCa implements Ca {
 	readonly #options: ProtocolOptions;
 	readonly #session: AcmeSession;
 

@@ -6,18 +6,18 @@ import { ProviderVariables } from "../../dns/variables.ts";
 import type { Copies, OrderedCertificate } from "../copies.ts";
 import { type KeySharing, sharedKey } from "../shared-key.ts";
 import { storeKeys } from "../store-keys.ts";
-import type { CertificateSettings, CertificateWorld } from "../types.ts";
+import type { CertificateDependencies, CertificateSettings } from "../types.ts";
 import { accountKind, retiredAccountKeys } from "./account-key.ts";
 import { DnsChallenges } from "./dns-challenges.ts";
 import { commandPlace } from "./dns-command.ts";
 import { awaitToken, checkHost } from "./host-check.ts";
 import { Orderer } from "./orderer.ts";
-import { AcmeAuthority } from "./protocol.ts";
+import { AcmeCa } from "./protocol.ts";
 
-export interface OrderingParts {
+export interface OrderingDependencies {
 	readonly settings: NonNullable<CertificateSettings["acme"]>;
 	readonly sharing: KeySharing;
-	readonly world: CertificateWorld;
+	readonly world: CertificateDependencies;
 	readonly copies: Copies<OrderedCertificate>;
 	readonly authority: string;
 	readonly hosts: ReadonlySet<string>;
@@ -26,7 +26,7 @@ export interface OrderingParts {
 const hostsFile = "/etc/hosts";
 
 /** Connects an `Orderer` to the agent's lock, the authority and DNS. */
-export function startOrderer({ settings, sharing, world, copies, authority, hosts }: OrderingParts): Orderer {
+export function startOrderer({ settings, sharing, world, copies, authority, hosts }: OrderingDependencies): Orderer {
 	const { client, clock, random, log, onChange } = world;
 	const { records, secret } = sharing;
 	const lock = {
@@ -64,7 +64,7 @@ export function startOrderer({ settings, sharing, world, copies, authority, host
 				signal,
 				check: (host) => challenges.check(host, checkHttp, signal),
 				prepare: (host, hasFailed) => challenges.prepare(host, checkHttp, signal, hasFailed),
-				authority: new AcmeAuthority({
+				authority: new AcmeCa({
 					...settings,
 					privateKey,
 					thumbprint,
@@ -82,7 +82,7 @@ export function startOrderer({ settings, sharing, world, copies, authority, host
 }
 
 function dnsChallengesOf(
-	{ settings, sharing, world }: Pick<OrderingParts, "settings" | "sharing" | "world">,
+	{ settings, sharing, world }: Pick<OrderingDependencies, "settings" | "sharing" | "world">,
 	resolver: dns.promises.Resolver,
 ): DnsChallenges {
 	const { dnsProvider: name, dnsCommand: command, dnsWaitMs: waitMs } = settings;

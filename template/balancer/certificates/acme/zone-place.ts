@@ -8,7 +8,7 @@ import { askServers, isDelegation } from "../../dns/name-servers.ts";
 import { type Change, DnsError, type DnsProvider, type Zone } from "../../dns/provider.ts";
 import type { ChallengePlace } from "./challenge-place.ts";
 
-export interface ZoneParts {
+export interface ZoneDependencies {
 	readonly provider: DnsProvider;
 	readonly resolver: Pick<Resolver, "resolveCname">;
 	readonly clock: Clock;
@@ -22,13 +22,13 @@ const someSilentMs = 10_000;
 const allSilentMs = 60_000;
 
 /** Follows the aliases of a challenge's name to a zone of the provider. Returns the reason if they lead to none. Error: `DnsError`. */
-export async function findPlace(first: string, parts: ZoneParts): Promise<ChallengePlace | string> {
+export async function findPlace(first: string, deps: ZoneDependencies): Promise<ChallengePlace | string> {
 	let name = first;
 	for (let count = 0; count <= aliasesMax; count++) {
-		const zone = await parts.provider.findZone(name);
-		const own = zone && (await ownAlias(zone, name, parts.provider));
-		if (zone !== undefined && own !== undefined && own.alias === undefined) return zonePlace(zone, name, parts);
-		const { alias, note = "" } = own ?? (await foreignAlias(name, parts));
+		const zone = await deps.provider.findZone(name);
+		const own = zone && (await ownAlias(zone, name, deps.provider));
+		if (zone !== undefined && own !== undefined && own.alias === undefined) return zonePlace(zone, name, deps);
+		const { alias, note = "" } = own ?? (await foreignAlias(name, deps));
 		if (alias === undefined)
 			return `${name === first ? name : `${first} is an alias of ${name}, which`} is in no zone of the DNS provider${note}`;
 		name = alias;
@@ -54,7 +54,7 @@ async function ownAlias(zone: Zone, name: string, provider: DnsProvider): Promis
 	return { alias: replies.some((each) => valuesIn(each.reply, sibling, "CNAME").includes(alias)) ? undefined : alias };
 }
 
-async function foreignAlias(name: string, { resolver }: ZoneParts): Promise<Alias> {
+async function foreignAlias(name: string, { resolver }: ZoneDependencies): Promise<Alias> {
 	try {
 		return { alias: (await resolver.resolveCname(name)).map(plainName)[0] };
 	} catch (error) {
@@ -64,7 +64,7 @@ async function foreignAlias(name: string, { resolver }: ZoneParts): Promise<Alia
 	}
 }
 
-export function zonePlace(zone: Zone, name: string, { provider, clock, log }: ZoneParts): ChallengePlace {
+export function zonePlace(zone: Zone, name: string, { provider, clock, log }: ZoneDependencies): ChallengePlace {
 	let last: Change | undefined;
 	return {
 		name,

@@ -12,7 +12,7 @@ export type ProbeState = Pick<
 	"last" | "failures" | "hasFailedTwice" | "sinceMs" | "endedMs" | "failedMs"
 >;
 
-const answers = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
+const responses = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
 const works = ({ last }: ProbeState) => last?.State === "works";
 
 /** Returns the evidence against an instance whose probes fail, if a sibling has done better since they began to. */
@@ -27,7 +27,7 @@ export function compareProbes(
 	const isAhead = ({ failedMs, sinceMs }: ProbeState) =>
 		failedMs < own.sinceMs - flakyMs || ownStartMs > sinceMs + recoveryMs;
 	const better = siblings.filter(
-		(each) => answers(each) && each.endedMs >= own.sinceMs && isSteady(each) && isAhead(each),
+		(each) => responses(each) && each.endedMs >= own.sinceMs && isSteady(each) && isAhead(each),
 	);
 
 	const best = better.find(works) ?? better[0];

@@ -4,15 +4,15 @@ import { createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
 import { FakeClock } from "../../../../lib/env/testing/index.ts";
-import { createAuthority, createKeyPair, signCertificate } from "../../../../lib/x509/index.ts";
+import { createCa, createKeyPair, signCertificate } from "../../../../lib/x509/index.ts";
 import { Prober } from "./prober.ts";
 import type { ProbeRequest } from "./request.ts";
 import { sendProbe } from "./send.ts";
 
 const validity = { days: 1, nowMs: Date.now() };
 const { publicKey, privateKey: key } = createKeyPair();
-const authority = createAuthority({ commonName: "Test authority" }, validity);
-const cert = signCertificate(authority, { publicKey, subject: { commonName: "other", dnsNames: [] }, ...validity });
+const ca = createCa({ commonName: "Test authority" }, validity);
+const cert = signCertificate(ca, { publicKey, subject: { commonName: "other", dnsNames: [] }, ...validity });
 
 /** Returns the state and the text of a probe. */
 async function probe(server: Server, protocol: ProbeRequest["protocol"]): Promise<string> {

@@ -43,9 +43,9 @@ export function authMethodEndpoints({
 		authMethods: (options) => server.read(options, (watchSet) => tables().authMethods.list(watchSet)),
 		async setAuthMethod(given, options) {
 			requireName(given.name);
-			const former = tables().authMethods.get(given.name).value;
-			const authMethod = { ...given, type: given.type || (former?.type ?? "") };
-			if (former !== undefined && former.type !== authMethod.type) {
+			const previous = tables().authMethods.get(given.name).value;
+			const authMethod = { ...given, type: given.type || (previous?.type ?? "") };
+			if (previous !== undefined && previous.type !== authMethod.type) {
 				throw aclInvalid("the Type field of an Auth Method is immutable");
 			}
 			requireJwt(authMethod.type);

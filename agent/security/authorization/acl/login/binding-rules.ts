@@ -18,12 +18,12 @@ export function bindingRuleEndpoints(
 	function completed(rule: AclBindingRuleContent): AclBindingRuleContent {
 		if (rule.id === "") return { ...rule, id: uuid(random) };
 		if (!isUuid(rule.id)) throw aclInvalid("Binding Rule ID invalid UUID");
-		const former = tables().bindingRules.get(rule.id).value;
-		if (former === undefined) throw aclInvalid(`cannot find binding rule ${rule.id}`);
-		if (rule.authMethod !== "" && rule.authMethod !== former.authMethod) {
+		const previous = tables().bindingRules.get(rule.id).value;
+		if (previous === undefined) throw aclInvalid(`cannot find binding rule ${rule.id}`);
+		if (rule.authMethod !== "" && rule.authMethod !== previous.authMethod) {
 			throw aclInvalid("the AuthMethod field of an Binding Rule is immutable");
 		}
-		return { ...rule, authMethod: former.authMethod };
+		return { ...rule, authMethod: previous.authMethod };
 	}
 
 	function requireValid(rule: AclBindingRuleContent): void {

@@ -33,8 +33,8 @@ export function globalTokens(
 		const sinceMs = unknown.peek(key);
 		if (sinceMs !== undefined && clock.monotonicMs() - sinceMs < unknownMs) return undefined;
 		unknown.delete(key);
-		const answer = asking.get(key) ?? ask(secret, key).finally(() => asking.delete(key));
-		asking.set(key, answer);
-		return answer;
+		const result = asking.get(key) ?? ask(secret, key).finally(() => asking.delete(key));
+		asking.set(key, result);
+		return result;
 	};
 }

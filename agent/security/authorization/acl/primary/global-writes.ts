@@ -56,22 +56,22 @@ function uncopiedTokens(
 	const at = (options: ReadOptions) => ({ ...options, datacenter: primary.name, minIndex: 0 });
 	return {
 		async token(accessorId, options) {
-			const answer = await own.token(accessorId, options);
-			if (answer.value !== undefined) return answer;
-			return { ...answer, value: (await primary.endpoints().token(accessorId, at(options))).value };
+			const result = await own.token(accessorId, options);
+			if (result.value !== undefined) return result;
+			return { ...result, value: (await primary.endpoints().token(accessorId, at(options))).value };
 		},
 		async ownToken(options) {
-			const answer = await own.ownToken(options);
-			return answer.value === undefined ? { ...answer, value: (await globalToken(options.token))?.token } : answer;
+			const result = await own.ownToken(options);
+			return result.value === undefined ? { ...result, value: (await globalToken(options.token))?.token } : result;
 		},
 		async expandedToken(accessorId, options) {
-			const answer = await own.expandedToken(accessorId, options);
-			if (answer.value !== undefined) return answer;
+			const result = await own.expandedToken(accessorId, options);
+			if (result.value !== undefined) return result;
 			const value =
 				accessorId === undefined
 					? await globalToken(options.token || anonymousToken.secretId)
 					: (await primary.endpoints().expandedToken(accessorId, at(options))).value;
-			return { ...answer, value: value && { ...value, defaultPolicy, downPolicy } };
+			return { ...result, value: value && { ...value, defaultPolicy, downPolicy } };
 		},
 	};
 }

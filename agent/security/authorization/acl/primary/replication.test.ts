@@ -85,13 +85,13 @@ describe("a datacenter that is not the primary one", () => {
 		const endpoints = (): AclEndpoints => ({
 			...first,
 			async policies(options) {
-				const answer = await first.policies(options);
-				return { ...answer, value: answer.value.map((each) => ({ ...each, rules: "" })) };
+				const result = await first.policies(options);
+				return { ...result, value: result.value.map((each) => ({ ...each, rules: "" })) };
 			},
 			async policy(key, options) {
-				const answer = await first.policy(key, options);
-				reads.push(answer.value?.name ?? "");
-				return answer;
+				const result = await first.policy(key, options);
+				reads.push(result.value?.name ?? "");
+				return result;
 			},
 		});
 		const p = await first.setPolicy(policy("p", { rules: 'operator = "read"' }), write);
@@ -138,8 +138,8 @@ describe("a datacenter that is not the primary one", () => {
 		const hide = (endpoints: AclEndpoints): AclEndpoints => ({
 			...endpoints,
 			async tokens(filter, options) {
-				const answer = await endpoints.tokens(filter, options);
-				return { ...answer, value: answer.value.map((each) => ({ ...each, secretId: "<hidden>" })) };
+				const result = await endpoints.tokens(filter, options);
+				return { ...result, value: result.value.map((each) => ({ ...each, secretId: "<hidden>" })) };
 			},
 		});
 		const first = await startAclServer();

@@ -7,9 +7,9 @@ import type {
 	AclReplicationStatus,
 	AclRole,
 	AclToken,
-	Answer,
 	Leadership,
 	ReadOptions,
+	Result,
 } from "../../../../endpoints/index.ts";
 import type { AclChange, AclPolicyRecord, AclRoleRecord, AclTokenRecord } from "../../../../state/index.ts";
 import type { AclFamily, PrimaryDatacenter } from "../family.ts";
@@ -157,17 +157,17 @@ const copies: Readonly<Record<Kind, Copy>> = {
 		return { index, indexes };
 	},
 	async tokens(family, from, read, copied) {
-		const answer: Answer<readonly AclToken[]> = await from.tokens({ includeLocal: false, includeGlobal: true }, read);
+		const result: Result<readonly AclToken[]> = await from.tokens({ includeLocal: false, includeGlobal: true }, read);
 		const { tokens } = family.tables();
 		const known = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
 		const compared = { idOf: accessorIdOf, recordOf, copied };
-		const { changed, deleted, indexes } = await inSlices(difference(known, answer.value, compared), family.clock);
+		const { changed, deleted, indexes } = await inSlices(difference(known, result.value, compared), family.clock);
 		await write(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
 		await write(family, changed, (token) => {
 			const expectedIndex = tokens.get(token.accessorId).value?.modifyIndex ?? 0;
 			return { kind: "token-set", token, expectedIndex };
 		});
-		return { index: answer.index, indexes };
+		return { index: result.index, indexes };
 	},
 };
 
