@@ -15,7 +15,7 @@ import {
 import type { Endpoints, ReadOptions } from "../agent/endpoints/index.ts";
 import { cacheHashes } from "../agent/runtime/credentials/index.ts";
 import { guardEndpoints } from "../agent/security/authorization/guard/guard-endpoints.ts";
-import { createServerPermissions } from "../agent/security/authorization/guard/server-rights.ts";
+import { createServerPermissions } from "../agent/security/authorization/guard/server-permissions.ts";
 import { token } from "../agent/security/authorization/guard/testing/acl-records.ts";
 import { nodeClock, sha256 } from "../lib/node/index.ts";
 import { formatSpread, spread } from "./statistics.ts";

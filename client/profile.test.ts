@@ -5,7 +5,7 @@ import type { AddressInfo } from "node:net";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { testCa } from "../lib/x509/testing/test-authority.ts";
+import { testCa } from "../lib/x509/testing/test-ca.ts";
 import { clientOptionsFromEnvironment, createClient, profilePath } from "./index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-profile-"));

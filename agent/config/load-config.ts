@@ -23,7 +23,6 @@ import { configSources, type ImageHost, imageFragment } from "./image.ts";
 import { joinConfig } from "./join.ts";
 import type { Fragment } from "./keys.ts";
 import { historyRules } from "./kv-history.ts";
-import { checkLaterFaults } from "./later-faults.ts";
 import { clientAddresses, listenConfig } from "./listen.ts";
 import { logConfig } from "./log.ts";
 import { mergeFragments } from "./merge.ts";
@@ -38,6 +37,7 @@ import { telemetryConfig } from "./telemetry.ts";
 import { tlsConfig } from "./tls.ts";
 import { uiMetricsConfig } from "./ui-metrics.ts";
 import { socketPermissions } from "./unix-sockets.ts";
+import { checkLaterFaults } from "./unusable-values.ts";
 import { unusedKeyWarnings } from "./unused-keys.ts";
 
 /** Facts about the machine. They are arguments, so that tests do not depend on the machine. */

@@ -5,7 +5,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import type { Transport } from "./recursor.ts";
 import { createResponder, type Responder } from "./responder.ts";
-import type { ResponderDependencies } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog, type TestCatalog } from "./testing/test-catalog.ts";
 import { createUdpSocket } from "./udp.ts";

@@ -16,7 +16,7 @@ import { parseName, zoneNameOf } from "./name.ts";
 import { type PreparedAnswers, prepareAnswers } from "./prepared-answers.ts";
 import { recordType } from "./records.ts";
 import type { Transport } from "./recursor.ts";
-import type { ResponderDependencies } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { answersMaxOf, sizeLimitsOf, stepwiseBytesMax, udpAnswersMax } from "./truncate.ts";
 
 /**

@@ -3,7 +3,7 @@ import { formatIpAddress } from "../../lib/net/ip-address.ts";
 import { type LookupContext, lookUp } from "./lookup.ts";
 import { zoneNameOf } from "./name.ts";
 import { type DnsRecord, type RecordData, recordType } from "./records.ts";
-import type { ResponderDependencies } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { udpAnswersMax } from "./truncate.ts";
 
 /** Answers a question about a name in the domain, as text. The domain may be missing from the name. */

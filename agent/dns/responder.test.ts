@@ -8,7 +8,7 @@ import type { DnsConfig } from "../config/index.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 import type { Transport } from "./recursor.ts";
 import { createResponder } from "./responder.ts";
-import type { ResponderDependencies } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog, type TestCatalog } from "./testing/test-catalog.ts";
 

@@ -9,7 +9,7 @@ import { decodeQuery, encodeResponse, type QueryMessage, type ResponseMessage } 
 import { type ZoneName, zoneNameOf } from "./name.ts";
 import { type DnsRecord, recordType, responseCode } from "./records.ts";
 import { createRecursor, type Transport } from "./recursor.ts";
-import type { ResponderDependencies } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { addressOfReverseName, isReverseName } from "./reverse.ts";
 import { fitResponse } from "./truncate.ts";
 

@@ -8,7 +8,7 @@ import type { FairQueue } from "../util/fair-queue/index.ts";
 import { type ClientResponder, createGuard } from "./guard.ts";
 import { type ReadableAnswers, readableAnswers } from "./readable-answer.ts";
 import { createResponder } from "./responder.ts";
-import type { ResponderDependencies } from "./responder-parts.ts";
+import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { withStaleAnswers } from "./stale-answers.ts";
 import { createTcpService, type TcpService } from "./tcp.ts";
 import { createUdpSocket } from "./udp.ts";

@@ -53,7 +53,6 @@ export type {
 } from "./acl-endpoints.ts";
 export { policyMessage, requestedRole, requestedToken, roleMessage, tokenMessage } from "./acl-messages.ts";
 export { commandFor } from "./agent-command.ts";
-export { filtered, type ResultFilters } from "./answer-filters.ts";
 export { CallEnd } from "./call-end.ts";
 export { createOverview, type HealthCount } from "./catalog-overview.ts";
 export type { ConsumerEndpoints } from "./consumer-endpoints.ts";
@@ -138,6 +137,7 @@ export { type AnyMethod, kindOf, type MethodKind, methodNames, wrapMethods } fro
 export type { Author } from "./options.ts";
 export { originOf } from "./origin.ts";
 export { createProtection, hasProtected, noProtection, type Protection } from "./protection.ts";
+export { filtered, type ResultFilters } from "./response-filters.ts";
 export { rootDetails, signingKeyId } from "./root-details.ts";
 export { createSelections, type Selections } from "./selections.ts";
 export type { Server } from "./server.ts";

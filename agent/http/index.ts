@@ -1,5 +1,5 @@
 /** The HTTP API: parses requests, checks permissions, asks the local agent or the servers, and encodes the answers. */
-export { responseFilters, selectorFilter } from "./answer-filters.ts";
+
 export type {
 	ClusterActions,
 	HttpConfig,
@@ -10,5 +10,6 @@ export type {
 	Judge,
 } from "./handler/options.ts";
 export type { RecordWrite } from "./handler/write-event.ts";
+export { responseFilters, selectorFilter } from "./response-filters.ts";
 export { memberStatusNumbers } from "./routes/agent/agent.ts";
 export { createHttpServer } from "./server/server.ts";

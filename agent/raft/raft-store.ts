@@ -11,7 +11,7 @@ import {
 	raftFormat,
 	segmentPath,
 	snapshotPath,
-} from "./log-folder.ts";
+} from "./log-directory.ts";
 import type { LogEntry, StoredEntryType } from "./segment-format.ts";
 import { corrupt, scanSegmentInParts } from "./segment-scan.ts";
 import { SegmentWriter } from "./segment-writer.ts";

@@ -1,6 +1,6 @@
 import type { Disk, Random } from "../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
-import { openLogDir, segmentPath, snapshotPath } from "./log-folder.ts";
+import { openLogDir, segmentPath, snapshotPath } from "./log-directory.ts";
 import type { StateMachine } from "./replicated-log.ts";
 import type { LogEntry } from "./segment-format.ts";
 import { corrupt, scanSegment } from "./segment-scan.ts";

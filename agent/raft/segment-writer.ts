@@ -1,6 +1,6 @@
 import type { AppendFile, Disk, Random } from "../../lib/env/index.ts";
 import { assert } from "../../lib/errors.ts";
-import { segmentPath } from "./log-folder.ts";
+import { segmentPath } from "./log-directory.ts";
 import { encodeBatch, encodeSegmentHeader, type LogEntry } from "./segment-format.ts";
 
 /** Size at which a new segment begins. It limits how much a start has to read into memory at a time. */

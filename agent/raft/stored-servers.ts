@@ -1,6 +1,6 @@
 import type { Disk, Random } from "../../lib/env/index.ts";
 import type { Server } from "./core/index.ts";
-import { layoutOf, raftFormat } from "./log-folder.ts";
+import { layoutOf, raftFormat } from "./log-directory.ts";
 import { newestConfiguration, RaftStore } from "./raft-store.ts";
 
 /**

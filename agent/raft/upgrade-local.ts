@@ -9,7 +9,7 @@ import {
 	snapshotPath,
 	stagedPrefix,
 	stagedSnapshotPath,
-} from "./log-folder.ts";
+} from "./log-directory.ts";
 import { writeStoredSnapshot } from "./raft-store.ts";
 import { recover } from "./recover.ts";
 import type { StateMachine } from "./replicated-log.ts";

@@ -9,8 +9,8 @@ import { enrollmentSettings, removedNodes } from "./credentials/index.ts";
 import { timeWrites } from "./metrics/index.ts";
 import { encodeUserEvent } from "./pool/index.ts";
 import { protectServices } from "./protect-services.ts";
+import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { createServerEndpoints } from "./server-endpoints.ts";
-import type { ServerCore, ServerDependencies } from "./server-parts.ts";
 
 /** The endpoints that answer from this server's state, without checking tokens. */
 export interface LocalEndpoints {

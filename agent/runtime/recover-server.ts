@@ -7,7 +7,7 @@ import { hostPort } from "../../lib/net/ip-address.ts";
 import { nodeClock, nodeDisk, nodeRandom } from "../../lib/node/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import { type Server, storedServers } from "../raft/index.ts";
-import { openDataDir } from "./data-folder.ts";
+import { openDataDir } from "./data-directory.ts";
 import { lostNodeId } from "./lost-node-id.ts";
 
 const connectMsMax = 3_000;

@@ -12,7 +12,7 @@ import type { Logger } from "../../lib/log/index.ts";
 import { silentLogger } from "../../lib/log/index.ts";
 import { nodeClock, nodeNetwork } from "../../lib/node/index.ts";
 import { connectTls as connectOverTls } from "../../lib/tls/index.ts";
-import { type TestPair, testCa } from "../../lib/x509/testing/test-authority.ts";
+import { type TestPair, testCa } from "../../lib/x509/testing/test-ca.ts";
 import { loadAgentConfig } from "../config/index.ts";
 import { ConnectionStream } from "../rpc/wire/connection-stream.ts";
 import { firstBytes, listenOnServerPort } from "../rpc/wire/first-byte.ts";

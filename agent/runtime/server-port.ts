@@ -6,7 +6,7 @@ import { createServedMethods, type GrpcService, listenOnServerPort, serveSnapsho
 import type { Access } from "./access.ts";
 import { currentSealKey, removedIds, serveJoin } from "./credentials/index.ts";
 import { countServedCalls } from "./metrics/index.ts";
-import type { ServerCore, ServerDependencies } from "./server-parts.ts";
+import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 
 interface Served {
 	readonly endpoints: GuardedEndpoints;

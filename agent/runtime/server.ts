@@ -24,7 +24,7 @@ import { type LocalEndpoints, openLocalEndpoints } from "./local-endpoints.ts";
 import { requireLog } from "./lost-log.ts";
 import { registerServerGauges, traceChanges } from "./metrics/index.ts";
 import type { LanPool } from "./pool/index.ts";
-import type { ServerCore, ServerDependencies } from "./server-parts.ts";
+import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { openServerPort } from "./server-port.ts";
 import { openEngine, type StateEngine } from "./state-engine.ts";
 

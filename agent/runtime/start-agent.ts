@@ -28,9 +28,9 @@ import {
 	startAutoEncrypt,
 	watchCertificates,
 } from "./credentials/index.ts";
-import { type DataDirectory, openDataDir } from "./data-folder.ts";
+import { type DataDirectory, openDataDir } from "./data-directory.ts";
 import { derivedNodeId } from "./derived-node-id.ts";
-import { guardDir } from "./guard-folder.ts";
+import { guardDir } from "./guard-directory.ts";
 import { dnsAddresses } from "./listening.ts";
 import { lostNodeId } from "./lost-node-id.ts";
 import { agentMetrics, dumpOnSignal, registerGauges, secondsLeft, watchServer } from "./metrics/index.ts";

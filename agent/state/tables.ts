@@ -1,7 +1,7 @@
 import { AclTables } from "./acl/tables.ts";
 import type { HashSecret } from "./acl/token-table.ts";
-import { CaTable } from "./authority-table.ts";
 import { AutopilotTable } from "./autopilot-table.ts";
+import { CaTable } from "./ca-table.ts";
 import { CatalogReads } from "./catalog/reads.ts";
 import { CatalogTables } from "./catalog/tables.ts";
 import { CoordinateTable } from "./coordinate-table.ts";

@@ -4,13 +4,13 @@ import { followLogin, loginWish } from "./api/login.ts";
 import { followVersion } from "./api/newer.ts";
 import { liveServices, Situation } from "./api/situation.ts";
 import { isAnonymous, session } from "./api/token.ts";
+import { OpenDialog } from "./components/dialog.tsx";
+import { Notices, notify } from "./components/notices.tsx";
+import { Title } from "./components/page.tsx";
 import { Frame } from "./frame/frame.tsx";
 import { listenToKeys } from "./frame/keyboard.tsx";
 import { LazyPage, loadSectionsWhenIdle } from "./frame/lazy-page.tsx";
 import { LoginPage } from "./frame/login-page.tsx";
-import { OpenDialog } from "./parts/dialog.tsx";
-import { Notices, notify } from "./parts/notices.tsx";
-import { Title } from "./parts/page.tsx";
 import { completeAddress, followLinks, linkTo, place } from "./router.ts";
 import { sections } from "./sections.ts";
 

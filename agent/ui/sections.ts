@@ -1,5 +1,5 @@
 import type { FunctionComponent } from "preact";
-import type { IconName } from "./parts/icon.tsx";
+import type { IconName } from "./components/icon.tsx";
 import { settings } from "./settings.ts";
 
 /** A page of the navigation, with the pages of its single objects: `services` and `services/web`. */

@@ -12,7 +12,7 @@ const token = commandGroup("Manage the tokens with which agents join the cluster
 const rotate = commandGroup("Replace the keys of the cluster.", {
 	ca: {
 		summary: "Replace the CA that signs certificates",
-		load: async () => (await import("./cluster/rotate-authority.ts")).rotateCa,
+		load: async () => (await import("./cluster/rotate-ca.ts")).rotateCa,
 	},
 	gossip: {
 		summary: "Replace the key that encrypts gossip",

@@ -3,7 +3,7 @@ import { errorCode } from "../../lib/errors.ts";
 import type { AgentAddress } from "../address.ts";
 import { transportError } from "../errors.ts";
 import type { Exchange } from "./exchange.ts";
-import { QuickResponse } from "./quick-answer.ts";
+import { QuickResponse } from "./quick-response.ts";
 import { aborted, noConnection, timedOut, tooLarge } from "./transport-limits.ts";
 
 /** The owner of the connections. */

@@ -2,7 +2,7 @@ import { createServer, type RequestListener } from "node:http";
 import type { AddressInfo } from "node:net";
 import { afterEach, expect, it } from "vitest";
 import { type ClientOptions, createClient } from "../index.ts";
-import { QuickResponse } from "./quick-answer.ts";
+import { QuickResponse } from "./quick-response.ts";
 
 const open: { close(): void }[] = [];
 afterEach(() => {

@@ -3,7 +3,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createSecureServer } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { afterEach, expect, it } from "vitest";
-import { testCa } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-ca.ts";
 import { type DocumentOptions, fetchDocument } from "./fetch-document.ts";
 
 const ca = testCa("company");

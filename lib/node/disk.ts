@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import type { AppendFile, Disk } from "../env/index.ts";
 import { errorCode } from "../errors.ts";
 import { syncDir, writeFileAtomic } from "./atomic-file.ts";
-import { makeDirs } from "./make-folders.ts";
+import { makeDirs } from "./make-directories.ts";
 
 /** The file system. Paths are absolute, or relative to the working directory. */
 export const nodeDisk: Disk = {

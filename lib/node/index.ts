@@ -4,7 +4,7 @@ export { findGroupId, findUserId, type SocketPermissions } from "./accounts.ts";
 export { leftBehind, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";
 export { nodeClock } from "./clock.ts";
 export { nodeDisk } from "./disk.ts";
-export { makeDirs } from "./make-folders.ts";
+export { makeDirs } from "./make-directories.ts";
 export { connectionOf, firstByteOf, nodeNetwork, socketOf } from "./network.ts";
 export { nodeRandom } from "./random.ts";
 export {

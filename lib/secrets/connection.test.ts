@@ -3,7 +3,7 @@ import { createServer, type RequestListener, type Server } from "node:http";
 import { createServer as createTlsServer } from "node:https";
 import { type AddressInfo, connect } from "node:net";
 import { expect, it, onTestFinished } from "vitest";
-import { testCa } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-ca.ts";
 import { openConnection, type Variables } from "./connection.ts";
 import { connectionSettings } from "./settings.ts";
 

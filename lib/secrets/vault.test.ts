@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeEach, describe, expect, it } from "vitest";
-import { testCa } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-ca.ts";
 import { readRequest, type SecretRequest } from "./request.ts";
 import { hourMs, SimulatedVault } from "./testing/simulated-vault.ts";
 

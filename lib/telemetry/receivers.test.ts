@@ -8,7 +8,7 @@ import { FakeClock } from "../env/testing/index.ts";
 import { createLogger } from "../log/index.ts";
 import { type OtlpDestination, parseDestinations } from "./destinations.ts";
 import { createTraceSender, pushMetrics } from "./index.ts";
-import { retryAfterMs } from "./otlp-answer.ts";
+import { retryAfterMs } from "./otlp-response.ts";
 import { createOtlpSender } from "./send-otlp.ts";
 
 type Response = (response: ServerResponse) => void;

@@ -3,8 +3,8 @@ import { DiscoError } from "../errors.ts";
 import { exchange } from "../fetch/exchange.ts";
 import type { Logger } from "../log/index.ts";
 import type { OtlpDestination } from "./destinations.ts";
-import { explanationOf, partialSuccessOf, retryAfterMs } from "./otlp-answer.ts";
 import { metricsRequest, tracesRequest } from "./otlp-messages.ts";
+import { explanationOf, partialSuccessOf, retryAfterMs } from "./otlp-response.ts";
 import { encodeMessage } from "./protobuf.ts";
 
 const timeoutMs = 10_000;

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { testCa } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-ca.ts";
 import { tlsOptions } from "./client-files.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "tls-files-"));

@@ -3,7 +3,7 @@ import { DiscoError, errorMessage } from "../errors.ts";
 import { clientTls } from "./client.ts";
 import { keyFault, type PemFile } from "./key-fault.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
-import { systemCaCerts } from "./system-authorities.ts";
+import { systemCaCerts } from "./system-ca-certs.ts";
 
 /** The TLS settings of a client, as users give them. */
 export interface ClientFiles {

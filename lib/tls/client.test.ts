@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { connect, createServer, rootCertificates, type TLSSocket } from "node:tls";
 import { afterAll, describe, expect, it } from "vitest";
-import { type TestPair, testCa } from "../x509/testing/test-authority.ts";
+import { type TestPair, testCa } from "../x509/testing/test-ca.ts";
 import { type ClientPems, clientTls, keyFault, serverOptions } from "./index.ts";
-import { readSystemCaCerts } from "./system-authorities.ts";
+import { readSystemCaCerts } from "./system-ca-certs.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-tls-client-"));
 afterAll(() => rmSync(dir, { recursive: true }));

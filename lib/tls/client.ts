@@ -1,6 +1,6 @@
 import { createSecureContext, type SecureContext } from "node:tls";
 import { BoundedMap } from "../collections/bounded-map.ts";
-import { systemCaCerts } from "./system-authorities.ts";
+import { systemCaCerts } from "./system-ca-certs.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 
 /** The certificates and the key of a TLS client, in PEM. */

@@ -3,7 +3,7 @@ import { chmodSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync }
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { testCa } from "../x509/testing/test-authority.ts";
+import { testCa } from "../x509/testing/test-ca.ts";
 import { type InterfaceTls, openKeyWarnings, readTlsFiles } from "./index.ts";
 
 const dir = mkdtempSync(join(tmpdir(), "disco-tls-files-"));

@@ -7,7 +7,7 @@ export {
 	type Subject,
 	signCa,
 	signCertificate,
-} from "./authority.ts";
+} from "./ca.ts";
 export { createCertificate, keyId, type NamePart } from "./certificate.ts";
 export { renewalId } from "./renewal-id.ts";
 export { createSigningRequest, readSigningRequest, type SigningRequest } from "./signing-request.ts";

@@ -1,6 +1,6 @@
 import { ExactNumber } from "../../lib/secrets/exact-json.ts";
 import { type Secret, versionedData } from "../../lib/secrets/request.ts";
-import { leafDependency, rootsDependency } from "../dependencies/authority.ts";
+import { leafDependency, rootsDependency } from "../dependencies/ca.ts";
 import {
 	certificateDependency,
 	secretDependency,

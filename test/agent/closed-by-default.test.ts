@@ -1,7 +1,7 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, expect, it, onTestFinished } from "vitest";
-import { testCa } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-ca.ts";
 import { newHost } from "../support/addresses.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
 import { program, startAgent, type TestAgent, temporaryDir } from "./support.ts";

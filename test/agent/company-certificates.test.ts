@@ -4,7 +4,7 @@ import { createSecureServer, type ServerHttp2Session } from "node:http2";
 import type { AddressInfo } from "node:net";
 import { join, resolve } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { testCa } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-ca.ts";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram } from "../support/dev-agents.ts";
 import { type Background, background, outcome, succeed, whileRunning } from "../support/programs.ts";

@@ -4,7 +4,7 @@ import { type ConnectionOptions, connect, type TLSSocket } from "node:tls";
 import { afterEach, describe, expect, it } from "vitest";
 import type { HttpConfig, HttpTls } from "../../agent/http/index.ts";
 import { agent, closeAgents } from "../../agent/http/testing/test-agent.ts";
-import { type TestPair, testCa } from "../../lib/x509/testing/test-authority.ts";
+import { type TestPair, testCa } from "../../lib/x509/testing/test-ca.ts";
 import { eventually } from "../support/programs.ts";
 
 afterEach(closeAgents);

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { discoverAddresses } from "../../lib/cloud/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { silentLogger } from "../../lib/log/index.ts";
-import { testCa } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-ca.ts";
 import { newNetwork } from "../support/addresses.ts";
 import { type Background, background, eventually } from "../support/programs.ts";
 import { awsStandIn, region, secretPrefix } from "./aws-stand-in.ts";

@@ -8,8 +8,8 @@ import { join } from "node:path";
 import { temporaryDir } from "../agent/support.ts";
 import { succeed } from "../support/programs.ts";
 import { startCluster } from "./cluster.ts";
-import { previousBuild } from "./former-build.ts";
 import { answersOf, fillCluster, previousAnswers, previousArchive, previousPrefix } from "./former-data.ts";
+import { previousBuild } from "./previous-build.ts";
 
 const dir = temporaryDir();
 const [data, kept] = [join(dir, "data"), join(dir, "kept")];

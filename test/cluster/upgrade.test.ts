@@ -4,8 +4,8 @@ import { newNetwork } from "../support/addresses.ts";
 import { isLong, longIt } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
-import { previousBuild, releases } from "./former-build.ts";
 import { PatientWriters } from "./patient-writers.ts";
+import { previousBuild, releases } from "./previous-build.ts";
 
 // The former build is created from the git history. former-data.test.ts tests its data folders without it.
 

@@ -1,7 +1,7 @@
 import { chmodSync } from "node:fs";
 import { hashSync } from "bcryptjs";
 import { beforeAll, expect, it } from "vitest";
-import { releases } from "../cluster/former-build.ts";
+import { releases } from "../cluster/previous-build.ts";
 import { newDir } from "../routes/support.ts";
 import { startLoad } from "../support/load.ts";
 import { startPebble } from "../support/pebble.ts";

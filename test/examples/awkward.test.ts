@@ -7,7 +7,7 @@ import { newHost } from "../support/addresses.ts";
 import { haproxyPrograms } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { succeed } from "../support/programs.ts";
-import { useDir } from "../template/folder.ts";
+import { useDir } from "../template/directory.ts";
 import { registerAwkward, texts } from "./awkward-data.ts";
 
 /**

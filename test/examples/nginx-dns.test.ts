@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newNetwork } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";
-import { useDir } from "../template/folder.ts";
+import { useDir } from "../template/directory.ts";
 
 const network = newNetwork();
 

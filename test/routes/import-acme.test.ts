@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { importAcme } from "../../cli/commands/routes/import-acme.ts";
 import { type Client, kvText } from "../../client/index.ts";
 import { nodeHaproxyClient } from "../../lib/haproxy/index.ts";
-import { type TestPair, testCa } from "../../lib/x509/testing/test-authority.ts";
+import { type TestPair, testCa } from "../../lib/x509/testing/test-ca.ts";
 import { storeKeys } from "../../template/balancer/certificates/store-keys.ts";
 import { RuntimeCertificates } from "../../template/haproxy/index.ts";
 import { freePort } from "../agent/support.ts";

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
-import { previousBuild, releases } from "../cluster/former-build.ts";
+import { previousBuild, releases } from "../cluster/previous-build.ts";
 import { newHost } from "../support/addresses.ts";
 import { consulProgram, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually } from "../support/programs.ts";

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, it } from "vitest";
 import { whileRunning } from "../support/programs.ts";
-import { useDir } from "../template/folder.ts";
+import { useDir } from "../template/directory.ts";
 import { type PrivateNetwork, privateNetwork, startNomad } from "./servers.ts";
 
 const { path, content, file, shows } = useDir();

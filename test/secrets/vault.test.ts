@@ -4,12 +4,12 @@ import { join } from "node:path";
 import { inflateSync } from "node:zlib";
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from "vitest";
 import { acquireLock, kvBytes } from "../../client/index.ts";
-import { testCa } from "../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../lib/x509/testing/test-ca.ts";
 import { freePort } from "../agent/support.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually, outcome, whileRunning } from "../support/programs.ts";
-import { useDir } from "../template/folder.ts";
+import { useDir } from "../template/directory.ts";
 import { type PrivateNetwork, privateNetwork, rootToken, startVault, type TestVault } from "./servers.ts";
 
 const { path, content, file, shows, run, daemon } = useDir();

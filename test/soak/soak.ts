@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import { fakeRandom } from "../../lib/env/testing/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
-import { previousBuild } from "../cluster/former-build.ts";
+import { previousBuild } from "../cluster/previous-build.ts";
 import type { SeparateNetworks } from "../cluster/separate-networks.ts";
 import { eventually } from "../support/programs.ts";
 import { cause } from "./faults.ts";

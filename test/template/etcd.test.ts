@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type Background, background, eventually, whileRunning } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /** Tests templates with keys from a real etcd instead of an agent (`-source etcd=...`). */
 const { path, file, content, shows, run, daemon } = useDir();

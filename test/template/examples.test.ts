@@ -6,7 +6,7 @@ import { newHost } from "../support/addresses.ts";
 import { childrenOf } from "../support/balancer.ts";
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { type Background, eventually } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /** Tests the ready templates: with their own tests, which need no server, and two of them with real servers. */
 const { path, file, content, run, daemon } = useDir();

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /** Tests `-exec` with commands that end and with programs that keep running. */
 const { path, file, content, run, shows, daemon } = useDir();

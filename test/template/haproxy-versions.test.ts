@@ -5,7 +5,7 @@ import { newNetwork } from "../support/addresses.ts";
 import { type Balancer, createBalancer, haproxyPrograms, startUpstreams, type Upstreams } from "../support/balancer.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually, succeed } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /** Tests the `haproxy` block with the oldest and the newest HAProxy, and with DISCO_LONG with every version. If one version refuses a command, the rest must still work. */
 const network = newNetwork();

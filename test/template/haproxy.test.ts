@@ -6,7 +6,7 @@ import { type Balancer, createBalancer, startUpstreams, type Upstreams } from ".
 import { consulProgram, type DevAgent, startDevAgent } from "../support/dev-agents.ts";
 import { startLoad } from "../support/load.ts";
 import { eventually } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /**
  * Tests the `haproxy` block with the real HAProxy and the real Consul: there must be no reload and no failed request, and kills

@@ -4,7 +4,7 @@ import { type Client, createClient } from "../../client/index.ts";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { background, eventually, outcome } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /** Tests the tools with an agent that denies by default: they use the profile, and never treat hidden data as empty. */
 const management = "0b1c7f0e-5d0a-4c55-8f0c-3e1f7a9d2b64";

@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 const { path, file, content, run } = useDir();
 const render = (source: string) => run("-once", "-template", `${path(source)}:${path("out")}`);

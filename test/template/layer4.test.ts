@@ -1,7 +1,7 @@
 import { spawn } from "node:child_process";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 // Tests examples/layer4 with real connections: a client, a router that balances, and servers, each in a network namespace that
 // cannot be reached from outside. The agent and disco-template run on the router.

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { outcome } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /** Tests that unusual destinations and first mistakes damage no file, and get a message with their cause. */
 const { path, file, content } = useDir();

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { newHost } from "../support/addresses.ts";
 import { type DevAgent, discoWords, startDevAgent } from "../support/dev-agents.ts";
 import { eventually } from "../support/programs.ts";
-import { useDir } from "./folder.ts";
+import { useDir } from "./directory.ts";
 
 /** Tests the functions for authors of templates: hot reload, recording data, and tests with recorded data. */
 const host = newHost();

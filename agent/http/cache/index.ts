@@ -1,11 +1,11 @@
 import type { QuickDependencies } from "../quick/quick-connection.ts";
 import { isQuickStream } from "../quick/quick-routes.ts";
-import { Responses } from "./answers.ts";
-import type { CacheDependencies } from "./parts.ts";
+import type { CacheDependencies } from "./dependencies.ts";
 import { Polls } from "./polls.ts";
+import { Responses } from "./responses.ts";
 import { Streams } from "./streams.ts";
 
-export type { Take } from "./parts.ts";
+export type { Take } from "./dependencies.ts";
 export { Versions } from "./versions.ts";
 
 export interface ReadCache extends Pick<QuickDependencies, "take" | "repeat"> {

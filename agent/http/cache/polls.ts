@@ -6,7 +6,7 @@ import { headOf, ParsedExchange } from "../quick/parsed-exchange.ts";
 import type { QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
-import type { CacheDependencies } from "./parts.ts";
+import type { CacheDependencies } from "./dependencies.ts";
 import { isRepeatable, minIndexOf, notesFor, waitMsOf, withWait } from "./questions.ts";
 
 /** Up to a sixteenth of the wait is added at random, as in all blocking queries. */

@@ -4,8 +4,8 @@ import type { QuickConnection, QuickExchange } from "../quick/quick-connection.t
 import { parseHead, type QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
 import { errorEvent } from "../wire/event-frames.ts";
-import type { CacheDependencies } from "./parts.ts";
-import { chunkOf, partsOf, type StreamPart } from "./stream-parts.ts";
+import type { CacheDependencies } from "./dependencies.ts";
+import { chunkOf, partsOf, type StreamPart } from "./stream-dependencies.ts";
 
 /** Number of bytes that are written before other tasks get a turn. */
 const bytesPerTurn = 1024 * 1024;

@@ -13,7 +13,6 @@ import {
 import type { MethodName } from "../../security/authorization/index.ts";
 import { catalogServiceJson, listedServiceShape, nodeJson, serviceJson } from "../../structs/index.ts";
 import type { Predicate } from "../filter/index.ts";
-import { cacheHeaders, catalogHeaders } from "../handler/answer-headers.ts";
 import { jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { applyFilter, filterOf } from "../handler/filtering.ts";
@@ -21,6 +20,7 @@ import { nearestFirst } from "../handler/near.ts";
 import { nodeMetaOf } from "../handler/parameters.ts";
 import { consistencyOf, type ReadRequest, readOptions } from "../handler/read-options.ts";
 import { json, jsonList, jsonMembers, type Reply } from "../handler/reply.ts";
+import { cacheHeaders, catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { elementOfRecord, instanceKey } from "../handler/shapes.ts";
 

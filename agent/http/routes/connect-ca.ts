@@ -3,10 +3,10 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { createKeyPair } from "../../../lib/x509/index.ts";
 import { type CaRoots, type Result, rootDetails } from "../../endpoints/index.ts";
-import { indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { type ReadRequest, readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
+import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 

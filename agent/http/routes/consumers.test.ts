@@ -9,9 +9,9 @@ import {
 	token,
 } from "../../security/authorization/acl/testing/acl-server.ts";
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
-import { createServerPermissions } from "../../security/authorization/guard/server-rights.ts";
+import { createServerPermissions } from "../../security/authorization/guard/server-permissions.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
-import { responseFilters } from "../answer-filters.ts";
+import { responseFilters } from "../response-filters.ts";
 import { agent, closeAgents, put } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);

@@ -2,11 +2,11 @@ import type { Use } from "../../../lib/api/index.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import { announcementBody, announcementOf } from "../../datacenter/index.ts";
 import { anonymousToken } from "../../security/policy/index.ts";
-import { filteredHeader } from "../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { writeOptions } from "../handler/read-options.ts";
 import { empty, json, plainText, type Reply } from "../handler/reply.ts";
+import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 

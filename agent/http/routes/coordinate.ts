@@ -3,10 +3,10 @@ import { anything, decodeBody, objectOf, text } from "../../../lib/json/index.ts
 import type { CoordinateRecord, Result } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { coordinateInput, coordinateJson } from "../../structs/index.ts";
-import { indexHeaders } from "../handler/answer-headers.ts";
 import { jsonBody } from "../handler/body.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../handler/reply.ts";
+import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { elementOfRecord } from "../handler/shapes.ts";
 import { family } from "./families.ts";

@@ -2,11 +2,11 @@ import { slicePauses } from "../../../lib/async/in-slices.ts";
 import { encodeJson } from "../../../lib/json/index.ts";
 import type { InstanceRecord, Result } from "../../endpoints/index.ts";
 import { healthEntryJson } from "../../structs/index.ts";
-import { filteredHeader, indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { passingOf } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, jsonList, plainText, type Reply } from "../handler/reply.ts";
+import { filteredHeader, indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 

@@ -1,11 +1,11 @@
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Encodable } from "../../../lib/json/index.ts";
 import type { UserEvent } from "../../endpoints/index.ts";
-import { filteredHeader } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { parseUint64 } from "../handler/numbers.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
+import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 

@@ -1,13 +1,13 @@
 import { type CheckRecord, hasProtected, type InstanceRecord, type Result } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { checkJson, healthEntryJson } from "../../structs/index.ts";
-import { catalogHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { applyFilter, filterOf } from "../handler/filtering.ts";
 import { nearestFirst } from "../handler/near.ts";
 import { nodeMetaOf, passingOf } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { jsonList, type Reply } from "../handler/reply.ts";
+import { catalogHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { briefCheckJson, checkKey, elementOf, elementOfRecord, instanceKey } from "../handler/shapes.ts";
 import { sharedIf } from "./catalog.ts";

@@ -14,11 +14,11 @@ import {
 } from "../../endpoints/index.ts";
 import { healthEntryJson, nodeInfoShape } from "../../structs/index.ts";
 import type { Predicate } from "../filter/index.ts";
-import { indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { applyFilter, filterOf } from "../handler/filtering.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { empty, json, jsonList, jsonMembers, type Reply } from "../handler/reply.ts";
+import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { briefCheckJson, elementOf } from "../handler/shapes.ts";
 import { sharedIf } from "./catalog.ts";

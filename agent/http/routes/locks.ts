@@ -1,7 +1,7 @@
 import type { SessionLocks } from "../../endpoints/index.ts";
-import { indexHeaders } from "../handler/answer-headers.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
+import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 

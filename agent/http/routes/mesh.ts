@@ -1,12 +1,12 @@
 import type { Encodable } from "../../../lib/json/index.ts";
 import type { SchemaName } from "../filter/index.ts";
-import { catalogHeaders, indexHeaders } from "../handler/answer-headers.ts";
 import type { Description } from "../handler/description.ts";
 import { badRequest } from "../handler/failures.ts";
 import { filterOf } from "../handler/filtering.ts";
 import { passingOf } from "../handler/parameters.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, plainText, type Reply } from "../handler/reply.ts";
+import { catalogHeaders, indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Method, Operation, Route } from "../handler/route.ts";
 import { streamingHeaders } from "./health.ts";
 

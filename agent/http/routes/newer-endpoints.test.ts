@@ -1,5 +1,5 @@
 import { afterEach, expect, it } from "vitest";
-import { testCa } from "../../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../../lib/x509/testing/test-ca.ts";
 import { agent, closeAgents } from "../testing/test-agent.ts";
 
 afterEach(closeAgents);

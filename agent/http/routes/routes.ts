@@ -58,7 +58,7 @@ import { sessionRoutes } from "./session.ts";
 import { snapshotRoutes } from "./snapshot.ts";
 import { statusRoutes } from "./status.ts";
 import { timelineRoutes } from "./timeline.ts";
-import { uiDirRoutes } from "./ui/folder.ts";
+import { uiDirRoutes } from "./ui/directory.ts";
 import { devRoutes, uiRoutes } from "./ui/ui.ts";
 import { verdictRoutes } from "./verdict.ts";
 

@@ -2,11 +2,11 @@ import type { SearchResults } from "../../../lib/api/index.ts";
 import { errorCode } from "../../../lib/errors.ts";
 import { parseIpAddress } from "../../../lib/net/ip-address.ts";
 import type { Endpoints, InstanceRecord, ReadOptions, Result } from "../../endpoints/index.ts";
-import { filteredHeader } from "../handler/answer-headers.ts";
 import { bestMatches } from "../handler/best-matches.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
+import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family, keysOnServers } from "./families.ts";
 

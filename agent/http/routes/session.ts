@@ -14,11 +14,11 @@ import {
 import type { Result, SessionEndpoints, SessionRecord, SessionRequest } from "../../endpoints/index.ts";
 import type { MethodName } from "../../security/authorization/index.ts";
 import { sessionJson } from "../../structs/index.ts";
-import { indexHeaders } from "../handler/answer-headers.ts";
 import { isBlank, jsonBody } from "../handler/body.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions, writeOptions } from "../handler/read-options.ts";
 import { json, jsonList, plainText, type Reply } from "../handler/reply.ts";
+import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { elementOfRecord } from "../handler/shapes.ts";
 import { family } from "./families.ts";

@@ -1,10 +1,10 @@
 import type { TimelineKind } from "../../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import type { ChangeRecord, TimelineQuestion } from "../../endpoints/index.ts";
-import { indexHeaders } from "../handler/answer-headers.ts";
 import { badRequest } from "../handler/failures.ts";
 import { readOptions } from "../handler/read-options.ts";
 import { json, type Reply } from "../handler/reply.ts";
+import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 

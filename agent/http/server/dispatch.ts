@@ -18,7 +18,7 @@ import type { EncodedResponses } from "../wire/encode-body.ts";
 import { eventStream } from "../wire/event-stream.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import { parseInTurn, smallBodyBytesMax } from "../wire/large-body.ts";
-import type { RecentResponses } from "../wire/recent-answers.ts";
+import type { RecentResponses } from "../wire/recent-responses.ts";
 import { accepts, send } from "../wire/send.ts";
 import type { Turns } from "../wire/turns.ts";
 import { auditOf } from "./audit.ts";

@@ -13,7 +13,7 @@ import type { Context, Route } from "../handler/route.ts";
 import { createQuickRoutes } from "../quick/quick-routes.ts";
 import { routes } from "../routes/routes.ts";
 import { type Exchange, NodeExchange } from "../wire/exchange.ts";
-import { createRecentResponses } from "../wire/recent-answers.ts";
+import { createRecentResponses } from "../wire/recent-responses.ts";
 import { sendBare } from "../wire/send.ts";
 import { createTurns } from "../wire/turns.ts";
 import { type Dispatcher, dispatch, type RequestTimers } from "./dispatch.ts";

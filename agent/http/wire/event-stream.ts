@@ -8,7 +8,7 @@ import type { ApiRequest, Context, Operation } from "../handler/route.ts";
 import { deltaJson, type Elements, elementsOf, noElements, snapshotJson } from "./delta.ts";
 import { type EncodedResponses, encodePieces, piecesOf } from "./encode-body.ts";
 import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
-import type { RecentResponses } from "./recent-answers.ts";
+import type { RecentResponses } from "./recent-responses.ts";
 import type { Turns } from "./turns.ts";
 
 /** Maximum time of one wait. Then a comment is sent, which reveals dead connections. */

@@ -1,7 +1,7 @@
 import type { Disk, Random } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
+import { snapshotPath } from "../log-directory.ts";
 import { assertEntrySize, logBusy, logClosed, logFailed, logNotStarted } from "../log-errors.ts";
-import { snapshotPath } from "../log-folder.ts";
 import { paced } from "../paced.ts";
 import { recover } from "../recover.ts";
 import {

@@ -7,7 +7,7 @@ import type { QueryMeta, QueryOptions } from "../wire/common.ts";
 import { queryMeta } from "../wire/common.ts";
 import { readReply } from "../wire/message-parser.ts";
 import type { CalledMethod, Method, ServedCall, ServedMethod } from "../wire/rpc.ts";
-import type { ReplyCache } from "./answer-cache.ts";
+import type { ReplyCache } from "./reply-cache.ts";
 
 /** The wait of a blocking query that does not name one, and the longest wait. */
 const waitDefaultMs = 300_000;

@@ -3,10 +3,10 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { methods } from "../wire/methods.ts";
 import type { CalledMethod } from "../wire/rpc.ts";
-import { createReplyCache } from "./answer-cache.ts";
 import { type Caller, type CallKind, withWait } from "./caller.ts";
 import { createHold, isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
 import { createLeaderChoice } from "./leader-choice.ts";
+import { createReplyCache } from "./reply-cache.ts";
 import type { Servers } from "./servers.ts";
 
 /** Limits a call without a wait. A call with a wait may take the wait, a sixteenth of it (the server's jitter) and the grace period. */

@@ -1,11 +1,11 @@
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
-import { createReplyCache } from "./answer-cache.ts";
 import { type Caller, withWait } from "./caller.ts";
 import { timeoutMsOf } from "./choice.ts";
 import { type DatacenterRouter, datacenterUnreachable } from "./datacenter-router.ts";
 import { isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
+import { createReplyCache } from "./reply-cache.ts";
 import type { Servers } from "./servers.ts";
 
 /** No other server is tried after this time, because the caller has waited long enough. */

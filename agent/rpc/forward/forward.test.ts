@@ -5,7 +5,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { bytes, read, registration, startServer, write } from "../../datacenter/testing/test-server.ts";
 import type { Endpoints } from "../../endpoints/endpoints.ts";
-import { createReplyCache } from "./answer-cache.ts";
+import { createReplyCache } from "./reply-cache.ts";
 import { clientOf, during, serve, serverAddress, serverHost, startPair } from "./testing/server-pair.ts";
 
 const set = (key: string, value = "") => ({ operation: "set", key, value: bytes(value), flags: 0n }) as const;

@@ -1,8 +1,8 @@
 import { afterAbout, type Clock, type Timer } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
-import { createReplyCache } from "./answer-cache.ts";
 import type { Caller } from "./caller.ts";
 import { timeoutMsOf } from "./choice.ts";
+import { createReplyCache } from "./reply-cache.ts";
 import type { Servers } from "./servers.ts";
 
 /** How often the leader is looked up while blocking queries wait at one. */

@@ -3,7 +3,7 @@ import type { Endpoints } from "../../endpoints/index.ts";
 import type { Caller } from "./caller.ts";
 import { aclClient } from "./families/acl-client.ts";
 import { agentsClient } from "./families/agents.ts";
-import { caClient } from "./families/authority.ts";
+import { caClient } from "./families/ca.ts";
 import { catalogClient } from "./families/catalog.ts";
 import { consumersClient } from "./families/consumers.ts";
 import { coordinateClient } from "./families/coordinate.ts";

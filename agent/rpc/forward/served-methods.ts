@@ -3,7 +3,7 @@ import type { LogState } from "../../raft/index.ts";
 import type { ServedMethod } from "../wire/rpc.ts";
 import { aclServed } from "./families/acl-served.ts";
 import { agentsServed } from "./families/agents.ts";
-import { type AutoEncryptSettings, caServed } from "./families/authority.ts";
+import { type AutoEncryptSettings, caServed } from "./families/ca.ts";
 import { catalogServed } from "./families/catalog.ts";
 import { consumersServed } from "./families/consumers.ts";
 import { coordinateServed } from "./families/coordinate.ts";

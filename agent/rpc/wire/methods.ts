@@ -17,7 +17,7 @@ import {
 	signRequest,
 	signServiceReply,
 	signServiceRequest,
-} from "./authority-structs.ts";
+} from "./ca-structs.ts";
 import {
 	catalogOverview,
 	checksInStateRequest,

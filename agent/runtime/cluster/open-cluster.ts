@@ -7,7 +7,6 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 import type { Peer, ReplicatedLog } from "../../raft/index.ts";
 import { incarnationOf, withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { alone } from "./alone.ts";
-import { amongOthers } from "./among-others.ts";
 import { keepsFailedServers } from "./autopilot.ts";
 import { catalogMembers } from "./catalog-members.ts";
 import type { EtcdEngine } from "./etcd-engine.ts";
@@ -15,6 +14,7 @@ import { type LeaderDuties, leaderDuties } from "./leader-duties.ts";
 import { lostServers } from "./lost-servers.ts";
 import { onEtcd } from "./on-etcd.ts";
 import type { RaftEngine } from "./raft-engine.ts";
+import { amongOthers } from "./raft-role.ts";
 import { type ServerMember, serversOf } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
 

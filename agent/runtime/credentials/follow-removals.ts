@@ -3,7 +3,7 @@ import { nodeDisk } from "../../../lib/node/index.ts";
 import { callServer, methods } from "../../rpc/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import type { LanPool } from "../pool/index.ts";
-import type { ServerDependencies } from "../server-parts.ts";
+import type { ServerDependencies } from "../server-dependencies.ts";
 import { refuseRemoved } from "./enrollment.ts";
 import { openRemovedElsewhere, removedIds, removedTag, removedTagOf } from "./removed-elsewhere.ts";
 

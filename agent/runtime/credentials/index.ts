@@ -1,16 +1,16 @@
 /** The agent's own tokens, and the rights of the tokens that its clients send. */
 export { openAgentTokens, type ReloadableTokens } from "./agent-tokens.ts";
 export { type AutoEncrypt, startAutoEncrypt } from "./auto-encrypt.ts";
-export { createClientPermissions } from "./client-rights.ts";
+export { createClientPermissions } from "./client-permissions.ts";
 export { currentSealKey, enrollmentSettings, gossipAddresses, removedNodes } from "./enrollment.ts";
-export { followCa } from "./follow-authority.ts";
+export { followCa } from "./follow-ca.ts";
 export { followRemovals } from "./follow-removals.ts";
 export { addManagementToken, foundCluster } from "./found-cluster.ts";
 export { cacheHashes } from "./hash-cache.ts";
 export { keepIdentity } from "./keep-identity.ts";
 export { keepIncarnation } from "./keep-incarnation.ts";
 export { noteRegistrations } from "./note-registrations.ts";
-export { primaryPermissions } from "./primary-rights.ts";
+export { primaryPermissions } from "./primary-permissions.ts";
 export { withRecoveryToken, withServerRecoveryToken } from "./recovery-token.ts";
 export { removedIds } from "./removed-elsewhere.ts";
 export { reportUses } from "./report-uses.ts";

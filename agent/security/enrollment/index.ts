@@ -1,7 +1,7 @@
 /** How servers admit agents to a secure cluster, and renew its certificates and keys. */
 
 export { deleteTokens, nodeGrants } from "./agent-acl-tokens.ts";
-export { caEndpoints } from "./authority.ts";
+export { caEndpoints } from "./ca.ts";
 export { trustDomainOf } from "./consul-clients.ts";
 export type { EnrollmentElsewhere, WanAddresses } from "./datacenter.ts";
 export { type EnrollmentSettings, enrollmentEndpoints } from "./enrollment.ts";

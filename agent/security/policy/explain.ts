@@ -1,5 +1,5 @@
 import type { Permission } from "./authorizer.ts";
-import { defaultAllows, includes, type Permissions } from "./rights.ts";
+import { defaultAllows, includes, type Permissions } from "./permissions.ts";
 import { type Rule, type RuleWords, wholeResources } from "./rule.ts";
 import type { Decision } from "./rule-table.ts";
 

@@ -1,5 +1,5 @@
-import type { DefaultPolicy } from "./rights.ts";
-import { compilePermissions } from "./rights.ts";
+import type { DefaultPolicy } from "./permissions.ts";
+import { compilePermissions } from "./permissions.ts";
 import { namedResources, type Policy, type Rule, ruleText, wholeResources } from "./rule.ts";
 import { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 

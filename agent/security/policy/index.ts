@@ -13,12 +13,12 @@ export { hashPolicies, policyHash, roleHash, tokenHash } from "./content-hash.ts
 export { type Explanation, explain, explainTree, type Overruled } from "./explain.ts";
 export { explainedNeeds, hasName, type NamedNeed, nameOfPermission, permissionNames } from "./explained.ts";
 export { type Granted, grantedPolicies } from "./granted-policies.ts";
-export { observer } from "./observed-rights.ts";
+export { observer } from "./observed-permissions.ts";
 export { parsePolicy, readPolicy } from "./parse-policy.ts";
+export { compileInSteps, compilePermissions, type DefaultPolicy, type Permissions } from "./permissions.ts";
+export { PermissionsCache } from "./permissions-cache.ts";
+export type { PermissionsSource, TokenPermissions } from "./permissions-source.ts";
 export { permissionDenied, requireEvery, requirePermission } from "./require-permission.ts";
-export { compileInSteps, compilePermissions, type DefaultPolicy, type Permissions } from "./rights.ts";
-export { PermissionsCache } from "./rights-cache.ts";
-export type { PermissionsSource, TokenPermissions } from "./rights-source.ts";
 export {
 	type Level,
 	namedResources,

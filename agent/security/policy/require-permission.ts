@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Authorizer, Permission } from "./authorizer.ts";
-import type { Permissions } from "./rights.ts";
-import type { TokenPermissions } from "./rights-source.ts";
+import type { Permissions } from "./permissions.ts";
+import type { TokenPermissions } from "./permissions-source.ts";
 
 /** Fails with `PERMISSION_DENIED` if the token does not have the permission. `name` is empty for resources without names. */
 export function requirePermission(

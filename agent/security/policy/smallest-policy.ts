@@ -1,6 +1,6 @@
 import type { Permission } from "./authorizer.ts";
 import { type Explanation, explain, explainTree } from "./explain.ts";
-import { compilePermissions, type DefaultPolicy, type Permissions } from "./rights.ts";
+import { compilePermissions, type DefaultPolicy, type Permissions } from "./permissions.ts";
 import type { Policy, RuleWords } from "./rule.ts";
 
 /** A permission that a request needs. `tree` is the permission to delete all keys that begin with the name. */

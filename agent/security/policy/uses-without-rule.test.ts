@@ -1,6 +1,6 @@
 import { expect, it } from "vitest";
 import { parsePolicy } from "./parse-policy.ts";
-import { compilePermissions } from "./rights.ts";
+import { compilePermissions } from "./permissions.ts";
 import { usesWithoutRule } from "./uses-without-rule.ts";
 
 it("leaves out what the policies allow by now", () => {

@@ -1,5 +1,5 @@
 import { permissionNames } from "./explained.ts";
-import type { Permissions } from "./rights.ts";
+import type { Permissions } from "./permissions.ts";
 import { explainNeed } from "./smallest-policy.ts";
 import type { PermissionUse } from "./use-log.ts";
 

@@ -1,10 +1,10 @@
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import type { AclTokenInput, Endpoints, ReadOptions } from "../../endpoints/index.ts";
-import { responseFilters } from "../../http/answer-filters.ts";
+import { responseFilters } from "../../http/response-filters.ts";
 import type { AclSettings } from "../../security/authorization/acl/family.ts";
-import type { ServerPermissions } from "../../security/authorization/guard/found-rights.ts";
+import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import { guardEndpoints } from "../../security/authorization/guard/guard-endpoints.ts";
-import { createServerPermissions } from "../../security/authorization/guard/server-rights.ts";
+import { createServerPermissions } from "../../security/authorization/guard/server-permissions.ts";
 import { type AskedServer, type AskedWorld, Client, notLeading } from "./clients.ts";
 import type { Guest, StartedServer } from "./guests.ts";
 import { comparable } from "./judge-stores.ts";

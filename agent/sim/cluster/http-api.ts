@@ -5,7 +5,7 @@ import type { CacheOptions, HttpServerOptions } from "../../http/handler/options
 import { QuickConnection, type QuickDependencies } from "../../http/quick/quick-connection.ts";
 import { createDispatcher, createQuickTake } from "../../http/server/listener.ts";
 import { createOpenRequests } from "../../http/server/open-requests.ts";
-import type { ServerPermissions } from "../../security/authorization/guard/found-rights.ts";
+import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import type { AskedWorld } from "./clients.ts";
 import type { StartedServer } from "./guests.ts";
 import { type HttpResponse, SimulatedSocket } from "./simulated-socket.ts";

@@ -1,7 +1,7 @@
 import { changeAtLeader, restoreConfiguration } from "./change-members.ts";
 import type { Cluster } from "./cluster.ts";
+import { calm } from "./fault-injection.ts";
 import type { Guest } from "./guests.ts";
-import { calm } from "./mischief.ts";
 import { leaderOf } from "./schedules.ts";
 
 /** With fewer voters, servers are only added. */

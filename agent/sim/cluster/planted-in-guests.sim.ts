@@ -1,13 +1,13 @@
 import { describe, expect, it } from "vitest";
 import { raftRules } from "../../raft/index.ts";
-import type { ServerPermissions } from "../../security/authorization/guard/found-rights.ts";
+import type { ServerPermissions } from "../../security/authorization/guard/found-permissions.ts";
 import type { StateStore } from "../../state/index.ts";
 import { accessGuest } from "./access.ts";
 import { cachedResponsesGuest } from "./cached-answers.ts";
 import type { Cluster } from "./cluster.ts";
+import { calm } from "./fault-injection.ts";
 import type { StartedServer } from "./guests.ts";
 import { rivalChanges } from "./member-changes.ts";
-import { calm } from "./mischief.ts";
 import { runCluster } from "./run.ts";
 import { transfersGuest } from "./transfers.ts";
 

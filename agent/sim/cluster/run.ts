@@ -2,11 +2,11 @@ import { restoreConfiguration } from "./change-members.ts";
 import { Client, KeyHistories, keyClient, readKey } from "./clients.ts";
 import { Cluster } from "./cluster.ts";
 import { replaceDisk } from "./disk-faults.ts";
+import { calm, mischief } from "./fault-injection.ts";
 import type { MakeGuest } from "./guests.ts";
 import { judgeStores } from "./judge-stores.ts";
 import { isLinearizable } from "./linearizability.ts";
 import { LockHistory, lockClient } from "./lock-clients.ts";
-import { calm, mischief } from "./mischief.ts";
 import { registerNode } from "./register-node.ts";
 import type { Sabotage } from "./world.ts";
 

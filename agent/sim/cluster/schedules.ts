@@ -1,7 +1,7 @@
 import { write } from "./clients.ts";
 import type { Cluster } from "./cluster.ts";
 import { loseData } from "./disk-faults.ts";
-import { calm } from "./mischief.ts";
+import { calm } from "./fault-injection.ts";
 import type { SimulatedServer } from "./server.ts";
 
 const value = new Uint8Array();

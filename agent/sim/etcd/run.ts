@@ -6,7 +6,7 @@ import { isLinearizable } from "../cluster/linearizability.ts";
 import { LockHistory, lockClient } from "../cluster/lock-clients.ts";
 import { registerNode } from "../cluster/register-node.ts";
 import type { RunResult } from "../cluster/run.ts";
-import { calm, mischief } from "./mischief.ts";
+import { calm, mischief } from "./fault-injection.ts";
 import { EtcdWorld } from "./world.ts";
 
 const keys = ["k1", "k2", "k3"] as const;

@@ -1,6 +1,6 @@
 import { liveServers, lost } from "../api/situation.ts";
-import { StateIcon } from "../parts/state.tsx";
-import { age } from "../parts/time.tsx";
+import { StateIcon } from "../components/state.tsx";
+import { age } from "../components/time.tsx";
 import { linkTo, place } from "../router.ts";
 import { some } from "../words.ts";
 

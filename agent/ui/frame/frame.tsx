@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { isOutdated } from "../api/newer.ts";
-import { Icon, Logo } from "../parts/icon.tsx";
+import { Icon, Logo } from "../components/icon.tsx";
 import { linkTo } from "../router.ts";
 import { Alarm } from "./alarm.tsx";
 import { Datacenter } from "./datacenter.tsx";

@@ -1,5 +1,5 @@
 import { signal } from "@preact/signals";
-import { CloseButton, Dialog, showDialog } from "../parts/dialog.tsx";
+import { CloseButton, Dialog, showDialog } from "../components/dialog.tsx";
 import { linkTo, open } from "../router.ts";
 import { sections } from "../sections.ts";
 import { type PageAction, pageActions } from "./page-actions.ts";

@@ -2,7 +2,7 @@ import { useSignal } from "@preact/signals";
 import type { FunctionComponent } from "preact";
 import { useEffect } from "preact/hooks";
 import { retryMs } from "../api/live.ts";
-import { Skeleton, Title } from "../parts/page.tsx";
+import { Skeleton, Title } from "../components/page.tsx";
 import { type Section, sections } from "../sections.ts";
 
 const loaded = new Map<string, FunctionComponent>();

@@ -3,9 +3,9 @@ import { useEffect, useRef } from "preact/hooks";
 import { loginWish, readToken } from "../api/login.ts";
 import { messageOf, StatusError } from "../api/request.ts";
 import { isAnonymous, logIn } from "../api/token.ts";
-import { Command } from "../parts/copy.tsx";
-import { Icon, Logo } from "../parts/icon.tsx";
-import { Heading } from "../parts/page.tsx";
+import { Command } from "../components/copy.tsx";
+import { Icon, Logo } from "../components/icon.tsx";
+import { Heading } from "../components/page.tsx";
 import { place } from "../router.ts";
 
 /** Asks for a token, and says where to get one. */

@@ -3,7 +3,7 @@ import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import type { SearchResults } from "../../../lib/api/index.ts";
 import { messageOf } from "../api/request.ts";
 import { search } from "../api/search.ts";
-import { Dialog, showDialog } from "../parts/dialog.tsx";
+import { Dialog, showDialog } from "../components/dialog.tsx";
 import { linkTo, open } from "../router.ts";
 import { sections } from "../sections.ts";
 import { type PageAction, pageActions } from "./page-actions.ts";

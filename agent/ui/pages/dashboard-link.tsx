@@ -1,5 +1,5 @@
+import { Icon } from "../components/icon.tsx";
 import { type DashboardSubject, dashboardUrl } from "../dashboards.ts";
-import { Icon } from "../parts/icon.tsx";
 import { place } from "../router.ts";
 import { settings } from "../settings.ts";
 

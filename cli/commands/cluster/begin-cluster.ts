@@ -19,7 +19,7 @@ import {
 	readBackup,
 	requireFreeName,
 	requireLostServers,
-} from "./former-cluster.ts";
+} from "./previous-cluster.ts";
 
 /** The options with which a cluster begins with the data of another one. */
 export const restoreFlags = {

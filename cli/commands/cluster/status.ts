@@ -3,7 +3,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { progressText } from "./authority-progress.ts";
+import { progressText } from "./ca-progress.ts";
 
 export const status = simpleCommand({
 	usage: "[options]",

@@ -1,6 +1,6 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import type { TakenDirectory } from "./folder.ts";
+import type { TakenDirectory } from "./directory.ts";
 
 /**
  * Ends the children if this process ends without a chance to clean up (kill -9). A shell reads the IDs of their process groups from a

@@ -9,14 +9,14 @@ import { createLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { untilFatalSignals } from "../../signals.ts";
-import { answersSoon } from "./answers.ts";
-import { takeDir } from "./folder.ts";
+import { takeDir } from "./directory.ts";
 import { startGuard } from "./guard.ts";
 import { tellHealth } from "./health-lines.ts";
 import { createInstances, hostInUrl, type Instances } from "./instances.ts";
 import { createJournal, type Journal } from "./journal.ts";
 import type { DevOptions } from "./options.ts";
 import { createProxy, type DevProxy } from "./proxy.ts";
+import { answersSoon } from "./responses.ts";
 
 type Closer = () => Promise<void> | void;
 

@@ -3,7 +3,7 @@ import { duration } from "../../../lib/api/verdict/duration.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { columns } from "../../output/columns.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
-import { previousCluster, readBackup } from "../cluster/former-cluster.ts";
+import { previousCluster, readBackup } from "../cluster/previous-cluster.ts";
 import { lossesText } from "./left-out.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 

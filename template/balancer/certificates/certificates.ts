@@ -16,7 +16,7 @@ import type { Finding, Source } from "./source.ts";
 import { Store } from "./store.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, CertificateSettings, CertificateState, Certificates } from "./types.ts";
-import { UserDirectory } from "./user-folder.ts";
+import { UserDirectory } from "./user-directory.ts";
 
 /** How often files and expiry dates are checked, and failed work is repeated. */
 const pollMs = 2_000;

@@ -2,7 +2,7 @@ import { basename } from "node:path";
 import { inSlices } from "../../../lib/async/in-slices.ts";
 import type { Steps } from "../../../lib/async/steps.ts";
 import type { Copies, SharedKey } from "./copies.ts";
-import type { LocalCa } from "./local-authority.ts";
+import type { LocalCa } from "./local-ca.ts";
 import { type KeySharing, sharedKey } from "./shared-key.ts";
 import type { Finding, Source } from "./source.ts";
 import { storeKeys } from "./store-keys.ts";
@@ -30,7 +30,7 @@ export class LocalSource implements Source {
 	async load(): Promise<void> {
 		const key = this.#keys.get(basename(storeKeys.localAuthority));
 		if (key === undefined || key.publicPart === this.#ca?.certificate) return;
-		const { LocalCa } = await import("./local-authority.ts");
+		const { LocalCa } = await import("./local-ca.ts");
 		this.#ca = new LocalCa(key);
 		for (const host of this.#hosts.keys()) this.#outdated.add(host);
 	}
@@ -56,7 +56,7 @@ export class LocalSource implements Source {
 		if (this.#hosts.size === 0) return;
 		await inSlices(this.#issue(), this.#deps.clock);
 		if (sharing === undefined) return;
-		const { localCaKind } = await import("./local-authority.ts");
+		const { localCaKind } = await import("./local-ca.ts");
 		await sharedKey(localCaKind(this.#deps.clock), sharing);
 		await this.load();
 		await inSlices(this.#issue(), this.#deps.clock);

@@ -5,7 +5,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { textOf } from "../../../lib/json/json-object.ts";
 import { writeFileAtomic } from "../../../lib/node/index.ts";
 import { accountKind, retiredAccountKeys } from "./acme/account-key.ts";
-import { localCaKind } from "./local-authority.ts";
+import { localCaKind } from "./local-ca.ts";
 import { type CommandDependencies, commandStore, type RequestedRenewals, renewAll } from "./renewal-requests.ts";
 import { readKey, Secret, secretBytes } from "./secret.ts";
 import { sharedKeyChanges } from "./shared-key.ts";

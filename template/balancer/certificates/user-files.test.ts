@@ -9,7 +9,7 @@ import { silentLogger } from "../../../lib/log/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import { createCa, createKeyPair, publicKeyOf, signCa, signCertificate } from "../../../lib/x509/index.ts";
 import { createCertificates } from "./index.ts";
-import { UserDirectory } from "./user-folder.ts";
+import { UserDirectory } from "./user-directory.ts";
 
 const nowMs = Date.UTC(2026, 0, 1);
 const root = createCa({ commonName: "Root" }, { days: 100, nowMs });

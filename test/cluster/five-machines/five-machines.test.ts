@@ -2,7 +2,7 @@ import { expect, it } from "vitest";
 import type { ClusterAuthority } from "../../../client/index.ts";
 import { program } from "../../agent/support.ts";
 import { eventually } from "../../support/programs.ts";
-import { previousBuild } from "../former-build.ts";
+import { previousBuild } from "../previous-build.ts";
 import type { Machine } from "./machine.ts";
 import { MachineCluster } from "./machine-cluster.ts";
 import { Programs } from "./programs.ts";

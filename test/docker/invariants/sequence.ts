@@ -1,6 +1,6 @@
 import fc from "fast-check";
 import { expect } from "vitest";
-import { releases } from "../../cluster/former-build.ts";
+import { releases } from "../../cluster/previous-build.ts";
 import { succeed } from "../../support/programs.ts";
 import { type Event, edgeEvents } from "./events.ts";
 import type { Model, Replica } from "./model.ts";

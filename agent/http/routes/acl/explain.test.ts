@@ -8,8 +8,8 @@ import {
 	token,
 } from "../../../security/authorization/acl/testing/acl-server.ts";
 import { guardEndpoints } from "../../../security/authorization/guard/guard-endpoints.ts";
-import { createServerPermissions } from "../../../security/authorization/guard/server-rights.ts";
-import { responseFilters } from "../../answer-filters.ts";
+import { createServerPermissions } from "../../../security/authorization/guard/server-permissions.ts";
+import { responseFilters } from "../../response-filters.ts";
 import { agent, closeAgents } from "../../testing/test-agent.ts";
 
 afterEach(closeAgents);

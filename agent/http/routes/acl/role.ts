@@ -1,11 +1,11 @@
 import type { AclEndpoints, AclReference } from "../../../endpoints/index.ts";
 import { type AclRole, requestedRole, roleMessage } from "../../../endpoints/index.ts";
 import { roleInput, roleJson, type Struct } from "../../../structs/index.ts";
-import { indexHeaders } from "../../handler/answer-headers.ts";
 import { decodeBodyOr, jsonBody } from "../../handler/body.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
+import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOf } from "../../handler/shapes.ts";
 import { aclOperation, requiredItem } from "./family.ts";

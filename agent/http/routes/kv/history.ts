@@ -1,10 +1,10 @@
 import type { Encodable } from "../../../../lib/json/index.ts";
 import type { KvRevision } from "../../../endpoints/index.ts";
-import { indexHeaders } from "../../handler/answer-headers.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { keyName } from "../../handler/key-name.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
+import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { keysOnServers } from "../families.ts";
 

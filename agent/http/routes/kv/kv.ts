@@ -2,12 +2,12 @@ import { DiscoError } from "../../../../lib/errors.ts";
 import { encodeJson } from "../../../../lib/json/index.ts";
 import type { KvRecord, KvWrite } from "../../../endpoints/index.ts";
 import { keyJson } from "../../../structs/index.ts";
-import { indexHeaders } from "../../handler/answer-headers.ts";
 import { badRequest } from "../../handler/failures.ts";
 import { keyName, keyWriteOptions } from "../../handler/key-name.ts";
 import { parseUint64 } from "../../handler/numbers.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { empty, json, jsonList, type Reply } from "../../handler/reply.ts";
+import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOfRecord } from "../../handler/shapes.ts";
 

@@ -9,10 +9,10 @@ import type {
 	TxnResult,
 } from "../../../endpoints/index.ts";
 import { keyJson, nodeJson } from "../../../structs/index.ts";
-import { readBodyFields } from "../../handler/answer-headers.ts";
 import { jsonBody } from "../../handler/body.ts";
 import { readOptions, writeOptions } from "../../handler/read-options.ts";
 import { json, jsonMembers, plainText, type Reply } from "../../handler/reply.ts";
+import { readBodyFields } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { bareCheckJson, bareServiceJson } from "../../handler/shapes.ts";
 import { family } from "../families.ts";

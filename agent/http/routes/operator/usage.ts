@@ -1,8 +1,8 @@
 import { errorMessage } from "../../../../lib/errors.ts";
 import type { CatalogUsage } from "../../../endpoints/index.ts";
-import { indexHeaders } from "../../handler/answer-headers.ts";
 import { readOptions } from "../../handler/read-options.ts";
 import { json, type Reply } from "../../handler/reply.ts";
+import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { family } from "../families.ts";
 

@@ -12,7 +12,7 @@ import type { Endpoints } from "../../../endpoints/endpoints.ts";
 import type { AclPolicyContent } from "../../../state/index.ts";
 import { allowAll } from "../../policy/index.ts";
 import { guardEndpoints } from "./guard-endpoints.ts";
-import { createServerPermissions } from "./server-rights.ts";
+import { createServerPermissions } from "./server-permissions.ts";
 import { token } from "./testing/acl-records.ts";
 import { listView } from "./views.ts";
 

@@ -1,7 +1,7 @@
 import type { ComponentChildren } from "preact";
 import type { Kind } from "../../api/access.ts";
-import { SearchField } from "../../parts/choices.tsx";
-import { Title } from "../../parts/page.tsx";
+import { SearchField } from "../../components/choices.tsx";
+import { Title } from "../../components/page.tsx";
 import { linkTo, place } from "../../router.ts";
 import { Explain } from "./explain.tsx";
 import { ObjectList } from "./object-list.tsx";

@@ -7,9 +7,9 @@ import type {
 	AclExplanation,
 } from "../../../../lib/api/index.ts";
 import { explain } from "../../api/access.ts";
-import { CopyButton } from "../../parts/copy.tsx";
-import { Form } from "../../parts/form.tsx";
-import { Badge } from "../../parts/state.tsx";
+import { CopyButton } from "../../components/copy.tsx";
+import { Form } from "../../components/form.tsx";
+import { Badge } from "../../components/state.tsx";
 import { questionOf } from "./grants.ts";
 
 /** Says why a token may do something or not, as `disco acl explain` does. Without an ID, it is about the token of this page. */

@@ -1,6 +1,6 @@
 import type { AclExplainRequest } from "../../../../lib/api/index.ts";
 import type { AclObject, Editable, Kind } from "../../api/access.ts";
-import { type Field, partsOf, type Values } from "../../parts/fields.ts";
+import { type Field, partsOf, type Values } from "../../components/fields.ts";
 
 /** Returns the fields of the form for a token, policy or role. */
 export function fieldsOf(kind: Kind, { object, policies, roles }: Editable): readonly Field[] {

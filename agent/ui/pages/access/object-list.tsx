@@ -1,8 +1,8 @@
 import { type AclObject, idOf, type Kind, readList } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
-import { matchesFilter, NoMatches } from "../../parts/filter.tsx";
-import { Loaded } from "../../parts/page.tsx";
-import { Name, Table } from "../../parts/table.tsx";
+import { matchesFilter, NoMatches } from "../../components/filter.tsx";
+import { Loaded } from "../../components/page.tsx";
+import { Name, Table } from "../../components/table.tsx";
 import { linkTo } from "../../router.ts";
 import { grantsText } from "./grants.ts";
 

@@ -11,12 +11,12 @@ import {
 } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
 import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../parts/action.tsx";
-import { Button } from "../../parts/button.tsx";
-import { Form } from "../../parts/form.tsx";
-import { notify } from "../../parts/notices.tsx";
-import { Loaded, Title } from "../../parts/page.tsx";
-import { Secret } from "../../parts/secret.tsx";
+import { askFor } from "../../components/action.tsx";
+import { Button } from "../../components/button.tsx";
+import { Form } from "../../components/form.tsx";
+import { notify } from "../../components/notices.tsx";
+import { Loaded, Title } from "../../components/page.tsx";
+import { Secret } from "../../components/secret.tsx";
 import { linkTo, open } from "../../router.ts";
 import { Explain } from "./explain.tsx";
 import { fieldsOf, objectOf } from "./grants.ts";

@@ -2,7 +2,7 @@ import { readOwnToken } from "../../api/access.ts";
 import { useLive } from "../../api/live.ts";
 import { openLogin } from "../../api/login.ts";
 import { token } from "../../api/token.ts";
-import { Loaded } from "../../parts/page.tsx";
+import { Loaded } from "../../components/page.tsx";
 import { TokenFacts } from "./token-facts.tsx";
 
 /** Who the user of this page is. */

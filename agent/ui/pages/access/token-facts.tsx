@@ -1,6 +1,6 @@
 import type { AclObject } from "../../api/access.ts";
-import { Facts } from "../../parts/facts.tsx";
-import { clock } from "../../parts/time.tsx";
+import { Facts } from "../../components/facts.tsx";
+import { clock } from "../../components/time.tsx";
 import { grantsText } from "./grants.ts";
 
 export function TokenFacts({ token }: { readonly token: AclObject }) {

@@ -1,7 +1,7 @@
 import { isMaintenanceCheck, type TimelineEntry } from "../../../../lib/api/index.ts";
 import { lost } from "../../api/situation.ts";
-import { nameOfCheck } from "../../parts/checks.tsx";
-import { clock } from "../../parts/time.tsx";
+import { nameOfCheck } from "../../components/checks.tsx";
+import { clock } from "../../components/time.tsx";
 import { isRemovalOf } from "../../situation.ts";
 import { count } from "../../words.ts";
 import type { Group } from "./change-list.ts";

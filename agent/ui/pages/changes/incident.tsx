@@ -1,9 +1,9 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
 import { duration } from "../../../../lib/api/verdict/duration.ts";
 import { type IncidentEvent, parseIncidentNote, routeOfIncidentKey } from "../../../../lib/routes/incidents.ts";
-import { Ink } from "../../parts/state.tsx";
-import { Name } from "../../parts/table.tsx";
-import { clock, exactTime } from "../../parts/time.tsx";
+import { Ink } from "../../components/state.tsx";
+import { Name } from "../../components/table.tsx";
+import { clock, exactTime } from "../../components/time.tsx";
 import { linkTo } from "../../router.ts";
 
 export interface IncidentChange extends IncidentEvent {

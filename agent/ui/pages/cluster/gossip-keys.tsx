@@ -3,12 +3,12 @@ import type { Keyring } from "../../../../lib/api/index.ts";
 import { changeKeyring, readKeyring } from "../../api/cluster.ts";
 import { messageOf } from "../../api/request.ts";
 import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../parts/action.tsx";
-import { Button } from "../../parts/button.tsx";
-import { notify } from "../../parts/notices.tsx";
-import { Section } from "../../parts/page.tsx";
-import { Secret } from "../../parts/secret.tsx";
-import { Table } from "../../parts/table.tsx";
+import { askFor } from "../../components/action.tsx";
+import { Button } from "../../components/button.tsx";
+import { notify } from "../../components/notices.tsx";
+import { Section } from "../../components/page.tsx";
+import { Secret } from "../../components/secret.tsx";
+import { Table } from "../../components/table.tsx";
 
 const keyBytes = 32;
 

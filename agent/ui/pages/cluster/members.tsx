@@ -5,13 +5,13 @@ import { isServer, programOf } from "../../api/members.ts";
 import { messageOf } from "../../api/request.ts";
 import { refusalOf } from "../../api/rights.ts";
 import { lost } from "../../api/situation.ts";
+import { askFor } from "../../components/action.tsx";
+import { Button } from "../../components/button.tsx";
+import { notify } from "../../components/notices.tsx";
+import { Section } from "../../components/page.tsx";
+import { Ink } from "../../components/state.tsx";
+import { Name, Table } from "../../components/table.tsx";
 import type { State } from "../../health.ts";
-import { askFor } from "../../parts/action.tsx";
-import { Button } from "../../parts/button.tsx";
-import { notify } from "../../parts/notices.tsx";
-import { Section } from "../../parts/page.tsx";
-import { Ink } from "../../parts/state.tsx";
-import { Name, Table } from "../../parts/table.tsx";
 import { linkTo } from "../../router.ts";
 
 /** The states of members by their number in the API. */

@@ -2,10 +2,10 @@ import type { AgentMember, AutopilotState } from "../../../../lib/api/index.ts";
 import { removeServer, type Server, transferLeadership } from "../../api/cluster.ts";
 import { programOf } from "../../api/members.ts";
 import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../parts/action.tsx";
-import { Button } from "../../parts/button.tsx";
-import { notify } from "../../parts/notices.tsx";
-import { Name, Table } from "../../parts/table.tsx";
+import { askFor } from "../../components/action.tsx";
+import { Button } from "../../components/button.tsx";
+import { notify } from "../../components/notices.tsx";
+import { Name, Table } from "../../components/table.tsx";
 import { linkTo } from "../../router.ts";
 import { lagOf } from "./tolerance.ts";
 

@@ -1,5 +1,5 @@
 import { messageOf } from "../../api/request.ts";
-import { notify } from "../../parts/notices.tsx";
+import { notify } from "../../components/notices.tsx";
 import * as actions from "./editor/editor-actions.tsx";
 
 /** Returns a handler that runs one of the dialogs for changes, and shows its error. */

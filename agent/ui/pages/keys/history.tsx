@@ -2,12 +2,12 @@ import { type Signal, useSignal } from "@preact/signals";
 import { useEffect, useRef } from "preact/hooks";
 import { type KeyValue, type Revision, readHistory } from "../../api/keys.ts";
 import { refusalOf } from "../../api/rights.ts";
-import { Button } from "../../parts/button.tsx";
-import { countChanges } from "../../parts/changed-lines.ts";
-import { Diff } from "../../parts/diff.tsx";
-import { Icon } from "../../parts/icon.tsx";
-import { Section } from "../../parts/page.tsx";
-import { clock } from "../../parts/time.tsx";
+import { Button } from "../../components/button.tsx";
+import { countChanges } from "../../components/changed-lines.ts";
+import { Diff } from "../../components/diff.tsx";
+import { Icon } from "../../components/icon.tsx";
+import { Section } from "../../components/page.tsx";
+import { clock } from "../../components/time.tsx";
 import { withActions } from "./actions.ts";
 import { shownText } from "./text.ts";
 

@@ -1,6 +1,6 @@
 import type { ComponentChildren } from "preact";
 import { foldersAbove, lastPartOf } from "../../api/key-names.ts";
-import { Title } from "../../parts/page.tsx";
+import { Title } from "../../components/page.tsx";
 import { linkToKey } from "./link.ts";
 
 /** The last part of a name as the title, after links to the folders above. */

@@ -3,7 +3,7 @@ import { useEffect } from "preact/hooks";
 import type { KvPage } from "../../../../lib/api/index.ts";
 import { isFolder, lastPartOf } from "../../api/key-names.ts";
 import { readFolder } from "../../api/keys.ts";
-import { Icon } from "../../parts/icon.tsx";
+import { Icon } from "../../components/icon.tsx";
 import { linkToKey } from "./link.ts";
 
 /** Names that the tree shows of each folder. The folder's page shows all. */

@@ -4,17 +4,25 @@ import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { type BriefNode, useNode, useWholeChecks } from "../../api/catalog.ts";
 import { isServer, programOf, useMembers } from "../../api/members.ts";
 import { lost } from "../../api/situation.ts";
+import { type Check, nameOfCheck, Outputs, reasonOf, worstFirst } from "../../components/checks.tsx";
+import { Facts, pairsOf, tagsOf } from "../../components/facts.tsx";
+import { NodeActions } from "../../components/node-actions.tsx";
+import { Loaded, Section, Title } from "../../components/page.tsx";
+import { Badge, Reason, stateWords } from "../../components/state.tsx";
+import { Name, Table } from "../../components/table.tsx";
+import { JsonButton } from "../../components/text-dialog.tsx";
+import { clock } from "../../components/time.tsx";
+import {
+	Bars,
+	Legend,
+	Present,
+	spansOfChecks,
+	TimeAxis,
+	TimeChoice,
+	useBars,
+} from "../../components/timeline-bars.tsx";
+import { UsedBy } from "../../components/used-by.tsx";
 import { stateOfCheck, stateOfInstance, stateOfNode } from "../../health.ts";
-import { type Check, nameOfCheck, Outputs, reasonOf, worstFirst } from "../../parts/checks.tsx";
-import { Facts, pairsOf, tagsOf } from "../../parts/facts.tsx";
-import { NodeActions } from "../../parts/node-actions.tsx";
-import { Loaded, Section, Title } from "../../parts/page.tsx";
-import { Badge, Reason, stateWords } from "../../parts/state.tsx";
-import { Name, Table } from "../../parts/table.tsx";
-import { JsonButton } from "../../parts/text-dialog.tsx";
-import { clock } from "../../parts/time.tsx";
-import { Bars, Legend, Present, spansOfChecks, TimeAxis, TimeChoice, useBars } from "../../parts/timeline-bars.tsx";
-import { UsedBy } from "../../parts/used-by.tsx";
 import { linkTo } from "../../router.ts";
 import { serversService } from "../../situation.ts";
 import { LostServerCard } from "../cluster/lost-servers.tsx";

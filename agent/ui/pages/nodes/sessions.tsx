@@ -1,9 +1,9 @@
 import type { SessionLocks } from "../../../../lib/api/index.ts";
 import { useLive } from "../../api/live.ts";
 import { ask } from "../../api/request.ts";
-import { DestroySession, titleOf } from "../../parts/destroy-session.tsx";
-import { Section } from "../../parts/page.tsx";
-import { Name, Table } from "../../parts/table.tsx";
+import { DestroySession, titleOf } from "../../components/destroy-session.tsx";
+import { Section } from "../../components/page.tsx";
+import { Name, Table } from "../../components/table.tsx";
 
 type NodeSession = Omit<SessionLocks, "CreatedAt" | "ExpiresAt" | "Keys">;
 

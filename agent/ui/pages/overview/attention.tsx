@@ -1,11 +1,11 @@
 import { useSignal } from "@preact/signals";
 import type { Problem } from "../../../../lib/api/index.ts";
 import { problems, services, verdict } from "../../api/situation.ts";
+import { Section } from "../../components/page.tsx";
+import { Ink, Reason } from "../../components/state.tsx";
+import { Name, Table } from "../../components/table.tsx";
+import { age, clock, Time } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
-import { Section } from "../../parts/page.tsx";
-import { Ink, Reason } from "../../parts/state.tsx";
-import { Name, Table } from "../../parts/table.tsx";
-import { age, clock, Time } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
 import { stateOfProblem } from "../../situation.ts";
 import { capitalized } from "../../words.ts";

@@ -1,8 +1,8 @@
 import { useLive } from "../../api/live.ts";
 import { readOverview } from "../../api/overview.ts";
 import { liveVerdict, lost } from "../../api/situation.ts";
-import { Icon } from "../../parts/icon.tsx";
-import { Heading, Loaded, Section, Skeleton } from "../../parts/page.tsx";
+import { Icon } from "../../components/icon.tsx";
+import { Heading, Loaded, Section, Skeleton } from "../../components/page.tsx";
 import { linkTo } from "../../router.ts";
 import { isRoutine } from "../changes/change-list.ts";
 import { ChangeRows } from "../changes/change-rows.tsx";

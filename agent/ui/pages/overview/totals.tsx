@@ -1,6 +1,6 @@
 import { balancers, rates, routes, services, trafficOf } from "../../api/situation.ts";
+import { StateIcon } from "../../components/state.tsx";
 import type { State } from "../../health.ts";
-import { StateIcon } from "../../parts/state.tsx";
 import { linkTo } from "../../router.ts";
 import { countOf } from "../../situation.ts";
 import { count } from "../../words.ts";

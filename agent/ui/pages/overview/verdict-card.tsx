@@ -1,9 +1,9 @@
 import { headline, liveServers, liveVerdict, lost, routes, services, verdict } from "../../api/situation.ts";
+import { Icon } from "../../components/icon.tsx";
+import { Heading } from "../../components/page.tsx";
+import { StateIcon } from "../../components/state.tsx";
+import { age, clock } from "../../components/time.tsx";
 import type { State } from "../../health.ts";
-import { Icon } from "../../parts/icon.tsx";
-import { Heading } from "../../parts/page.tsx";
-import { StateIcon } from "../../parts/state.tsx";
-import { age, clock } from "../../parts/time.tsx";
 import { linkTo } from "../../router.ts";
 import type { Lost } from "../../situation.ts";
 import { count, some } from "../../words.ts";

@@ -1,5 +1,5 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
-import { type Field, partsOf, type Values } from "../../parts/fields.ts";
+import { type Field, partsOf, type Values } from "../../components/fields.ts";
 
 const templateType = "name_prefix_match";
 

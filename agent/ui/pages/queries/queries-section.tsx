@@ -2,10 +2,10 @@ import type { PreparedQuery } from "../../../../lib/api/index.ts";
 import { useLive } from "../../api/live.ts";
 import { readQueries } from "../../api/queries.ts";
 import { isAnonymous } from "../../api/token.ts";
-import { SearchField } from "../../parts/choices.tsx";
-import { matchesFilter, NoMatches } from "../../parts/filter.tsx";
-import { Loaded, Title } from "../../parts/page.tsx";
-import { Name, Table } from "../../parts/table.tsx";
+import { SearchField } from "../../components/choices.tsx";
+import { matchesFilter, NoMatches } from "../../components/filter.tsx";
+import { Loaded, Title } from "../../components/page.tsx";
+import { Name, Table } from "../../components/table.tsx";
 import { linkTo, place } from "../../router.ts";
 import { QueryPage } from "./query-page.tsx";
 

@@ -1,11 +1,11 @@
 import type { PreparedQuery } from "../../../../lib/api/index.ts";
 import { deleteQuery, saveQuery } from "../../api/queries.ts";
 import { refusalOf } from "../../api/rights.ts";
-import { askFor } from "../../parts/action.tsx";
-import { Button } from "../../parts/button.tsx";
-import { Form } from "../../parts/form.tsx";
-import { notify } from "../../parts/notices.tsx";
-import { Title } from "../../parts/page.tsx";
+import { askFor } from "../../components/action.tsx";
+import { Button } from "../../components/button.tsx";
+import { Form } from "../../components/form.tsx";
+import { notify } from "../../components/notices.tsx";
+import { Title } from "../../components/page.tsx";
 import { linkTo, open } from "../../router.ts";
 import { fieldsOf, queryOf } from "./definition.ts";
 import { Trial } from "./trial.tsx";

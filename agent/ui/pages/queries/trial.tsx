@@ -1,7 +1,7 @@
 import { useSignal } from "@preact/signals";
 import type { DnsAnswer, PreparedQuery, PreparedQueryAnswer } from "../../../../lib/api/index.ts";
 import { type Trial as Result, tryQuery } from "../../api/queries.ts";
-import { Form } from "../../parts/form.tsx";
+import { Form } from "../../components/form.tsx";
 import { linkTo } from "../../router.ts";
 
 /** Executes the query, and shows what clients get over HTTP and over DNS. */

@@ -2,7 +2,7 @@ import type { LoggedRequest, RequestLog } from "../../../../lib/api/index.ts";
 import { logNotices } from "../../../../lib/routes/log-notices.ts";
 import { usePolled } from "../../api/consumers.ts";
 import { ask } from "../../api/request.ts";
-import { Time } from "../../parts/time.tsx";
+import { Time } from "../../components/time.tsx";
 import { capitalized } from "../../words.ts";
 
 const shownMax = 20;

@@ -1,4 +1,4 @@
-import { Icon } from "../../parts/icon.tsx";
+import { Icon } from "../../components/icon.tsx";
 
 /** The address of a route. It is a link if a browser can open it, which excludes TCP routes and wildcards. */
 export function RouteLink({ address }: { readonly address: string }) {

@@ -1,8 +1,8 @@
 import type { TimelineEntry } from "../../../../lib/api/index.ts";
 import { shortInstanceName } from "../../../../lib/catalog/instance-name.ts";
 import { type BriefEntry, instanceKey } from "../../api/catalog.ts";
+import { pairsOf } from "../../components/facts.tsx";
 import { type State, stateOfInstance } from "../../health.ts";
-import { pairsOf } from "../../parts/facts.tsx";
 import { isRemovalOf, type Lost } from "../../situation.ts";
 
 export interface InstanceRow {

@@ -3,15 +3,15 @@ import { useEffect, useRef } from "preact/hooks";
 import { severity } from "../../../../lib/api/index.ts";
 import { type BriefEntry, useWholeChecks } from "../../api/catalog.ts";
 import { lost } from "../../api/situation.ts";
-import { Outputs, worstFirst } from "../../parts/checks.tsx";
-import { CopyButton } from "../../parts/copy.tsx";
-import { currentFilter, FilterBar, filtered } from "../../parts/filter.tsx";
-import { List } from "../../parts/list.tsx";
-import { Section } from "../../parts/page.tsx";
-import { InstanceActions } from "../../parts/service-actions.tsx";
-import { Name } from "../../parts/table.tsx";
-import { JsonButton } from "../../parts/text-dialog.tsx";
-import { age } from "../../parts/time.tsx";
+import { Outputs, worstFirst } from "../../components/checks.tsx";
+import { CopyButton } from "../../components/copy.tsx";
+import { currentFilter, FilterBar, filtered } from "../../components/filter.tsx";
+import { List } from "../../components/list.tsx";
+import { Section } from "../../components/page.tsx";
+import { InstanceActions } from "../../components/service-actions.tsx";
+import { Name } from "../../components/table.tsx";
+import { JsonButton } from "../../components/text-dialog.tsx";
+import { age } from "../../components/time.tsx";
 import {
 	Bars,
 	Legend,
@@ -21,7 +21,7 @@ import {
 	TimeAxis,
 	TimeChoice,
 	useBars,
-} from "../../parts/timeline-bars.tsx";
+} from "../../components/timeline-bars.tsx";
 import { linkTo } from "../../router.ts";
 import type { Span } from "../../spans.ts";
 import { count } from "../../words.ts";

@@ -2,9 +2,9 @@ import { useSignal } from "@preact/signals";
 import { useEffect } from "preact/hooks";
 import { pause } from "../../api/live.ts";
 import { ask } from "../../api/request.ts";
-import { Section } from "../../parts/page.tsx";
-import { Badge } from "../../parts/state.tsx";
-import { Time } from "../../parts/time.tsx";
+import { Section } from "../../components/page.tsx";
+import { Badge } from "../../components/state.tsx";
+import { Time } from "../../components/time.tsx";
 
 /** The body of `/v1/disco/dev`. */
 interface DevStatus {

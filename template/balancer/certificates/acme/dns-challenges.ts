@@ -7,7 +7,7 @@ import { minuteMs } from "../order-limits.ts";
 import type { Secret } from "../secret.ts";
 import type { Records } from "../store.ts";
 import { challengeName, hasWildcard } from "../subjects.ts";
-import { AcmeError, type Challenge } from "./authority.ts";
+import { AcmeError, type Challenge } from "./ca.ts";
 import type { ChallengePlace } from "./challenge-place.ts";
 import { ChallengeRecords } from "./challenge-records.ts";
 import { namesBetween, planCopies, removeCopies } from "./wildcard-copies.ts";

@@ -7,7 +7,7 @@ import { timeText } from "../pair.ts";
 import type { Secret } from "../secret.ts";
 import type { Changes, Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
-import { AcmeError, type Ca, type Challenge, type IssuedCertificate, type StartedOrder } from "./authority.ts";
+import { AcmeError, type Ca, type Challenge, type IssuedCertificate, type StartedOrder } from "./ca.ts";
 import {
 	afterCertificate,
 	afterCheck,

@@ -4,7 +4,7 @@ import { renewalId } from "../../../../lib/x509/index.ts";
 import { checkedPem, namesOf } from "../pair.ts";
 import { parsePemFile } from "../pem-file.ts";
 import { namesIn } from "../subjects.ts";
-import { AcmeError, type IssuedCertificate } from "./authority.ts";
+import { AcmeError, type IssuedCertificate } from "./ca.ts";
 
 /** Reads a chain and its key, and checks that a balancer can serve the host with them. */
 export function readIssued(host: string, text: string): IssuedCertificate {

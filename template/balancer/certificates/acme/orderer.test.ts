@@ -8,7 +8,7 @@ import { hostRecordOf, limitsOf } from "../order-records.ts";
 import { Secret } from "../secret.ts";
 import type { Records } from "../store.ts";
 import { storeKeys } from "../store-keys.ts";
-import { AcmeError, type Ca, type Challenge, type RenewalWindow } from "./authority.ts";
+import { AcmeError, type Ca, type Challenge, type RenewalWindow } from "./ca.ts";
 import { Orderer } from "./orderer.ts";
 
 const shop = "shop.example.com";

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { FakeClock, fakeRandom } from "../../../../lib/env/testing/index.ts";
 import { silentLogger } from "../../../../lib/log/index.ts";
 import { keyId, renewalId } from "../../../../lib/x509/index.ts";
-import { testCa } from "../../../../lib/x509/testing/test-authority.ts";
+import { testCa } from "../../../../lib/x509/testing/test-ca.ts";
 import { accountKind } from "./account-key.ts";
 import { checkHost } from "./host-check.ts";
 import { readIssued } from "./issued.ts";

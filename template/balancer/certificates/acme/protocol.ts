@@ -16,7 +16,7 @@ import {
 	type RenewalWindow,
 	type ServeToken,
 	type StartedOrder,
-} from "./authority.ts";
+} from "./ca.ts";
 import { readIssued } from "./issued.ts";
 import { type AcmeReply, AcmeSession, problemText, type SessionOptions } from "./session.ts";
 

@@ -15,7 +15,7 @@ import {
 } from "../order-limits.ts";
 import type { HostRecord, Limits, StoredCertificate } from "../order-records.ts";
 import { hasWildcard } from "../subjects.ts";
-import type { AcmeError, IssuedCertificate, RenewalWindow } from "./authority.ts";
+import type { AcmeError, IssuedCertificate, RenewalWindow } from "./ca.ts";
 
 export interface Step {
 	readonly kind: "check" | "order" | "unchecked" | "resume" | "ask";

@@ -8,7 +8,7 @@ import { certificatesIn } from "../../../../lib/tls/pem.ts";
 import { dayMs } from "../order-limits.ts";
 import { accountBinding } from "./account-binding.ts";
 import { jwkOf } from "./account-key.ts";
-import { AcmeError } from "./authority.ts";
+import { AcmeError } from "./ca.ts";
 
 export interface SessionOptions {
 	readonly directory: string;

@@ -17,10 +17,10 @@ import {
 	writeKey,
 	writtenKeysMax,
 } from "../../../api/keys.ts";
-import { type Action, askFor } from "../../../parts/action.tsx";
-import { Diff } from "../../../parts/diff.tsx";
-import { notify } from "../../../parts/notices.tsx";
-import { UsedBy } from "../../../parts/used-by.tsx";
+import { type Action, askFor } from "../../../components/action.tsx";
+import { Diff } from "../../../components/diff.tsx";
+import { notify } from "../../../components/notices.tsx";
+import { UsedBy } from "../../../components/used-by.tsx";
 import { open } from "../../../router.ts";
 import { settings } from "../../../settings.ts";
 import { linkToKey } from "../link.ts";

@@ -1,4 +1,4 @@
-import { compare, type Hunk } from "../../../parts/compare.ts";
+import { compare, type Hunk } from "../../../components/compare.ts";
 
 /** Splits a text into words, numbers and single other characters, so that changes in one line can be merged. */
 function piecesOf(text: string): readonly string[] {

@@ -12,7 +12,7 @@ import {
 	smallestPolicy,
 } from "../index.ts";
 import * as random from "./random-policies.ts";
-import { slowAllows, slowAllowsTree } from "./slow-rights.ts";
+import { slowAllows, slowAllowsTree } from "./slow-permissions.ts";
 
 /** Each run checks up to 20 requests against a set of policies. */
 const numRuns = process.env["DISCO_EXPLORE"] === undefined ? 600 : 50_000;

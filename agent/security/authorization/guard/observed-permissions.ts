@@ -1,7 +1,7 @@
 import { andThen, type MaybeLater } from "../../../../lib/async/in-slices.ts";
 import { errorCode } from "../../../../lib/errors.ts";
 import { observer, type UseLog } from "../../policy/index.ts";
-import type { FoundPermissions, ServerPermissions } from "./found-rights.ts";
+import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
 /**
  * Notes in the log what tokens may do only because of the default policy. With `countsOnly`, it notes refusals and allows them, and requests with

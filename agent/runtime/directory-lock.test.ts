@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { lockDir } from "./folder-lock.ts";
+import { lockDir } from "./directory-lock.ts";
 
 let dir: string;
 beforeEach(() => {

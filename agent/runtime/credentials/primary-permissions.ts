@@ -6,7 +6,7 @@ import type { AclEndpoints, AclExpandedToken } from "../../endpoints/index.ts";
 import type { PermissionsElsewhere } from "../../security/authorization/index.ts";
 import type { Granted } from "../../security/policy/index.ts";
 import type { AclTables } from "../../state/index.ts";
-import { createClientPermissions } from "./client-rights.ts";
+import { createClientPermissions } from "./client-permissions.ts";
 
 const fromThisServer = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 

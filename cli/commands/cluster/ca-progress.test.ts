@@ -1,5 +1,5 @@
 import { expect, it } from "vitest";
-import { progressText } from "./authority-progress.ts";
+import { progressText } from "./ca-progress.ts";
 
 const agent = (name: string, fields: object = {}) => ({
 	...({ Node: name, Needs: "certificate", Reachable: false, Consul: false } as const),

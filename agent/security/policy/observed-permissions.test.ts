@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
-import { observer } from "./observed-rights.ts";
+import { observer } from "./observed-permissions.ts";
 import { parsePolicy } from "./parse-policy.ts";
-import { compilePermissions } from "./rights.ts";
+import { compilePermissions } from "./permissions.ts";
 import { UseLog } from "./use-log.ts";
 
 const read = (resource: "key" | "acl") => ({ resource, access: "read" }) as const;

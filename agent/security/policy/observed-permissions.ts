@@ -1,6 +1,6 @@
 import type { Authorizer, Permission, Resource } from "./authorizer.ts";
-import type { Permissions, TreeDecisions } from "./rights.ts";
-import type { TokenPermissions } from "./rights-source.ts";
+import type { Permissions, TreeDecisions } from "./permissions.ts";
+import type { TokenPermissions } from "./permissions-source.ts";
 import type { Decision } from "./rule-table.ts";
 import type { Need } from "./smallest-policy.ts";
 import type { UseLog } from "./use-log.ts";

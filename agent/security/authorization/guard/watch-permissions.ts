@@ -3,7 +3,7 @@ import type { Steps } from "../../../../lib/async/steps.ts";
 import type { Clock, Timer } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { type AclTables, WatchSet } from "../../../state/index.ts";
-import type { FoundPermissions, ServerPermissions } from "./found-rights.ts";
+import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
 interface Waiting {
 	/** Ends the wait if these rights of the token are not those that the request began with. */

@@ -5,7 +5,7 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { followCaCerts } from "../profile.ts";
-import { progressText } from "./authority-progress.ts";
+import { progressText } from "./ca-progress.ts";
 
 const pauseMs = 1_000;
 /** A replacement normally takes some seconds, and about three minutes with -now if agents are off. */

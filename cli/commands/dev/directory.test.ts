@@ -2,7 +2,7 @@ import { existsSync, mkdtempSync, readdirSync, rmSync, statSync } from "node:fs"
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
-import { takeDir } from "./folder.ts";
+import { takeDir } from "./directory.ts";
 
 let root: string;
 beforeEach(() => {

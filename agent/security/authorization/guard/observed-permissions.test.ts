@@ -1,7 +1,7 @@
 import { expect, it } from "vitest";
 import { DiscoError } from "../../../../lib/errors.ts";
 import { compilePermissions, UseLog } from "../../policy/index.ts";
-import { observeServerPermissions } from "./observed-rights.ts";
+import { observeServerPermissions } from "./observed-permissions.ts";
 
 it("gives unknown tokens the rights of requests without one while refusals are only counted", async () => {
 	const anonymous = {

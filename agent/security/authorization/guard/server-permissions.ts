@@ -4,8 +4,8 @@ import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../../lib/errors.ts";
 import type { AclTables, AclTokenRecord, HashSecret } from "../../../state/index.ts";
 import { anonymousToken, type DefaultPolicy, PermissionsCache, type TokenPermissions } from "../../policy/index.ts";
-import type { FoundPermissions, ServerPermissions } from "./found-rights.ts";
-import { watchPermissions } from "./watch-rights.ts";
+import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
+import { watchPermissions } from "./watch-permissions.ts";
 
 /** Limits the tokens whose rights are cached, and the compiled policies. */
 const cachedMax = 4096;

@@ -5,8 +5,8 @@ import { FakeClock } from "../../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { AclTables, AclTokenContent } from "../../../state/index.ts";
 import { allowAll, anonymousToken, type DefaultPolicy } from "../../policy/index.ts";
-import type { FoundPermissions } from "./found-rights.ts";
-import { createServerPermissions, type PermissionsElsewhere } from "./server-rights.ts";
+import type { FoundPermissions } from "./found-permissions.ts";
+import { createServerPermissions, type PermissionsElsewhere } from "./server-permissions.ts";
 import { newAclTables, token } from "./testing/acl-records.ts";
 
 const keyRead = { resource: "key", access: "read" } as const;

@@ -7,8 +7,8 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { startServer, write } from "../datacenter/testing/test-server.ts";
 import { stateMachine } from "../fsm/index.ts";
 import { decodeArchive } from "./archive.ts";
+import { backupDir } from "./backup-directory.ts";
 import { readBackupFile } from "./backup-file.ts";
-import { backupDir } from "./backup-folder.ts";
 import { snapshotContent } from "./content.ts";
 import { summarizeSnapshot } from "./summary.ts";
 

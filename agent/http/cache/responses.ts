@@ -3,7 +3,7 @@ import type { Timer } from "../../../lib/env/index.ts";
 import type { QuickConnection, QuickExchange } from "../quick/quick-connection.ts";
 import type { QuickRequest } from "../quick/quick-request.ts";
 import type { EncodedBody } from "../wire/encode-body.ts";
-import type { CacheDependencies } from "./parts.ts";
+import type { CacheDependencies } from "./dependencies.ts";
 import { minIndexOf, notesFor } from "./questions.ts";
 import { RecentUrls } from "./recent-urls.ts";
 import type { Stamp } from "./versions.ts";

@@ -3,7 +3,7 @@ import { dirname, join } from "node:path";
 import { afterAbout, type Clock, type Disk, type Timer } from "../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
-import type { DirectoryLock } from "./folder-lock.ts";
+import type { DirectoryLock } from "./directory-lock.ts";
 
 /** Pause between two looks at the folder. */
 const lookMs = 5_000;

@@ -5,8 +5,8 @@ import { afterEach, expect, it } from "vitest";
 import { FakeClock } from "../../lib/env/testing/index.ts";
 import { createLogger } from "../../lib/log/index.ts";
 import { nodeDisk } from "../../lib/node/index.ts";
-import { lockDir } from "./folder-lock.ts";
-import { guardDir } from "./guard-folder.ts";
+import { lockDir } from "./directory-lock.ts";
+import { guardDir } from "./guard-directory.ts";
 
 const ends: (() => void)[] = [];
 afterEach(() => {

@@ -5,7 +5,7 @@ import { hostname, tmpdir } from "node:os";
 import { join } from "node:path";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { silentLogger } from "../../lib/log/index.ts";
-import { openDataDir } from "./data-folder.ts";
+import { openDataDir } from "./data-directory.ts";
 
 /** Hides /proc, which a Mac does not have, until the end of the test. */
 function hideProc(): void {

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { makeDirs } from "./make-folders.ts";
+import { makeDirs } from "./make-directories.ts";
 
 describe("makeDirs", () => {
 	let root = "";

@@ -4,7 +4,7 @@ import { uuid } from "../../lib/env/index.ts";
 import { DiscoError, errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import { nodeDisk, nodeRandom, writeFileAtomic } from "../../lib/node/index.ts";
-import { type DirectoryLock, lockDir } from "./folder-lock.ts";
+import { type DirectoryLock, lockDir } from "./directory-lock.ts";
 
 /** A data folder that this process has locked. */
 export interface DataDirectory {

@@ -4,7 +4,7 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import { createLogger } from "../../../lib/log/index.ts";
 import type { AclConfig, DownPolicy } from "../../config/index.ts";
 import type { AclExpandedToken } from "../../endpoints/index.ts";
-import { type ClientPermissionsOptions, createClientPermissions } from "./client-rights.ts";
+import { type ClientPermissionsOptions, createClientPermissions } from "./client-permissions.ts";
 import { withRecoveryToken } from "./recovery-token.ts";
 
 const ttlMs = 30_000;

@@ -2,7 +2,7 @@ import { type Steps, sharedSteps, withoutPause } from "../../../lib/async/steps.
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import { type Granted, grantedPolicies, type PolicyText } from "./granted-policies.ts";
 import { readPolicy } from "./parse-policy.ts";
-import { compileInSteps, type DefaultPolicy, type Permissions } from "./rights.ts";
+import { compileInSteps, type DefaultPolicy, type Permissions } from "./permissions.ts";
 import type { Policy } from "./rule.ts";
 
 /**
