@@ -13,7 +13,7 @@ async function run(args: readonly string[], env: Record<string, string> = {}) {
 			stderr += text;
 		},
 		stdin: async () => Buffer.alloc(0),
-		env: { CONSUL_HTTP_ADDR: "127.13.0.1:1", ...env },
+		env: { CONSUL_HTTP_ADDR: "127.0.0.1:1", ...env },
 	});
 	return { exitCode, stdout, stderr };
 }
@@ -32,7 +32,7 @@ describe("command line", () => {
 		[["intention", "list"], 127, "", /no service mesh/],
 		[["help", "kv", "get"], 0, /-separator/, /^$/],
 		[["kv", "help", "get"], 0, /-separator/, /^$/],
-		[["-http-addr=a", "members"], 127, "", /write disco COMMAND -http-addr=a/],
+		[["-http-addr=a", "members"], 127, "", /as in disco COMMAND -http-addr=a/],
 		[["kv", "get", "-recurs", "a"], 1, "", /unknown option -recurs \(did you mean -recurse\?\)/],
 		[["toString"], 127, "", /unknown command "toString"/],
 		[["--help"], 0, /Usage: disco COMMAND/, /^$/],
@@ -44,12 +44,12 @@ describe("command line", () => {
 		[["kv", "frob"], 1, "", /unknown command "disco kv frob"/],
 		[["kv", "get", "-h"], 0, /-separator/, /^$/],
 		[["kv", "get"], 1, "", /one KEY/],
-		[["kv", "get", "a", "-http-addr=127.13.0.1:3"], 1, "", /127\.13\.0\.1:3/],
+		[["kv", "get", "a", "-http-addr=127.0.0.1:3"], 1, "", /127\.0\.0\.1:3/],
 		[["kv", "get", "a", "-h"], 0, /-separator/, /^$/],
 		[["kv", "get", "a", "--", "-detailed"], 1, "", /too many arguments: "-detailed"/],
 		[["kv", "put", "a", "-5"], 1, "", /cannot reach the agent/],
 		[["kv", "put", "a", "b", "-acquire"], 1, "", /-session/],
-		[["lock", "a", "ls", "-n=0"], 1, "", /127\.13\.0\.1:1/],
+		[["lock", "a", "ls", "-n=0"], 1, "", /127\.0\.0\.1:1/],
 		[["exec", "ls", "-l"], 1, "", /cannot reach the agent/],
 		[["event", "payload", "-name=x", "-tag=v"], 1, "", /-tag needs -service/],
 		[["services", "help"], 0, /services \[options\] \[NAME\].*deregister/s, /^$/],
@@ -61,8 +61,8 @@ describe("command line", () => {
 		[["kv", "put", "-acquire", "a"], 1, "", /-session/],
 		[["kv", "put", "-base64", "a", "***"], 1, "", /not base64; nothing was written/],
 		[["kv", "put", "a", "@/nonexistent"], 1, "", /\/nonexistent cannot be read/],
-		[["kv", "delete", "-cas", "a"], 1, "", /-modify-index above 0/],
-		[["kv", "get", "a"], 1, "", /cannot reach the agent at http:\/\/127\.13\.0\.1:1/],
+		[["kv", "delete", "-cas", "a"], 1, "", /-modify-index greater than 0/],
+		[["kv", "get", "a"], 1, "", /cannot reach the agent at http:\/\/127\.0\.0\.1:1/],
 		[["services", "register"], 1, "", /nothing to register/],
 		[["services", "register", "-name=x", "f.hcl"], 1, "", /not both/],
 		[["members", "-status=(("], 1, "", /not a regular expression/],
@@ -72,8 +72,8 @@ describe("command line", () => {
 		[["completion", "tcsh"], 1, "", /"tcsh" is not bash, zsh or fish/],
 		[["catalog", "nodes", "-format=xml"], 1, "", /"xml" is not pretty or json/],
 		[["watch", "-type=frob"], 1, "", /unknown watch type "frob"/],
-		[["lock", "a"], 1, "", /give a PREFIX and the COMMAND/],
-		[["lock", "-n=0", "a", "b"], 1, "", /-n: 0 is below 1/],
+		[["lock", "a"], 1, "", /expected a PREFIX and the COMMAND/],
+		[["lock", "-n=0", "a", "b"], 1, "", /-n must be at least 1 \(got 0\)/],
 		[["event"], 1, "", /-name is missing/],
 		[["event", "-name=x", "-node=(("], 1, "", /"\(\(" is not a regular expression/],
 		[["event", "-name=x", "-tag=v"], 1, "", /-tag needs -service/],
@@ -159,8 +159,8 @@ describe("command line", () => {
 	});
 
 	it("takes the second name of a variable before the first", async () => {
-		const { stderr } = await run(["kv", "get", "a"], { DISCO_HTTP_ADDR: "127.13.0.1:2" });
-		expect(stderr).toContain("127.13.0.1:2");
+		const { stderr } = await run(["kv", "get", "a"], { DISCO_HTTP_ADDR: "127.0.0.1:2" });
+		expect(stderr).toContain("127.0.0.1:2");
 	});
 });
 

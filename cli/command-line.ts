@@ -2,7 +2,7 @@ import { DiscoError } from "../lib/errors.ts";
 import { type CommandEntry, type CommandIo, errorLine, isCompatible, isHelp, unknownCommand } from "./command.ts";
 import { processIo } from "./process-io.ts";
 
-/** All commands. Each has a file of its own, which is loaded only when the command runs. */
+/** All commands. Each has its own file, which is loaded only when the command runs. */
 const commands: Readonly<Record<string, CommandEntry>> = {
 	acl: {
 		summary: "Manage tokens and policies",
@@ -54,7 +54,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./commands/pool/force-leave.ts")).forceLeave,
 	},
 	info: {
-		summary: "Print runtime statistics of the agent",
+		summary: "Print the agent's runtime statistics",
 		load: async () => (await import("./commands/info.ts")).info,
 	},
 	join: { summary: "Join the pool of other agents", load: async () => (await import("./commands/pool/join.ts")).join },
@@ -73,14 +73,17 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	},
 	lock: { summary: "Run a command under a lock", load: async () => (await import("./commands/lock.ts")).lock },
 	"log-level": {
-		summary: "Print or change the levels of the agent's log",
+		summary: "Print or change the agent's log levels",
 		load: async () => (await import("./commands/log-level.ts")).logLevel,
 	},
 	login: {
-		summary: "Get a token for a credential of another system",
+		summary: "Get a token, locally or through an auth method",
 		load: async () => (await import("./commands/login.ts")).login,
 	},
-	logout: { summary: "Delete the token of a login", load: async () => (await import("./commands/logout.ts")).logout },
+	logout: {
+		summary: "Delete the token that a login created",
+		load: async () => (await import("./commands/logout.ts")).logout,
+	},
 	maint: {
 		summary: "Start or end maintenance",
 		load: async () => (await import("./commands/maint.ts")).maint,
@@ -104,7 +107,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./commands/pool/reachability.ts")).reachability,
 	},
 	reload: {
-		summary: "Make the agent read its configuration again",
+		summary: "Reload the agent's configuration",
 		load: async () => (await import("./commands/reload.ts")).reload,
 	},
 	routes: {
@@ -116,7 +119,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./commands/pool/rtt.ts")).rtt,
 	},
 	rollback: {
-		summary: "Go back to the previous release of a Compose project",
+		summary: "Roll a Compose project back to its previous release",
 		load: async () => (await import("./commands/rollback.ts")).rollback,
 	},
 	services: {
@@ -133,7 +136,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	},
 	tls: { summary: "Create certificates", load: async () => (await import("./commands/tls.ts")).tls },
 	trace: {
-		summary: "Follow a service's last changes",
+		summary: "Trace a service's recent changes",
 		load: async () => (await import("./commands/trace.ts")).trace,
 	},
 	troubleshoot: {
@@ -147,7 +150,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 	},
 	version: { summary: "Print the versions", load: async () => (await import("./commands/version.ts")).version },
 	watch: {
-		summary: "Run a command after each change of keys, services or checks",
+		summary: "Run a command whenever keys, services or checks change",
 		load: async () => (await import("./commands/watch.ts")).watch,
 	},
 };
@@ -155,34 +158,35 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 /** The exit code if the command is missing or unknown, as in Consul. */
 const exitCodeUnknown = 127;
 
-/** Runs a command line and returns the exit code. A mistake of the user is reported in one line on stderr. */
+/** Runs a command line and returns the exit code. User errors are reported in one line on stderr. */
 export async function runCommandLine(args: readonly string[], io: CommandIo = processIo): Promise<number> {
 	const [given, ...rest] = args;
 	const name = given === "-v" || given === "-version" || given === "--version" ? "version" : given;
 	const help = async (all = false) =>
 		(await import("./output/overview.ts")).overviewText(commands, all || isCompatible(io));
 	const wantsAll = /^(?:--?)?all$/.test(rest[0] ?? "");
+
 	// `disco help kv get` is `disco kv get -h`.
 	if (name === "help" && rest.length > 0 && !wantsAll) return runCommandLine([...rest, "-h"], io);
 	if (name !== undefined && isHelp(name)) {
 		io.stdout(await help(wantsAll));
 		return 0;
 	}
+
 	if (name?.startsWith("-") === true) {
 		io.stderr(
-			`Error: option ${name} is in front of the command; write disco COMMAND ${name}. disco help -all lists all commands\n`,
+			`Error: option ${name} must come after the command, as in disco COMMAND ${name}. disco help -all lists all commands\n`,
 		);
 		return exitCodeUnknown;
 	}
+
 	const entry = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
 	if (entry === undefined) {
-		io.stderr(
-			name === undefined
-				? await help()
-				: (unknownCommand("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`),
-		);
+		if (name === undefined) io.stderr(await help());
+		else io.stderr(unknownCommand("disco", name, commands) ?? `Error: unknown command "${name}"\n\n${await help()}`);
 		return exitCodeUnknown;
 	}
+
 	try {
 		return await (await entry.load()).run(rest, io, `disco ${name}`);
 	} catch (error) {

@@ -14,39 +14,43 @@ export interface CommandIo {
 	/** Returns everything on standard input. Fails with `STDIN_TOO_LARGE` above the limit (default: 64 MiB). */
 	readonly stdin: (maxBytes?: number) => Promise<Buffer>;
 	readonly env: Readonly<Record<string, string | undefined>>;
-	/** Width of the terminal; undefined when standard output is not one. */
+	/** Width of the terminal, or undefined if standard output is not a terminal. */
 	readonly columns?: number | undefined;
 	/** Height of the terminal. */
 	readonly rows?: number | undefined;
 }
 
-/** A command, or a group of commands such as `kv`. Its code is loaded only when it runs, so that short commands do not load the agent. */
+/**
+ * A command, or a group of commands such as `kv`. Its code is loaded only when it runs, so that short commands do not
+ * load the agent.
+ */
 export interface CommandEntry {
 	/** One line for the list of commands. */
 	readonly summary: string;
 	readonly load: () => Promise<Command>;
-	/** Whether it is left out of the list of commands. */
+	/** Whether the command is omitted from the list of commands. */
 	readonly hidden?: boolean;
 }
 
 export interface Command {
 	/** Returns the exit code. A `DiscoError` becomes one line on stderr and exit code 1. */
 	run(args: readonly string[], io: CommandIo, path: string): Promise<number>;
-	/** Its options, for completion. */
+	/** The command's options, for shell completion. */
 	readonly flags?: FlagSpecs;
-	/** Its subcommands, for completion. */
+	/** The command's subcommands, for shell completion. */
 	readonly commands?: Readonly<Record<string, CommandEntry>>;
 }
 
 /**
- * Makes a command without subcommands. Wrong options lead to `Error: ...` and exit code 1. `-h` prints the help and leads to exit code 0.
+ * Creates a command without subcommands. Invalid options print `Error: ...` and exit with 1. `-h` prints the help and
+ * exits with 0.
  */
 export function simpleCommand<const Specs extends FlagSpecs>(definition: {
 	/** The words after the command's name, for example `[options] KEY [VALUE]`. */
 	readonly usage: string;
 	/** A description of one or two sentences. */
 	readonly about: string;
-	/** Command lines that the help shows. */
+	/** Example command lines for the help. */
 	readonly examples?: readonly string[];
 	readonly flags: Specs;
 	/** Needed if an argument other than the first may begin with a dash, so that it is not read as an option. */
@@ -63,6 +67,7 @@ export function simpleCommand<const Specs extends FlagSpecs>(definition: {
 				io.stdout(helpText(`${path} ${definition.usage}`, definition, outputWidth(io)));
 				return 0;
 			}
+
 			return definition.run(parsed, io);
 		},
 	};
@@ -78,10 +83,12 @@ export function helpText(
 	}: { readonly about: string; readonly examples?: readonly string[]; readonly flags: FlagSpecs },
 	width: number,
 ): string {
-	// Join the lines of each paragraph, so that they can be wrapped again. Indented paragraphs are examples and stay as they are.
+	// Join the lines of each paragraph, so that they can be wrapped again. Indented paragraphs are examples and stay as
+	// they are.
 	const paragraphs = about
 		.split("\n\n")
 		.map((text) => (text.startsWith("  ") ? `${text}\n` : wrapped(text.replaceAll("\n", " "), { indent: "", width })));
+
 	return [
 		`Usage: ${usage.trim()}\n`,
 		...paragraphs,
@@ -98,6 +105,7 @@ function optionGroups(flags: FlagSpecs, width: number): readonly string[] {
 	const isShared = ([name, spec]: (typeof entries)[number]) => connectionFlags[name] === spec;
 	const own = entries.filter((entry) => !isShared(entry));
 	const shared = entries.filter(isShared);
+
 	return [
 		...(own.length === 0 ? [] : [optionLines(Object.fromEntries(own), width)]),
 		...(shared.length === 0
@@ -106,7 +114,7 @@ function optionGroups(flags: FlagSpecs, width: number): readonly string[] {
 	];
 }
 
-/** Returns the options in two columns. A long description continues below itself. */
+/** Formats the options in two columns. A long description wraps within its column. */
 function optionLines(flags: FlagSpecs, width: number): string {
 	return flagsHelp(flags)
 		.split("\n")
@@ -118,37 +126,43 @@ function optionLines(flags: FlagSpecs, width: number): string {
 		.join("");
 }
 
-/** Makes a group of commands. The first argument chooses one; without it, the list is printed and the exit code is 1. */
+/**
+ * Creates a group of commands. The first argument selects one; without an argument, the group prints its list and exits
+ * with 1.
+ */
 export function commandGroup(about: string, commands: Readonly<Record<string, CommandEntry>>): Command {
 	return {
 		commands,
 		async run(args, io, path) {
 			const [name, ...rest] = args;
-			// `disco kv help get`
+			// `disco kv help get` is `disco kv get -h`.
 			if (name === "help" && rest.length > 0) return this.run([...rest, "-h"], io, path);
+
 			const entry = name !== undefined && Object.hasOwn(commands, name) ? commands[name] : undefined;
 			if (entry !== undefined) return (await entry.load()).run(rest, io, `${path} ${name}`);
+
 			const help = `Usage: ${path} COMMAND [options] [arguments]\n\n${about}\n\n${commandList(commands)}\n`;
 			if (name !== undefined && isHelp(name)) {
 				io.stdout(help);
 				return 0;
 			}
-			io.stderr(
-				name === undefined
-					? help
-					: (unknownCommand(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`),
-			);
+
+			if (name === undefined) io.stderr(help);
+			else io.stderr(unknownCommand(path, name, commands) ?? `Error: unknown command "${path} ${name}"\n\n${help}`);
 			return 1;
 		},
 	};
 }
 
-/** Returns whether a word in the place of a command asks for help. */
+/** Returns whether a word that was given instead of a command is a request for help. */
 export function isHelp(word: string): boolean {
 	return ["-h", "-help", "--help", "help"].includes(word);
 }
 
-/** Returns a short answer to a mistyped command, or undefined if no command has a similar name. */
+/**
+ * Returns an error line that suggests a correction for a mistyped command, or undefined if no command has a similar
+ * name.
+ */
 export function unknownCommand(
 	path: string,
 	name: string,
@@ -158,6 +172,7 @@ export function unknownCommand(
 	const meant = meantCommand(path, name, known);
 	const typed = path === "disco" ? name : `${path} ${name}`;
 	if (meant === undefined) return undefined;
+
 	const listing = path === "disco" ? "disco help -all" : `${path} -h`;
 	return `Error: unknown command "${typed}"; ${meant}${meant.endsWith("?") ? "" : "."} ${listing} lists all commands\n`;
 }
@@ -169,13 +184,13 @@ export function commandList(commands: Readonly<Record<string, CommandEntry>>): s
 	return shown.map(([name, { summary }]) => `  ${name.padEnd(width + 2)}${summary}`).join("\n");
 }
 
-/** Fails with `ARGUMENT_INVALID` unless there are `min` to `max` words; `what` says what they are. */
+/** Fails with `ARGUMENT_INVALID` unless there are `min` to `max` arguments. `expected` describes them in the error. */
 export function requireArguments(rest: readonly string[], min: number, max: number, what: string): void {
 	if (rest.length > max) {
 		const hint = rest[max]?.startsWith("-") === true ? " (options come before the arguments)" : "";
-		throw new DiscoError("ARGUMENT_INVALID", `too many arguments: "${rest[max]}" is not expected; give ${what}${hint}`);
+		throw new DiscoError("ARGUMENT_INVALID", `too many arguments: "${rest[max]}"; expected ${what}${hint}`);
 	}
-	if (rest.length < min) throw new DiscoError("ARGUMENT_INVALID", `an argument is missing; give ${what}`);
+	if (rest.length < min) throw new DiscoError("ARGUMENT_INVALID", `an argument is missing; expected ${what}`);
 }
 
 /** Returns whether `DISCO_COMPAT` requests Consul's behaviour where disco's default differs. */
@@ -183,7 +198,7 @@ export function isCompatible({ env }: Pick<CommandIo, "env">): boolean {
 	return env["DISCO_COMPAT"] === "1";
 }
 
-/** Returns the line that a failing command ends with. */
+/** Formats the error line that a failing command prints last. */
 export function errorLine(error: unknown): string {
 	return `Error: ${hidePasswords(adviceFor(error))}\n`;
 }

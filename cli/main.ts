@@ -8,7 +8,8 @@ if (mayRunServer(process.argv.slice(2))) sizeHeap();
 const title = titleWithoutSecrets(process.argv);
 if (title !== undefined) process.title = title;
 
-// The children of these commands can leave orphans. The arguments of a shell as process 1 would show the secrets.
+// The children of these commands can leave orphans, so PID 1 must reap them. The reaper is skipped if the command line
+// contains secrets, because it is a shell whose arguments would expose them.
 const runsChildren = ["lock", "watch", "dev"].includes(process.argv[2] ?? "");
 if (runsChildren && title === undefined) becomeReaper("disco", { repeatsInterrupt: true });
 
@@ -17,7 +18,7 @@ runCommandLine(process.argv.slice(2)).then(
 		process.exitCode = exitCode;
 	},
 	(error: unknown) => {
-		// A programmer's error: with its stack, so that it can be reported.
+		// This is a bug, so print the stack trace for the report.
 		console.error(error);
 		process.exitCode = 70;
 	},

@@ -5,7 +5,10 @@ import type { CommandIo } from "./command.ts";
 /** Limits standard input to the same size as files. */
 const stdinBytesMax = 64 * 1024 * 1024;
 
-/** The streams and environment of this process. Output is written before the call returns, so that an immediate exit loses nothing. */
+/**
+ * The streams and environment of this process. Output is written before the call returns, so that an immediate exit
+ * loses nothing.
+ */
 export const processIo: CommandIo = {
 	stdout: (text) => writeAll(1, text),
 	stderr: (text) => writeAll(2, text),
@@ -19,6 +22,7 @@ export const processIo: CommandIo = {
 				throw new DiscoError("STDIN_TOO_LARGE", `standard input is larger than the limit of ${maxBytes} bytes`);
 			}
 		}
+
 		return Buffer.concat(chunks);
 	},
 	env: process.env,
@@ -36,12 +40,12 @@ function writeAll(fd: number, text: string | Uint8Array): void {
 		try {
 			rest = rest.subarray(writeSync(fd, rest));
 		} catch (error) {
-			// The pipe is full and does not block, so wait a moment for its reader.
+			// The non-blocking pipe is full, so wait a moment for its reader.
 			if (errorCode(error) === "EAGAIN") {
 				Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
 				continue;
 			}
-			// The reader has ended (`disco kv get ... | head`), so the rest is not needed.
+			// The reader has exited (`disco kv get ... | head`), so the rest is not needed.
 			if (errorCode(error) === "EPIPE") return;
 			throw error;
 		}

@@ -2,19 +2,22 @@ import { isUnderNohup } from "../lib/process/nohup.ts";
 import { imageStopSignals } from "../lib/process/process-one.ts";
 
 interface StopSignals {
-	/** Its reason is an `AbortError` with the name of the signal as its message. */
+	/** The abort reason is an `AbortError` whose message is the name of the process signal. */
 	readonly signal: AbortSignal;
 	release(): void;
 }
 
-/** Returns a signal that SIGINT and SIGTERM abort. Until `release`, they do not end the process. */
+/**
+ * Returns an abort signal that fires on SIGINT or SIGTERM. Until `release` is called, these signals do not terminate
+ * the process.
+ */
 export function untilSignals(): StopSignals {
 	return abortOn(["SIGINT", "SIGTERM"], []);
 }
 
 /**
- * Returns the same for a command that runs children. Every usual signal that would end it aborts instead, so that it can
- * stop them first. Under `nohup`, SIGHUP is ignored.
+ * Works like `untilSignals`, but for a command that runs child processes. Every common signal that would terminate the
+ * process aborts instead, so that the command can stop its children first. Under `nohup`, SIGHUP is ignored.
  */
 export function untilFatalSignals(): StopSignals {
 	const fatal: readonly NodeJS.Signals[] = [

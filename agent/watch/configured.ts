@@ -34,7 +34,7 @@ export interface WatchConfig {
 	};
 }
 
-/** A validated watch of the configuration. */
+/** A validated entry of `watches`. */
 export interface ConfiguredWatch {
 	readonly definition: WatchDefinition;
 	readonly handler: HandlerCommand | HttpHandler;
@@ -44,10 +44,13 @@ export interface ConfiguredWatch {
 }
 
 const httpTimeoutMsDefault = 10_000;
-/** Length of a handler's output that is logged. The rest is dropped. */
+/** Limits how much of a handler's output is logged. The rest is dropped. */
 const outputBytesMax = 4096;
 
-/** Validates an entry of `watches`. Fails with `WATCH_INVALID`; `place` names the entry in the error (`watches[2]`). */
+/**
+ * Validates an entry of `watches`. Fails with `WATCH_INVALID`; `place` identifies the entry in the error, such as
+ * `watches[2]`.
+ */
 export function parseConfiguredWatch(config: WatchConfig, place: string): ConfiguredWatch {
 	const { tag, passingonly, datacenter, stale } = config;
 	try {
@@ -70,12 +73,15 @@ function parseHandler(config: WatchConfig): HandlerCommand | HttpHandler {
 	const type = config.handler_type ?? (config.http_handler_config === undefined ? "script" : "http");
 	if (type === "http") return parseHttpHandler(config.http_handler_config ?? {});
 	if (type !== "script") throw invalid(`unknown handler_type "${type}"; use script or http`);
+
 	const { handler, args } = config;
 	if (handler !== undefined && args !== undefined)
 		throw invalid("handler and args cannot be combined; remove one of them");
 	if (handler !== undefined && handler !== "") return { words: [handler], shell: true };
 	if (args !== undefined && args.length > 0) return { words: args, shell: false };
-	throw invalid("it has no handler; set args (a list of words), handler (a shell command) or http_handler_config");
+	throw invalid(
+		"the watch has no handler; set args (a program and its arguments), handler (a shell command) or http_handler_config",
+	);
 }
 
 function parseHttpHandler(config: NonNullable<WatchConfig["http_handler_config"]>): HttpHandler {
@@ -83,10 +89,12 @@ function parseHttpHandler(config: NonNullable<WatchConfig["http_handler_config"]
 	if (!/^https?:\/\//.test(path) || !URL.canParse(path)) {
 		throw invalid(`http_handler_config.path: "${path}" is not a URL that begins with http:// or https://`);
 	}
+
 	const timeoutMs = timeout === undefined ? httpTimeoutMsDefault : tryParseDurationMs(timeout);
 	if (timeoutMs === undefined || timeoutMs <= 0) {
-		throw invalid(`http_handler_config.timeout: "${timeout}" is not a duration above 0 such as 10s`);
+		throw invalid(`http_handler_config.timeout: "${timeout}" is not a positive duration, such as 10s`);
 	}
+
 	return { url: path, method, timeoutMs, headers: headerLists(header), verify: config.tls_skip_verify !== true };
 }
 
@@ -95,22 +103,26 @@ function headerLists(header: unknown): Readonly<Record<string, readonly string[]
 	if (typeof header !== "object" || Array.isArray(header)) {
 		throw invalid('http_handler_config.header is not a map such as { "x-key" = ["value"] }');
 	}
+
 	return Object.fromEntries(
 		Object.entries(header).map(([name, value]) => [name, (Array.isArray(value) ? value : [value]).map(String)]),
 	);
 }
 
-/** The running watches of an agent's configuration. */
+/** The watches that an agent runs from its configuration. */
 export interface RunningWatches {
-	/** Ends the watches that are no longer in the list and starts the new ones. Unchanged entries at the same position keep running. */
+	/**
+	 * Stops the watches that are no longer in the list and starts the new ones. Unchanged entries at the same position
+	 * keep running.
+	 */
 	replace(watches: readonly ConfiguredWatch[]): void;
-	/** Ends all watches and their running handlers. Idempotent. */
+	/** Stops all watches and their running handlers. Idempotent. */
 	close(): Promise<void>;
 }
 
 /**
- * Runs the watches of a configuration against this agent. If a handler fails, the failure is logged and the watch continues with the next
- * change, like in Consul.
+ * Runs the configured watches against this agent. If a handler fails, the failure is logged and the watch continues
+ * with the next change, as in Consul.
  */
 export function createWatches(parts: {
 	readonly address: string;
@@ -124,26 +136,34 @@ export function createWatches(parts: {
 	const { logger } = parts;
 	const own = { address: parts.address, ...(parts.tls === undefined ? {} : { tls: parts.tls }) };
 	const running = new Map<string, { readonly stop: AbortController; readonly ended: Promise<void> }>();
+
 	const stop = (key: string): Promise<void> => {
 		const entry = running.get(key);
 		running.delete(key);
 		entry?.stop.abort();
 		return entry?.ended ?? Promise.resolve();
 	};
+
 	return {
 		replace(watches) {
 			const wanted = new Map(watches.map((each, position) => [`${position} ${JSON.stringify(each)}`, each]));
 			for (const key of running.keys()) if (!wanted.has(key)) void stop(key);
+
 			for (const [key, each] of wanted) {
 				if (running.has(key)) continue;
 				const controller = new AbortController();
+
 				// Without a token, the agent uses its default token.
 				const client = createClient({ ...own, ...(each.token === "" ? {} : { token: each.token }) });
 				const ended = run(each, client, controller.signal, parts)
 					.catch((error: unknown) =>
-						logger.error("a watch ended", { watch: nameOf(each.definition), error: errorMessage(error) }),
+						logger.error("a watch stopped unexpectedly", {
+							watch: nameOf(each.definition),
+							error: errorMessage(error),
+						}),
 					)
 					.finally(() => client.close());
+
 				running.set(key, { stop: controller, ended });
 			}
 		},
@@ -171,12 +191,12 @@ function run(
 			try {
 				await handle(each, change, signal, parts);
 			} catch (error) {
-				// A failed handler must not end the watch: the next change runs it again.
+				// A failed handler must not stop the watch; the next change runs the handler again.
 				logger.error("watch handler failed", { watch: nameOf(each.definition), error: errorMessage(error) });
 			}
 		},
 		onError: ({ error, retryInMs }) => {
-			logger.warn("a watch failed to read from this agent; trying again", {
+			logger.warn("a watch failed to read from this agent; retrying", {
 				watch: nameOf(each.definition),
 				error: error.message,
 				"retry-ms": Math.round(retryInMs),
@@ -216,6 +236,7 @@ async function handle(
 		await sendToHandler(handler, change, signal);
 		return;
 	}
+
 	const name = nameOf(definition);
 	let output = Buffer.alloc(0);
 	try {

@@ -1,6 +1,6 @@
 import { DiscoError } from "../../lib/errors.ts";
 
-/** What a watch reads. Each type stands for a blocking query of the API. */
+/** Describes what a watch reads. Each type corresponds to a blocking query of the API. */
 export type WatchDefinition =
 	| { readonly type: "key"; readonly key: string }
 	| { readonly type: "keyprefix"; readonly prefix: string }
@@ -38,6 +38,7 @@ export function parseWatch(given: WatchParameters): WatchDefinition {
 	const filter = given.filter === undefined || given.filter === "" ? {} : { filter: given.filter };
 	if ("filter" in filter && ["key", "keyprefix", "event"].includes(given.type ?? ""))
 		throw invalid(`a watch of type ${given.type} cannot have a filter; remove it`);
+
 	switch (given.type) {
 		case "key":
 			return { type: "key", key: required(given.key, "key", "key") };
@@ -69,12 +70,13 @@ export function parseWatch(given: WatchParameters): WatchDefinition {
 function checks({ service, state }: WatchParameters, filter: { readonly filter?: string }): WatchDefinition {
 	if (service !== undefined && service !== "") {
 		if (state !== undefined && state !== "")
-			throw invalid("a watch of checks takes a service or a state, not both; remove one of them");
+			throw invalid("a watch of type checks takes a service or a state, not both; remove one of them");
 		return { type: "checks", service, state: "any", ...filter };
 	}
+
 	const wanted = state === undefined || state === "" ? "any" : state;
 	if (!states.includes(wanted))
-		throw invalid(`unknown state "${wanted}" in a watch of checks; use ${states.join(", ")}`);
+		throw invalid(`unknown state "${wanted}" in a watch of type checks; use ${states.join(", ")}`);
 	return { type: "checks", state: wanted, ...filter };
 }
 

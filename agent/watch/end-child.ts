@@ -8,9 +8,13 @@ export const jobStop = { scope: "descendants", killSignal: "SIGTERM", killTimeou
 	"shell"
 >;
 
-/** Waits for a program, and stops it when `signal` is aborted. After a stop, resolves only when no process is left. */
+/**
+ * Waits for a program to exit, and stops it when `signal` is aborted. After a stop, resolves only when none of its
+ * processes is left.
+ */
 export async function runUntil(program: SupervisedProgram, signal: AbortSignal) {
-	// An image stops its program gracefully only with its own signal.
+	// The nginx and HAProxy images are stopped with their own signals (SIGQUIT, SIGUSR1), so pass those on for a graceful
+	// stop.
 	const stop = () => void program.stop(imageStopSignals().find((name) => name === errorMessage(signal.reason)));
 	signal.addEventListener("abort", stop, { once: true });
 	if (signal.aborted) stop();

@@ -16,21 +16,27 @@ export interface WatchChange {
 export interface FollowOptions {
 	readonly client: Client;
 	readonly definition: WatchDefinition;
-	/** Options of each query: token, datacenter, consistency. */
+	/** Options for each query: token, datacenter, consistency. */
 	readonly read?: ReadOptions;
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
 	readonly signal: AbortSignal;
 	/**
-	 * Called for one change at a time. Of the changes that happen while it runs, only the newest is passed on afterwards. An error that it
-	 * throws ends the watch.
+	 * Called for one change at a time. If several changes happen while it runs, only the newest is delivered afterwards.
+	 * If it throws, the watch stops.
 	 */
 	readonly handle: (change: WatchChange, signal: AbortSignal) => Promise<void>;
-	/** Called after each failed query. `answered` is true if an earlier query succeeded. `stop` ends the watch with the query's error. */
+	/**
+	 * Called after each failed query. `hasSucceeded` is true if an earlier query succeeded. Returning `stop` fails the
+	 * watch with the query's error.
+	 */
 	readonly onError: (failure: WatchFailure, answered: boolean) => "retry" | "stop";
 }
 
-/** Calls `handle` with the first result and with each result that differs from the previous one, until the signal is aborted. */
+/**
+ * Calls `handle` with the first result and with each result that differs from the previous one, until the signal is
+ * aborted.
+ */
 export async function followWatch(options: FollowOptions): Promise<void> {
 	const { client, definition, clock, random, signal } = options;
 	let last: string | undefined;
@@ -40,17 +46,19 @@ export async function followWatch(options: FollowOptions): Promise<void> {
 		signal,
 		onError: (failure) => options.onError(failure, last !== undefined),
 	});
+
 	for await (const { value, index } of responses) {
 		const json = watchJson(value);
-		// The index also grows with changes of other data, so a new index can come with the same result.
+		// The index also advances when other data changes, so a new index can come with the same result.
 		if (json === last) continue;
+
 		last = json;
 		await options.handle({ json, index, value }, signal);
 		if (signal.aborted) return;
 	}
 }
 
-/** Encodes a value as JSON on one line. Flags above 2^53 keep every digit. */
+/** Encodes a value as JSON on one line. KV flags above 2^53 keep every digit. */
 function watchJson(value: unknown): string {
 	return encodeJson(value as Encodable);
 }

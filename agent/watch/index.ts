@@ -1,4 +1,7 @@
-/** Watches: blocking queries that pass each new result to a handler. Used by `disco watch` and by the `watches` of the configuration. */
+/**
+ * Watches: blocking queries that pass each new result to a handler. Used by `disco watch` and by the `watches`
+ * configuration key.
+ */
 export {
 	type ConfiguredWatch,
 	createWatches,

@@ -2,7 +2,10 @@ import type { Client, ReadOptions, ReadResult } from "../../client/index.ts";
 import type { CheckStatus } from "../../lib/api/index.ts";
 import type { WatchDefinition } from "./definition.ts";
 
-/** Reads the watched data once. The value has the fields that handlers get as JSON. Fails like the client's methods. */
+/**
+ * Reads the watched data once. The value has the fields that handlers receive as JSON. Throws the same errors as the
+ * client's methods.
+ */
 export async function readWatched(
 	client: Client,
 	definition: WatchDefinition,
@@ -10,6 +13,7 @@ export async function readWatched(
 ): Promise<ReadResult<unknown>> {
 	const filter = "filter" in definition ? definition.filter : undefined;
 	const options = filter === undefined ? given : { ...given, filter };
+
 	switch (definition.type) {
 		case "key": {
 			const response = await client.kv.get(definition.key, options);
@@ -39,7 +43,8 @@ export async function readWatched(
 }
 
 /**
- * Returns the fields in the order of Consul's JSON, with an empty `Session` if the key is not locked, because handlers may rely on both.
+ * Returns the fields in the order of Consul's JSON, with an empty `Session` if the key is not locked, because handlers
+ * may rely on both.
  */
 function entryFields(pair: {
 	readonly Key: string;

@@ -10,7 +10,7 @@ import { startScript } from "../../lib/process/start-script.ts";
 /** Name of the event that announces a job. */
 export const execEvent = "_rexec";
 
-/** Payload of the event. It names the folder of the job in the KV store. */
+/** Payload of the event. It identifies the job's prefix in the KV store. */
 export interface ExecAnnouncement {
 	readonly Prefix: string;
 	readonly Session: string;
@@ -24,20 +24,20 @@ export interface ExecJob {
 	readonly Args?: readonly string[] | null;
 	/** A script in base64, which is run as a file. Consul's `exec` command omits the fields that it does not use. */
 	readonly Script?: string | null;
-	/** How long the sender waits for news, in nanoseconds. */
+	/** How long the sender waits for more output, in nanoseconds. */
 	readonly Wait: number;
 }
 
-/** Output is written in pieces of this size, at most `piecesMax` of them for each job. The rest is dropped. */
+/** Output is written in chunks of this size, at most `outputChunksMax` of them per job. The rest is dropped. */
 const pieceBytes = 4 * 1024;
 const piecesMax = 4096;
 const jobsMax = 8;
 const exitCodeNotStarted = 127;
 
 /**
- * Runs the commands that `disco exec` sends to this node. An event names a job in the KV store. The agent writes its acknowledgement, the
- * output and the exit code next to the job, locked by the sender's session, so that they are deleted with the session. Runs only if
- * `disable_remote_exec` is false.
+ * Runs the commands that `disco exec` sends to this node. An event points to a job in the KV store. The agent writes
+ * its acknowledgement, the output and the exit code next to the job. These keys are locked by the sender's session, so
+ * that they are deleted with it. Runs only if `disable_remote_exec` is false.
  */
 export function createRemoteExec(parts: {
 	readonly address: string;
@@ -62,6 +62,7 @@ export function createRemoteExec(parts: {
 			...(tls === undefined ? {} : { tls }),
 			...(token === "" ? {} : { token }),
 		});
+
 		try {
 			await runJob(client, node, announcement, env, stop.signal);
 		} catch (error) {
@@ -75,12 +76,14 @@ export function createRemoteExec(parts: {
 		const announcement = name === execEvent ? parseAnnouncement(payload) : undefined;
 		if (announcement === undefined) return;
 		if (running.size >= jobsMax) {
-			logger.warn("refused a remote command because too many are running", { limit: jobsMax });
+			logger.warn("rejected a remote command because too many are running", { limit: jobsMax });
 			return;
 		}
+
 		const job = run(announcement).finally(() => running.delete(job));
 		running.add(job);
 	});
+
 	return {
 		async close() {
 			endListening();
@@ -109,11 +112,14 @@ async function runJob(
 	const found = (await client.kv.get(`${Prefix}/${Session}/job`)).value;
 	if (found === undefined) return;
 	const job = JSON.parse(kvBytes(found).toString("utf8")) as ExecJob;
+
 	const put = (name: string, value: string | Uint8Array) =>
 		client.kv.put(`${Prefix}/${Session}/${node}/${name}`, value, { acquire: Session });
 	if (!(await put("ack", ""))) return;
+
 	let pieces = 0;
-	// Each piece is written before the next one of the same stream is read, because the sender prints the pieces in the order of their names.
+	// Each chunk is written before the next one is read from the same stream, because the sender prints the chunks in the
+	// order of their names.
 	const exitCode = await runCommand(job, env, signal, async (piece) => {
 		if (pieces < piecesMax) await put(`out/${(pieces++).toString(16).padStart(5, "0")}`, piece);
 	});
@@ -135,18 +141,21 @@ async function runCommand(
 			await writeFile(words[0] as string, Buffer.from(script, "base64"), { mode: 0o700 });
 		} else if (words.length === 0) words = ["/bin/sh", "-c", job.Command ?? ""];
 		const [program = "", ...args] = words;
-		// The agent may have begun to stop while the job was read.
+
+		// The agent may have started to shut down while the job was being read.
 		if (signal.aborted) return exitCodeNotStarted;
-		// The sender learns only the exit code, so the reason is not needed.
+		// The sender receives only the exit code, so the error is discarded.
 		const started = await startScript(program, args, { env }).catch(() => undefined);
 		if (started === undefined) return exitCodeNotStarted;
+
 		const { child, outputs, ended } = started;
 		const end = () => {
 			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 		};
 		signal.addEventListener("abort", end, { once: true });
 		if (signal.aborted) end();
-		// Reads the output no faster than it can be written to the KV store.
+
+		// Read the output no faster than it can be written to the KV store.
 		await Promise.all(
 			outputs.map(async (stream) => {
 				for await (const chunk of stream as AsyncIterable<Buffer>) {
@@ -154,6 +163,7 @@ async function runCommand(
 				}
 			}),
 		);
+
 		const { code } = await ended;
 		signal.removeEventListener("abort", end);
 		return code ?? exitCodeNotStarted;

@@ -5,7 +5,10 @@ import { SupervisedProgram } from "../../lib/process/supervisor.ts";
 import { processTurns } from "../../lib/process/turns.ts";
 import { jobStop, runUntil } from "./end-child.ts";
 
-/** A command as a list of words. With `shell`, the words are joined with blanks and passed to `$SHELL -c` (default: `/bin/sh -c`). */
+/**
+ * A command as a list of words. With `shell`, the words are joined with spaces and passed to `$SHELL -c` (default:
+ * `/bin/sh -c`).
+ */
 export interface HandlerCommand {
 	readonly words: readonly string[];
 	readonly shell: boolean;
@@ -23,11 +26,11 @@ export function shellCommand(
 }
 
 /**
- * Runs a handler. It gets the result on its standard input, and the index in `CONSUL_INDEX` and `DISCO_INDEX`. `onOutput` receives its
- * output; without it, the handler writes to this process's own output.
+ * Runs a handler. It receives the result on its standard input, and the index in `CONSUL_INDEX` and `DISCO_INDEX`. Its
+ * output goes to `onOutput` or, by default, to this process's own output.
  *
- * Fails with `HANDLER_FAILED` if the handler cannot be started or does not exit with 0. If the signal is aborted, ends the handler with all
- * processes that it started, and resolves.
+ * Fails with `HANDLER_FAILED` if the handler cannot be started or does not exit with 0. If the signal is aborted, stops
+ * the handler and all processes that it started, and resolves.
  */
 export async function runHandlerCommand(options: {
 	readonly command: HandlerCommand;
@@ -39,9 +42,11 @@ export async function runHandlerCommand(options: {
 }): Promise<void> {
 	const { signal } = options;
 	const [program, args] = shellCommand(options.command, options.env);
-	if (program === "") throw failed("the handler has no command: its first word is empty");
+	if (program === "") throw failed("the handler has no command: the program name is empty");
+
 	const release = await processTurns.next();
 	if (signal.aborted) return release();
+
 	const index = String(options.index);
 	try {
 		const script = await startScript(program, args, {
@@ -51,14 +56,15 @@ export async function runHandlerCommand(options: {
 		});
 		const handler = SupervisedProgram.adopt(script.child, jobStop, nodeClock);
 		for (const stream of script.outputs) stream.on("data", (chunk: Buffer) => options.onOutput?.(chunk));
+
 		const { code, signal: name } = await runUntil(handler, signal);
 		if (signal.aborted || code === 0) return;
-		throw failed(`handler ${program} ended with ${code === null ? `signal ${name}` : `exit code ${code}`}`);
+		throw failed(`handler ${program} exited with ${code === null ? `signal ${name}` : `code ${code}`}`);
 	} catch (error) {
 		if (error instanceof DiscoError) throw error;
 		// Node's own message would show the argument, which may be a secret.
 		const hasNul = errorCode(error) === "ERR_INVALID_ARG_VALUE";
-		const reason = hasNul ? "one of its words contains a NUL byte" : errorMessage(error);
+		const reason = hasNul ? "an argument contains a NUL byte" : errorMessage(error);
 		throw failed(`handler ${program} cannot be started: ${reason}`);
 	} finally {
 		release();

@@ -7,14 +7,15 @@ export interface HttpHandler {
 	/** An http or https URL. */
 	readonly url: string;
 	readonly method: string;
-	/** Limit for the whole exchange. */
+	/** Timeout for the whole request and response. */
 	readonly timeoutMs: number;
 	readonly headers: Readonly<Record<string, readonly string[]>>;
 	readonly verify: boolean;
 }
 
 /**
- * Sends a result as JSON, with the index in `X-Consul-Index`. Does not follow redirects, and ignores the body of the response.
+ * Sends a result as JSON, with the index in `X-Consul-Index`. Does not follow redirects, and ignores the body of the
+ * response.
  *
  * Fails with `HANDLER_FAILED` if no response arrives in time or its status is not 2xx.
  */
@@ -44,10 +45,10 @@ export async function sendToHandler(
 		response.on("error", () => response.destroy()).resume();
 	} catch (error) {
 		if (signal.aborted) return;
-		throw failed(limit.signal.aborted ? `no answer within ${timeoutMs} ms` : errorMessage(error));
+		throw failed(limit.signal.aborted ? `no response within ${timeoutMs} ms` : errorMessage(error));
 	} finally {
 		limit.end();
 	}
 
-	if (status < 200 || status >= 300) throw failed(`answered ${status}, not 2xx`);
+	if (status < 200 || status >= 300) throw failed(`returned status ${status}; expected 2xx`);
 }

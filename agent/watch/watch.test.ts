@@ -21,13 +21,13 @@ afterEach(() => {
 
 async function serve(response: (request: IncomingMessage, response: ServerResponse) => void): Promise<string> {
 	const server = createServer(response);
-	server.listen(0, "127.45.0.1");
+	server.listen(0, "127.0.0.1");
 	await once(server, "listening");
 	closers.push(() => {
 		server.close();
 		server.closeAllConnections();
 	});
-	return `127.45.0.1:${(server.address() as AddressInfo).port}`;
+	return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
 /** Creates a fake agent that answers each query immediately with the next value. After the last value, it never answers again. */
@@ -69,11 +69,14 @@ describe("parseWatch", () => {
 
 describe("parseConfiguredWatch", () => {
 	it.each([
-		[{ type: "nodes" }, /watches\[0\]: it has no handler/],
+		[{ type: "nodes" }, /watches\[0\]: the watch has no handler/],
 		[{ type: "nodes", handler: "a", args: ["b"] }, /cannot be combined/],
 		[{ type: "nodes", handler_type: "mail" }, /unknown handler_type "mail"; use script or http/],
 		[{ type: "nodes", http_handler_config: { path: "ftp://x" } }, /is not a URL/],
-		[{ type: "nodes", http_handler_config: { path: "http://x", timeout: "soon" } }, /"soon" is not a duration/],
+		[
+			{ type: "nodes", http_handler_config: { path: "http://x", timeout: "soon" } },
+			/"soon" is not a positive duration/,
+		],
 		[{ type: "nodes", http_handler_config: { path: "http://x", header: 3 } }, /header is not a map/],
 	])("refuses %j", (config, text) => {
 		expect(() => parseConfiguredWatch(config, "watches[0]")).toThrow(text);
@@ -124,7 +127,7 @@ it("a handler command that fails is an error; one that must end is ended with wh
 	const never = new AbortController().signal;
 	await expect(
 		runHandlerCommand({ ...common, command: { words: ["exit 3"], shell: true }, signal: never }),
-	).rejects.toThrow(/ended with exit code 3/);
+	).rejects.toThrow(/exited with code 3/);
 	await expect(
 		runHandlerCommand({ ...common, command: { words: ["/nonexistent"], shell: false }, signal: never }),
 	).rejects.toThrow(/cannot be started/);

@@ -2,7 +2,7 @@ import { commandGroup } from "../command.ts";
 
 export const acl = commandGroup("Manage access control: tokens, policies and roles.", {
 	"auth-method": {
-		summary: "Let programs log in with credentials of another system",
+		summary: "Let programs log in with credentials from another system",
 		load: async () => (await import("./acl/auth-method.ts")).authMethod,
 	},
 	"binding-rule": {
@@ -14,7 +14,7 @@ export const acl = commandGroup("Manage access control: tokens, policies and rol
 		load: async () => (await import("./acl/bootstrap.ts")).bootstrap,
 	},
 	explain: {
-		summary: "Show which rule decides, and what would allow a request",
+		summary: "Explain why a request is allowed or denied",
 		load: async () => (await import("./acl/explain.ts")).aclExplain,
 	},
 	policy: { summary: "Manage sets of rules", load: async () => (await import("./acl/policy.ts")).policy },
@@ -27,11 +27,11 @@ export const acl = commandGroup("Manage access control: tokens, policies and rol
 		load: async () => (await import("./acl/set-agent-token.ts")).setAgentToken,
 	},
 	suggest: {
-		summary: "Print policies for what tokens do without a rule",
+		summary: "Suggest policies for requests that no rule covers",
 		load: async () => (await import("./acl/suggest.ts")).aclSuggest,
 	},
 	"templated-policy": {
-		summary: "Show the policies that are built in",
+		summary: "Show the built-in policy templates",
 		load: async () => (await import("./acl/templated-policy.ts")).templatedPolicy,
 	},
 	token: {

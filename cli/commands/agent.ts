@@ -17,23 +17,23 @@ import { outputWidth } from "../output/wrap.ts";
 import { watchConfig } from "./agent/config-watch.ts";
 import { openLogFile } from "./agent/log-file.ts";
 
-const about = `Run an agent until it gets SIGINT or SIGTERM. Options take precedence over configuration files, and -hcl over both.`;
+const about = `Run an agent until it receives SIGINT or SIGTERM. Options take precedence over configuration files, and -hcl over both.`;
 const examples = [
 	"disco agent -dev",
 	"disco agent -server -bootstrap -data-dir /var/lib/disco",
 	"disco agent -config-dir /etc/disco",
 ];
 
-/** Time for printing the error of a failed start. */
+/** How long the process stays alive after a failed start, so that the error can be printed. */
 const failedStartMs = 100;
 
-/** Runs an agent until it gets a signal or leaves. */
+/** Runs an agent until it receives a signal or leaves the cluster. */
 export const agent: Command = {
 	flags: agentFlags,
 	run: (args, io, path) => runAgent(args, io, path),
 };
 
-/** Runs an agent like `disco agent`. `onReady` is called when it answers requests. */
+/** Runs an agent as `disco agent` does. `onReady` is called once the agent is serving requests. */
 export async function runAgent(
 	args: readonly string[],
 	io: CommandIo,
@@ -47,6 +47,7 @@ export async function runAgent(
 		io.stdout(helpText(`${path} [options]`, { about, examples, flags: agentFlags }, outputWidth(io)));
 		return 0;
 	}
+
 	const logFile =
 		config.log.file === undefined
 			? undefined
@@ -64,10 +65,12 @@ export async function runAgent(
 		logFile?.write(line);
 		syslog?.write(line);
 	});
+
 	// With JSON logs, standard output must contain nothing else.
 	const say = (text: string) => {
 		if (config.log.format === "text" && !io.env[edgeQuietVariable]) io.stdout(text);
 	};
+
 	const signals = catchSignals();
 	const running = await startAgent(config, {
 		logger,
@@ -77,12 +80,14 @@ export async function runAgent(
 		onIdentity: (nodeId) => say(banner(config, nodeId)),
 	}).catch((error: unknown) => {
 		if (errorCode(error) === "LOG_CLOSED") return undefined;
-		// The process does not always end by itself, and its supervisor would then not notice the failure.
+		// The process does not always exit by itself, and its supervisor would then not notice the failure.
 		setTimeout(() => process.exit(), failedStartMs);
 		throw error;
 	});
-	// A signal has ended the start, while the log was waiting for etcd.
+
+	// A signal interrupted the startup while the replicated log was waiting for etcd.
 	if (running === undefined) return (await signals.first) === "SIGTERM" && !config.compat ? 0 : 1;
+
 	try {
 		await onReady(running);
 	} catch (error) {
@@ -92,6 +97,7 @@ export async function runAgent(
 	tellSystemdReady(io.env, ({ message }) => {
 		logger.warn("failed to notify systemd that the agent is ready", { error: message });
 	});
+
 	if (config.autoReload) {
 		watched.start(() => {
 			running.reload().catch((error: unknown) => {
@@ -99,11 +105,12 @@ export async function runAgent(
 			});
 		});
 	}
+
 	const exitCode = await untilEnded(running, config, logger, signals);
 	watched.stop();
 	logFile?.close();
 	syslog?.close();
-	// Closing has a time limit; whatever still hangs must not keep the process alive.
+	// Shutdown has a time limit; anything that still hangs must not keep the process alive.
 	process.exit(exitCode);
 }
 

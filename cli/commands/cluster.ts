@@ -1,6 +1,6 @@
 import { commandGroup } from "../command.ts";
 
-const token = commandGroup("Manage the tokens with which agents join the cluster.", {
+const token = commandGroup("Manage the tokens that agents use to join the cluster.", {
 	create: {
 		summary: "Create a join token, and print the command for the new machine",
 		load: async () => (await import("./cluster/token.ts")).tokenCreate,

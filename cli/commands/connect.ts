@@ -12,13 +12,13 @@ import { type PortProxy, startProxy } from "./connect/proxy.ts";
 const connectionsMaxDefault = 1_024;
 const connectTimeoutMsDefault = 5_000;
 const graceMsDefault = 5_000;
-/** Pause between two lines about refused connections. */
+/** Minimum interval between two messages about refused connections. */
 const tellAgainMs = 10_000;
 
 export const connect = simpleCommand({
 	usage: "-listen ADDRESS:PORT -service [TAG.]NAME[@DATACENTER] ...",
 	about: `Listen on local TCP ports and forward connections to the healthy instances of services, so that a program needs to know only
-127.0.0.1. Changes of the services apply to new connections only: an open one is never cut. Ctrl-C ends the command.`,
+127.0.0.1. Changes to the services apply only to new connections; open connections are never cut. Ctrl-C stops the command.`,
 	examples: [
 		"disco connect -listen 127.0.0.1:6379 -service redis",
 		"disco connect -listen :5432 -service primary.postgres -listen :8080 -service web@dc2",
@@ -29,34 +29,37 @@ export const connect = simpleCommand({
 			usage: "Address to listen on for the next -service (default host: 127.0.0.1); may be repeated",
 			placeholder: "address:port",
 		},
-		service: { kind: "list", usage: "Service for the -listen in front of it", placeholder: "name" },
+		service: { kind: "list", usage: "Service for the preceding -listen", placeholder: "name" },
 		"max-connections": {
 			kind: "int",
-			usage: "Connections per port; additional ones are closed immediately (default: 1024)",
+			usage: "Maximum connections per port; additional ones are closed immediately (default: 1024)",
 		},
 		"connect-timeout": {
 			kind: "duration",
-			usage: "Time to reach an instance before the next one is tried (default: 5s)",
+			usage: "Time to wait for an instance before trying the next one (default: 5s)",
 		},
-		grace: { kind: "duration", usage: "Time that open connections get when the command ends (default: 5s)" },
+		grace: { kind: "duration", usage: "Time that open connections get to finish at shutdown (default: 5s)" },
 		...serverFlags,
 		...clientFlags,
 	},
 	async run({ values, inOrder, rest }, io) {
 		if (rest.length > 0) {
-			throw new DiscoError("ARGUMENT_INVALID", `"${rest[0]}" is not expected; give options only`);
+			throw new DiscoError("ARGUMENT_INVALID", `unexpected argument "${rest[0]}"; this command takes only options`);
 		}
+
 		const routes = parseRoutes(inOrder);
 		const connectionsMax = values["max-connections"] ?? connectionsMaxDefault;
 		if (connectionsMax < 1) {
-			throw new DiscoError("FLAG_VALUE_INVALID", `option -max-connections: ${connectionsMax} is below 1`);
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -max-connections must be at least 1 (got ${connectionsMax})`);
 		}
+
 		const hidden = { onAllHidden: hiddenEntriesLog({ warn: (line) => io.stderr(`${line}\n`) }) };
 		const forward = async (client: Client, read: { readonly consistency?: "stale" }) => {
 			const signals = untilSignals();
 			const ending = new AbortController();
 			signals.signal.addEventListener("abort", () => ending.abort(), { once: true });
 			const proxies: PortProxy[] = [];
+
 			try {
 				const started = routes.map(async (route) => {
 					const balancer = createBalancer(() => nodeClock.monotonicMs(), Math.random);
@@ -72,14 +75,15 @@ export const connect = simpleCommand({
 						proxies.push(proxy);
 						io.stdout(`${route.listen.host}:${proxy.port} -> ${route.service.text}\n`);
 					};
+
 					await follow({ client, route, balancer, read, io, signal: ending.signal, onFirst: open });
 				});
-				// The first failure ends all ports.
+				// The first failure closes all ports.
 				await Promise.all(started);
 			} finally {
 				ending.abort();
 				const graceMs = values.grace ?? graceMsDefault;
-				// A second signal ends the wait.
+				// A second signal cuts the grace period short.
 				const again = untilSignals();
 				signals.release();
 				await Promise.all(proxies.map((proxy) => proxy.close(signals.signal.aborted ? graceMs : 0, again.signal)));
@@ -87,6 +91,7 @@ export const connect = simpleCommand({
 			}
 			return 0;
 		};
+
 		return withClient(values, io, forward, hidden);
 	},
 });
@@ -107,10 +112,11 @@ function parseRoutes(inOrder: readonly { readonly name: string; readonly text: s
 	let listen: string | undefined;
 	for (const { name, text } of inOrder) {
 		if (name !== "listen" && name !== "service") continue;
-		if ((name === "listen") === (listen !== undefined)) {
+		const expectsService = listen !== undefined;
+		if ((name === "listen") === expectsService) {
 			throw new DiscoError(
 				"FLAG_VALUE_INVALID",
-				`option -${name} ${text}: give pairs, first -listen and then its -service`,
+				`option -${name} ${text}: each -listen must be followed by exactly one -service`,
 			);
 		}
 		if (name === "listen") listen = text;
@@ -119,8 +125,9 @@ function parseRoutes(inOrder: readonly { readonly name: string; readonly text: s
 			listen = undefined;
 		}
 	}
+
 	if (listen !== undefined || routes.length === 0) {
-		throw new DiscoError("FLAG_VALUE_MISSING", "give -listen ADDRESS:PORT and then -service NAME");
+		throw new DiscoError("FLAG_VALUE_MISSING", "specify -listen ADDRESS:PORT followed by -service NAME");
 	}
 	return routes;
 }
@@ -148,7 +155,10 @@ function parseService(text: string): Route["service"] {
 	};
 }
 
-/** Keeps the balancer up to date until the signal. While the agent does not answer, the last known instances stay. */
+/**
+ * Keeps the balancer up to date until the signal is aborted. While the agent is unavailable, the last known instances
+ * stay in use.
+ */
 async function follow(options: {
 	readonly client: Client;
 	readonly route: Route;
@@ -161,6 +171,7 @@ async function follow(options: {
 	const { client, route, balancer, io, signal } = options;
 	const { name, tag, datacenter, text } = route.service;
 	const refusals = createRefusals();
+
 	const responses = watch(
 		(query) =>
 			client.health.service(name, {
@@ -175,7 +186,7 @@ async function follow(options: {
 			signal,
 			backoff: { maxMs: 10_000 },
 			onError({ error, retryInMs }) {
-				// If the first request fails with an error that a retry cannot fix, the user made a mistake.
+				// If the first request fails with an error that a retry cannot fix, it is a user error.
 				if (!error.retryable && !listening) return "stop";
 				if (refusals.isNews(text, error))
 					io.stderr(`${text}: ${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);
@@ -183,6 +194,7 @@ async function follow(options: {
 			},
 		},
 	);
+
 	let listening = false;
 	for await (const { value } of responses) {
 		refusals.answered(text);
@@ -192,7 +204,10 @@ async function follow(options: {
 	}
 }
 
-/** Returns a function that prints a line on stderr. It skips lines that follow too soon, and the next printed line has their number. */
+/**
+ * Returns a function that prints a line on stderr. It skips lines that follow too soon, and appends their count to the
+ * next printed line.
+ */
 function seldom(io: CommandIo): (line: string) => void {
 	let toldAtMs = Number.NEGATIVE_INFINITY;
 	let unsaid = 0;
@@ -202,6 +217,7 @@ function seldom(io: CommandIo): (line: string) => void {
 			unsaid++;
 			return;
 		}
+
 		io.stderr(`${line}${unsaid === 0 ? "" : ` (and ${unsaid} more)`}\n`);
 		toldAtMs = nowMs;
 		unsaid = 0;

@@ -14,7 +14,7 @@ import { findingsOf } from "./doctor/finding.ts";
 import { gatherVerdict } from "./doctor/gather.ts";
 import { findingsJson } from "./doctor/report.ts";
 
-/** The path of the API for each file of the archive. */
+/** The API path for each file in the archive. */
 const snapshots = {
 	"agent.json": "/v1/agent/self",
 	"host.json": "/v1/agent/host",
@@ -34,11 +34,11 @@ const logBytesMax = 16 * 1024 * 1024;
 export const debug = simpleCommand({
 	usage: "[options]",
 	about: `Collect diagnostics in one archive: the agent's configuration, host, members, services and checks, the findings of disco doctor, metrics,
-and the log at debug level. Values of keys are not in it; passwords and tokens are hidden.`,
+and the log at debug level. KV values are not included; passwords and tokens are hidden.`,
 	examples: ["disco debug -duration 1m -output incident"],
 	flags: {
-		duration: { kind: "duration", usage: "How long to collect metrics and log (default: 10s)" },
-		interval: { kind: "duration", usage: "Pause between two readings of the metrics (default: 2s)" },
+		duration: { kind: "duration", usage: "How long to collect metrics and logs (default: 10s)" },
+		interval: { kind: "duration", usage: "Interval between metrics samples (default: 2s)" },
 		output: {
 			kind: "string",
 			usage: "Name of the archive without .tar.gz (default: disco-debug-TIME)",
@@ -51,11 +51,12 @@ and the log at debug level. Values of keys are not in it; passwords and tokens a
 		const durationMs = values.duration ?? durationMsDefault;
 		const intervalMs = values.interval ?? intervalMsDefault;
 		if (intervalMs <= 0 || intervalMs > durationMs) {
-			throw new DiscoError("FLAG_VALUE_INVALID", "option -interval: give more than 0, and at most the -duration");
+			throw new DiscoError("FLAG_VALUE_INVALID", "option -interval must be greater than 0 and at most -duration");
 		}
+
 		const output = `${values.output ?? `disco-debug-${Math.floor(Date.now() / 1_000)}`}.tar.gz`;
 		const files = await withClient(values, io, async (client) => {
-			// Fails early, with the reason, if the agent does not answer.
+			// Fail early, with the reason, if the agent does not respond.
 			await client.agent.self();
 			const [log, metrics] = await Promise.all([
 				followLog(client, durationMs),
@@ -63,6 +64,7 @@ and the log at debug level. Values of keys are not in it; passwords and tokens a
 			]);
 			return { ...(await readAll(client)), "doctor.json": await readFindings(client), "agent.log": log, ...metrics };
 		});
+
 		await writeArchive(output, files);
 		io.stdout(`Saved: ${output} (${Object.keys(files).length} files)\n`);
 		return 0;
@@ -71,7 +73,10 @@ and the log at debug level. Values of keys are not in it; passwords and tokens a
 
 type Files = Readonly<Record<string, Uint8Array>>;
 
-/** Reads an answer without its secrets. An error becomes the file's content, because half an archive helps more than none. */
+/**
+ * Reads a response and hides its secrets. An error becomes the file's content, because a partial archive is better than
+ * none.
+ */
 async function readOne(client: Client, path: string): Promise<Uint8Array> {
 	try {
 		const { body } = await client.request({ path, timeoutMs: 10_000 });
@@ -81,7 +86,7 @@ async function readOne(client: Client, path: string): Promise<Uint8Array> {
 	}
 }
 
-/** Hides the secrets in an answer. An answer that is not JSON is the text of an error. */
+/** Hides the secrets in a response body. A body that is not JSON is an error message. */
 function withoutSecrets(body: string): string {
 	try {
 		return JSON.stringify(hideSecretFields(JSON.parse(body)), null, 2);
@@ -121,6 +126,7 @@ async function followLog(client: Client, durationMs: number): Promise<Uint8Array
 	const timer = setTimeout(() => end.abort(), durationMs);
 	const chunks: Buffer[] = [];
 	let sizeBytes = 0;
+
 	try {
 		const response = await client.stream({
 			path: "/v1/agent/monitor",
@@ -136,13 +142,15 @@ async function followLog(client: Client, durationMs: number): Promise<Uint8Array
 	} finally {
 		clearTimeout(timer);
 	}
-	// Hide secrets in the whole text, because the end of a chunk may split one.
+
+	// Hide secrets in the whole text, because a secret may span two chunks.
 	return Buffer.from(hideSecrets(Buffer.concat(chunks).toString("utf8")));
 }
 
 async function writeArchive(output: string, files: Files): Promise<void> {
 	const entries = Object.entries(files).map(([name, content]) => ({ name, pieces: [content] }));
 	const archive = await promisify(gzip)(Buffer.concat([...encodeTar(entries, Date.now())]));
+
 	const unfinished = `${output}.unfinished.${process.pid}`;
 	try {
 		const handle = await open(unfinished, "w", 0o600);

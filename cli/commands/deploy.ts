@@ -5,7 +5,7 @@ import { projectFlags, runFlags, runTask } from "./deploy/command.ts";
 export const deploy = simpleCommand({
 	usage: "[options] [SERVICE...]",
 	about: `Deploy a Compose project with zero downtime, in place of docker compose up -d. It starts and probes the new version,
-switches the visitors to it, watches their requests, and rolls back if it fails. The exit code is 0 only if everything is
+switches traffic to it, watches the requests, and rolls back on failure. The exit code is 0 only if everything is
 deployed and every route of the project works.
 
 It needs only access to Docker, where it finds disco-edge or disco-all. With -http-addr, it uses a separate agent.`,
@@ -14,9 +14,9 @@ It needs only access to Docker, where it finds disco-edge or disco-all. With -ht
 		...projectFlags,
 		build: { kind: "bool", usage: "Build images even if they exist" },
 		pull: { kind: "bool", usage: "Pull images even if they exist" },
-		"no-deps": { kind: "bool", usage: "Leave out the services and jobs that the named ones depend on" },
+		"no-deps": { kind: "bool", usage: "Skip the services and jobs that the named services depend on" },
 		"force-recreate": { kind: "bool", usage: "Replace containers even if their image and settings are unchanged" },
-		"remove-orphans": { kind: "bool", usage: "Remove the containers of services that the file no longer has" },
+		"remove-orphans": { kind: "bool", usage: "Remove the containers of services that are no longer in the file" },
 		serve: { kind: "int", usage: "Serve the calls of a deployment on standard input", hidden: true },
 		...runFlags,
 	},

@@ -12,7 +12,9 @@ import { missingService } from "../output/unknown-service.ts";
 import { outputWidth, wrapped } from "../output/wrap.ts";
 import { ifUnanswered } from "./unanswered.ts";
 
-/** Queries the agent's DNS as a client does, and prints for each instance why it is in the answer or not. */
+/**
+ * Queries the agent's DNS server as a client would, and explains for each instance why it is or is not in the answer.
+ */
 export const dns = simpleCommand({
 	usage: "[options] NAME [TYPE]",
 	about:
@@ -25,14 +27,16 @@ export const dns = simpleCommand({
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
-		requireArguments(rest, 1, 2, "a NAME and, if wanted, a TYPE");
+		requireArguments(rest, 1, 2, "a NAME and an optional TYPE");
 		const [given = "", givenType = "A"] = rest;
 		const type = questionType(givenType);
+
 		return withClient(values, io, async (client) => {
 			const config = await dnsConfigOf(client);
 			const name = given.includes(".") ? given : `${given}.service.${config.domain}`;
 			const server = values.server === undefined ? config.server : parseServer(values.server);
 			const reply = await exchange(server, name, type, values.edns);
+
 			io.stdout(replyText(name, type, server, reply));
 			io.stdout(await explanation(client, name, reply, { config, width: outputWidth(io) }));
 			return codeOf(reply) === "NOERROR" ? 0 : 1;
@@ -42,7 +46,7 @@ export const dns = simpleCommand({
 
 const types: readonly RecordType[] = ["A", "AAAA", "CNAME", "MX", "NS", "PTR", "SOA", "SRV", "TXT"];
 
-/** Returns the type of the query. It may be `ANY`, too, which dns-packet's type does not have. */
+/** Parses the query type. `ANY` is accepted too, although dns-packet's `RecordType` does not include it. */
 function questionType(text: string): RecordType {
 	const type = text.toUpperCase();
 	if (type === "ANY" || types.some((known) => known === type)) return type as RecordType;
@@ -82,6 +86,7 @@ function parseServer(text: string): Server {
 	);
 	const bare = isIP(text) === 0 ? parts?.[1] : text;
 	const port = isIP(text) === 0 && parts?.[2] !== undefined ? Number(parts[2]) : 53;
+
 	if (bare === undefined || isIP(bare) === 0 || port < 1 || port > 65_535) {
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
@@ -91,7 +96,7 @@ function parseServer(text: string): Server {
 	return { host: bare, port };
 }
 
-/** A decoded answer. dns-packet returns `rcode` without declaring it. */
+/** A decoded DNS reply. dns-packet returns `rcode` without declaring it. */
 type Reply = DecodedPacket & { readonly rcode?: string; readonly sizeBytes: number; readonly elapsedMs: number };
 
 const timeoutMs = 5_000;
@@ -120,6 +125,7 @@ function exchange({ host, port }: Server, name: string, type: string, ednsBytes:
 		questions: [{ type: type as RecordType, name }],
 		additionals,
 	});
+
 	const startMs = performance.now();
 	return new Promise((resolve, reject) => {
 		const socket = createSocket(isIP(host) === 6 ? "udp6" : "udp4");
@@ -136,6 +142,7 @@ function exchange({ host, port }: Server, name: string, type: string, ednsBytes:
 				reject(new DiscoError("DNS_FAILED", `${host}:${port} sent an answer that is not valid DNS`, { cause }));
 			}
 		};
+
 		const timer = setTimeout(
 			() => finish(new DiscoError("DNS_TIMEOUT", `no answer from ${host}:${port} within ${timeoutMs / 1000} s`)),
 			timeoutMs,
@@ -159,6 +166,7 @@ function replyText(name: string, type: string, { host, port }: Server, reply: Re
 		["authority", authorities],
 		["additional", additionals.filter((record) => record.type !== "OPT")],
 	] as const;
+
 	const head = `${name} ${type} @${host}:${port}: ${codeOf(reply)}, ${reply.sizeBytes} bytes, ${reply.elapsedMs.toFixed(1)} ms\n`;
 	return (
 		head +
@@ -181,7 +189,10 @@ function dataText(data: unknown): string {
 	return typeof data === "object" && data !== null ? Object.values(data).join(" ") : String(data);
 }
 
-/** Explains for each instance why it is in the answer or not. Returns an empty text if the name is not that of a service. */
+/**
+ * Explains for each instance why it is or is not in the answer. Names that are not service names get no explanation,
+ * except for a hint if the query was refused.
+ */
 async function explanation(
 	client: Client,
 	name: string,
@@ -189,20 +200,23 @@ async function explanation(
 	{ config, width }: { readonly config: DnsConfig; readonly width: number },
 ): Promise<string> {
 	const paragraph = (text: string) => `\n${wrapped(text, { indent: "", width })}`;
+
 	const asked = serviceOf(name, config.domain);
 	if (asked === undefined) {
 		return codeOf(reply) === "REFUSED"
 			? paragraph(
-					`the agent answers only names below ${config.domain}; with recursors in its configuration it forwards all others`,
+					`the agent resolves only names under ${config.domain}; configure recursors to forward all other names`,
 				)
 			: "";
 	}
+
 	const read = asked.datacenter === "" ? {} : { datacenter: asked.datacenter };
 	const entries = (await client.health.service(asked.service, read)).value;
 	if (entries.length === 0) {
 		const missing = await missingService(client, asked.service, { read }).catch(ifUnanswered(undefined));
 		return paragraph(missing ?? `no instance of "${asked.service}" is visible`);
 	}
+
 	const total = entries.filter((entry) => hindrance(entry, asked.tag, config) === undefined).length;
 	const shown = (reply.answers ?? []).filter(({ type }) => type !== "TXT").length;
 	const places = entries.map(({ Service, Node }) => [
@@ -212,13 +226,15 @@ async function explanation(
 		`${Service.Address || Node.Address}:${Service.Port}`,
 	]);
 	const reasons = entries.map((entry) => oneLine(hindrance(entry, asked.tag, config) ?? "can be in the answer"));
+
 	const cut =
 		shown > 0 && shown < total
 			? paragraph(
 					`${shown} of ${total}: without EDNS an answer has at most ${config.udpAnswerLimit} records (dns_config.udp_answer_limit), chosen at random; ` +
-						"equal addresses appear once",
+						"duplicate addresses appear once",
 				)
 			: "";
+
 	return `\ninstances of "${asked.service}"\n${withReasons(places, reasons, width)}${cut}`;
 }
 
@@ -239,9 +255,11 @@ function withReasons(rows: readonly (readonly string[])[], reasons: readonly str
 function serviceOf(name: string, domain: string): { service: string; tag: string; datacenter: string } | undefined {
 	const lower = name.toLowerCase().replace(/\.$/, "");
 	if (!lower.endsWith(`.${domain.toLowerCase()}`)) return undefined;
+
 	const labels = lower.slice(0, -domain.length - 1).split(".");
 	const at = labels.lastIndexOf("service");
 	if (at < 1 || labels.length > at + 2) return undefined;
+
 	const left = labels.slice(0, at);
 	const datacenter = labels[at + 1] ?? "";
 	const [first = "", second = ""] = left;
@@ -251,7 +269,7 @@ function serviceOf(name: string, domain: string): { service: string; tag: string
 	return { service: left.at(-1) ?? "", tag: left.slice(0, -1).join("."), datacenter };
 }
 
-/** Returns why an instance is left out of answers, or undefined if it is not. */
+/** Returns why an instance is left out of answers, or undefined if it is included. */
 function hindrance({ Service, Checks }: ServiceEntry, tag: string, { onlyPassing }: DnsConfig): string | undefined {
 	const bad = Checks.find(({ Status }) => Status === "critical" || (onlyPassing && Status !== "passing"));
 	if (bad !== undefined) {
@@ -259,9 +277,10 @@ function hindrance({ Service, Checks }: ServiceEntry, tag: string, { onlyPassing
 		const output = causeFirst(bad.Output.trim().split("\n")[0] ?? "");
 		return `left out: ${check} is ${bad.Status}${output === "" ? "" : ` (${output.slice(0, 100)})`}`;
 	}
+
 	const tags = Service.Tags ?? [];
 	if (tag !== "" && !tags.some((own) => own.toLowerCase() === tag)) {
-		return `left out: it has no tag "${tag}" (${tags.length === 0 ? "none at all" : tags.join(", ")})`;
+		return `left out: it has no tag "${tag}" (${tags.length === 0 ? "no tags" : tags.join(", ")})`;
 	}
 	return undefined;
 }

@@ -11,7 +11,7 @@ const exitCodeFaults = 1;
 export const doctor = simpleCommand({
 	usage: "[options]",
 	about: `Diagnose problems with the agent, the servers, the services, the catalog, DNS and this machine. Each finding has a code, which stays the
-same between versions, and the safe next step. The exit code is 0 when nothing is wrong and 1 otherwise.`,
+same between versions, and a safe next step. The exit code is 0 when nothing is wrong and 1 otherwise.`,
 	examples: [
 		"disco doctor",
 		"disco doctor -resolver 127.0.0.53:53 -certificate /etc/disco/dc1-server-consul-0.pem",
@@ -20,12 +20,12 @@ same between versions, and the safe next step. The exit code is 0 when nothing i
 	flags: {
 		resolver: {
 			kind: "string",
-			usage: "Also ask this resolver, which should forward the domain to the agent",
+			usage: "Also query this resolver, which should forward the domain to the agent",
 			placeholder: "address",
 		},
 		certificate: {
 			kind: "list",
-			usage: "Also check the dates of this certificate; may be repeated",
+			usage: "Also check the validity period of this certificate; may be repeated",
 			placeholder: "file",
 		},
 		...formatFlags,
@@ -34,6 +34,7 @@ same between versions, and the safe next step. The exit code is 0 when nothing i
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const verdict = await withClient(values, io, (client) =>
 			gatherVerdict(client, {
 				nowMs: Date.now,
@@ -42,6 +43,7 @@ same between versions, and the safe next step. The exit code is 0 when nothing i
 				isThorough: true,
 			}),
 		);
+
 		const found = findingsOf(verdict);
 		const width = outputWidth(io);
 		const unchecked = uncheckedText(verdict.Unchecked, width);
@@ -50,6 +52,7 @@ same between versions, and the safe next step. The exit code is 0 when nothing i
 			if (unchecked !== "") io.stderr(unchecked);
 		} else if (unchecked === "") io.stdout(found.length === 0 ? "Nothing is wrong.\n" : findingsText(found, width));
 		else io.stdout(`${found.length === 0 ? "No problem was found.\n" : findingsText(found, width)}\n${unchecked}`);
+
 		return found.length === 0 ? 0 : exitCodeFaults;
 	},
 });

@@ -9,17 +9,18 @@ export const event = simpleCommand({
   disco event -name=deploy 1.2.3`,
 	flags: {
 		name: { kind: "string", usage: "Name of the event; required" },
-		node: { kind: "string", usage: "Only to nodes whose name matches", placeholder: "regex" },
-		service: { kind: "string", usage: "Only to nodes with a service whose name matches", placeholder: "regex" },
-		tag: { kind: "string", usage: "Only to nodes whose -service has a matching tag", placeholder: "regex" },
+		node: { kind: "string", usage: "Send only to nodes whose name matches", placeholder: "regex" },
+		service: { kind: "string", usage: "Send only to nodes with a service whose name matches", placeholder: "regex" },
+		tag: { kind: "string", usage: "Send only to nodes whose -service has a matching tag", placeholder: "regex" },
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 1, "at most one PAYLOAD");
 		const { name = "", node, service, tag } = values;
-		if (name === "") throw new DiscoError("ARGUMENT_INVALID", "-name is missing: give the event's name");
+		if (name === "") throw new DiscoError("ARGUMENT_INVALID", "-name is missing; specify the event's name");
 		requireFilters({ node, service, tag });
+
 		const [payload] = rest;
 		const sent = await withClient(values, io, (client) =>
 			client.event.fire(name, {
@@ -29,12 +30,13 @@ export const event = simpleCommand({
 				tag,
 			}),
 		);
+
 		io.stdout(`Event ID: ${sent.ID}\n`);
 		return 0;
 	},
 });
 
-/** Checks the regular expressions that select the nodes. Errors: `FLAG_VALUE_INVALID`, `ARGUMENT_INVALID`. */
+/** Validates the regular expressions that select the nodes. Fails with `FLAG_VALUE_INVALID` or `ARGUMENT_INVALID`. */
 export function requireFilters(filters: {
 	readonly node: string | undefined;
 	readonly service: string | undefined;
@@ -50,7 +52,8 @@ export function requireFilters(filters: {
 			);
 		}
 	}
+
 	if (filters.tag !== undefined && filters.service === undefined) {
-		throw new DiscoError("ARGUMENT_INVALID", "-tag needs -service: it is the service's tag");
+		throw new DiscoError("ARGUMENT_INVALID", "-tag needs -service, because it matches that service's tags");
 	}
 }

@@ -10,7 +10,7 @@ import { requireFilters } from "./event.ts";
 const exitCodeFailedSomewhere = 2;
 const sessionTtl = "15s";
 const renewMs = 7_000;
-/** Pause between two checks for new output. */
+/** Interval between polls for new output. */
 const lookMs = 100;
 
 export const exec = simpleCommand({
@@ -20,14 +20,17 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 
   disco exec -service=web uptime`,
 	flags: {
-		node: { kind: "string", usage: "Only on nodes whose name matches", placeholder: "regex" },
+		node: { kind: "string", usage: "Run only on nodes whose name matches", placeholder: "regex" },
 		prefix: { kind: "string", usage: "Prefix of the keys that carry the job (default: _rexec)" },
-		service: { kind: "string", usage: "Only on nodes with a service whose name matches", placeholder: "regex" },
+		service: { kind: "string", usage: "Run only on nodes with a service whose name matches", placeholder: "regex" },
 		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
-		tag: { kind: "string", usage: "Only on nodes whose -service has a matching tag", placeholder: "regex" },
+		tag: { kind: "string", usage: "Run only on nodes whose -service has a matching tag", placeholder: "regex" },
 		verbose: { kind: "bool", usage: "Print each step" },
-		wait: { kind: "duration", usage: "End after this time without new output (default: 2s)" },
-		"wait-repl": { kind: "duration", usage: "Pause before the agents are notified (default: 200ms)" },
+		wait: { kind: "duration", usage: "Stop after this time without new output (default: 2s)" },
+		"wait-repl": {
+			kind: "duration",
+			usage: "Time to wait for replication before notifying the agents (default: 200ms)",
+		},
 		...serverFlags,
 		...clientFlags,
 	},
@@ -36,6 +39,7 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 		requireArguments(rest, 1, Number.POSITIVE_INFINITY, "the COMMAND, or - for a script on standard input");
 		const { node, service, tag } = values;
 		requireFilters({ node, service, tag });
+
 		const waitMs = values.wait ?? 2_000;
 		const script = rest[0] === "-" ? (await io.stdin()).toString("base64") : null;
 		const job: ExecJob = {
@@ -44,19 +48,22 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 			Script: script,
 			Wait: waitMs * 1_000_000,
 		};
-		const tell = (text: string) => {
+		const progress = (text: string) => {
 			if (values.verbose === true) io.stderr(`${text}\n`);
 		};
+
 		return withClient(values, io, async (client) => {
 			const prefix = values.prefix ?? "_rexec";
 			const session = await client.session.create({ Name: "disco exec", TTL: sessionTtl, Behavior: "delete" });
 			const dir = `${prefix}/${session}/`;
 			const renewing = setInterval(() => void client.session.renew(session).catch(() => undefined), renewMs);
 			const signals = untilSignals();
+
 			try {
-				tell(`Session ${session} owns the job`);
+				progress(`Session ${session} owns the job`);
 				await client.kv.put(`${dir}job`, JSON.stringify(job), { acquire: session });
 				await sleep(values["wait-repl"] ?? 200);
+
 				const announcement: ExecAnnouncement = { Prefix: prefix, Session: session };
 				await client.event.fire(execEvent, {
 					payload: JSON.stringify(announcement),
@@ -64,8 +71,9 @@ script on standard input. The exit code is 2 if the command failed on any agent.
 					service,
 					tag,
 				});
-				tell("The agents are notified");
-				return await gather(client, dir, { waitMs, signal: signals.signal, io, tell });
+				progress("Notified the agents");
+
+				return await gather(client, dir, { waitMs, signal: signals.signal, io, progress });
 			} finally {
 				signals.release();
 				clearInterval(renewing);
@@ -84,7 +92,7 @@ async function gather(
 		readonly waitMs: number;
 		readonly signal: AbortSignal;
 		readonly io: CommandIo;
-		readonly tell: (text: string) => void;
+		readonly progress: (text: string) => void;
 	},
 ): Promise<number> {
 	const { io, waitMs, signal } = parts;
@@ -92,6 +100,7 @@ async function gather(
 	const acknowledged = new Set<string>();
 	const exitCodes = new Map<string, string>();
 	let quietSince = performance.now();
+
 	while (!signal.aborted) {
 		const askedAt = performance.now();
 		for (const pair of (await client.kv.list(dir)).value) {
@@ -102,21 +111,24 @@ async function gather(
 			quietSince = performance.now();
 			if (kind === "ack") {
 				acknowledged.add(node);
-				parts.tell(`${node} has started the command`);
+				parts.progress(`${node} has started the command`);
 			} else if (kind === "exit") exitCodes.set(node, kvText(pair));
 			else for (const line of kvText(pair).split("\n")) io.stdout(`    ${node}: ${line}\n`);
 		}
+
 		for (const [node, code] of exitCodes) {
-			if (seen.has(`told ${node}`)) continue;
-			seen.add(`told ${node}`);
+			if (seen.has(`reported ${node}`)) continue;
+			seen.add(`reported ${node}`);
 			io.stdout(`==> ${node}: finished with exit code ${code}\n`);
 		}
-		// Wait twice as long while a command still runs, because it may print nothing for some time.
+
+		// Wait twice as long while a command is still running, because it may print nothing for some time.
 		const patienceMs = acknowledged.size > exitCodes.size ? waitMs * 2 : waitMs;
-		// Give up only after a read that began late enough, so that a pause of this process loses no output.
+		// Give up only after a read that started past the deadline, so that no output is lost if this process was paused.
 		if (askedAt - quietSince >= patienceMs) break;
 		await sleep(lookMs);
 	}
+
 	io.stdout(`${exitCodes.size} / ${acknowledged.size} node(s) completed / acknowledged\n`);
 	if (acknowledged.size === 0) {
 		io.stderr("No agent ran the command. Agents run it only if their configuration has disable_remote_exec = false\n");

@@ -4,17 +4,19 @@ import { formatFlags, jsonText, wantsJson } from "../output/format.ts";
 
 export const info = simpleCommand({
 	usage: "[options]",
-	about: "Print runtime statistics of the agent: checks, Raft, gossip and memory.",
+	about: "Print the agent's runtime statistics: checks, Raft, gossip and memory.",
 	examples: ["disco info", "disco info -format json | jq .runtime"],
 	flags: { ...formatFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const self = await withClient(values, io, (client) => client.agent.self());
 		if (json) {
 			io.stdout(jsonText(self.Stats ?? {}));
 			return 0;
 		}
+
 		for (const [section, figures] of sorted(self.Stats ?? {})) {
 			io.stdout(`${section}:\n`);
 			for (const [name, value] of sorted(figures)) io.stdout(`\t${name} = ${value}\n`);

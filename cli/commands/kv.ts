@@ -7,13 +7,16 @@ export const kv = commandGroup("Read and write the key-value store.", {
 		load: async () => (await import("./kv/delete.ts")).kvDelete,
 	},
 	diff: {
-		summary: "Compare two prefixes, or one with a file",
+		summary: "Compare two prefixes, or a prefix with a file",
 		load: async () => (await import("./kv/diff.ts")).kvDiff,
 	},
 	edit: { summary: "Change a value in an editor", load: async () => (await import("./kv/edit.ts")).kvEdit },
 	export: { summary: "Print keys and values as JSON", load: async () => (await import("./kv/export.ts")).kvExport },
 	get: { summary: "Print values", load: async () => (await import("./kv/get.ts")).kvGet },
-	import: { summary: "Write keys that kv export printed", load: async () => (await import("./kv/import.ts")).kvImport },
+	import: {
+		summary: "Import keys from the output of kv export",
+		load: async () => (await import("./kv/import.ts")).kvImport,
+	},
 	log: { summary: "Print the earlier values of a key", load: async () => (await import("./kv/log.ts")).kvLog },
 	mv: { summary: "Rename a key, or everything below a prefix", load: async () => (await import("./kv/cp.ts")).kvMv },
 	put: { summary: "Write a key", load: async () => (await import("./kv/put.ts")).kvPut },

@@ -16,7 +16,7 @@ const exitCodeChildFailed = 2;
 
 export const lock = simpleCommand({
 	usage: "[options] PREFIX COMMAND ...",
-	about: `Run a command while holding a lock. In the whole datacenter only one command (or -n) runs at a time for the same PREFIX. The command is stopped
+	about: `Run a command while holding a lock. For each PREFIX, only one command (or -n commands) runs at a time in the whole datacenter. The command is stopped
 if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 
   disco lock jobs/backup ./backup.sh
@@ -25,7 +25,7 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 		"child-exit-code": { kind: "bool", usage: "Exit with 2 if the command fails" },
 		"monitor-retry": { kind: "int", usage: "Attempts to check the lock before it counts as lost (default: 3)" },
 		n: { kind: "int", usage: "Number of commands that may run at the same time (default: 1)" },
-		name: { kind: "string", usage: "Name of the session (default: made from the program's name)" },
+		name: { kind: "string", usage: "Name of the session (default: derived from the program's name)" },
 		"pass-stdin": { kind: "bool", usage: "Pass standard input to the command" },
 		shell: { kind: "bool", usage: "Run the command with a shell (default: true)" },
 		timeout: { kind: "duration", usage: "Give up after this time (default: never)", aliases: ["try"] },
@@ -37,21 +37,25 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 	async run({ values, rest }, io) {
 		const [prefix, ...words] = rest;
 		if (prefix === undefined || words.length === 0) {
-			throw new DiscoError("ARGUMENT_INVALID", "an argument is missing: give a PREFIX and the COMMAND to run");
+			throw new DiscoError("ARGUMENT_INVALID", "an argument is missing; expected a PREFIX and the COMMAND to run");
 		}
+
 		const holders = values.n ?? 1;
 		const monitorRetries = values["monitor-retry"] ?? 3;
-		if (holders < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -n: ${holders} is below 1`);
+		if (holders < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -n must be at least 1 (got ${holders})`);
 		if (monitorRetries < 0) {
-			throw new DiscoError("FLAG_VALUE_INVALID", `option -monitor-retry: ${monitorRetries} is below 0`);
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -monitor-retry must not be negative (got ${monitorRetries})`);
 		}
+
 		const tell = (text: string) => {
 			if (values.verbose === true) io.stdout(`${text}\n`);
 		};
+
 		const run = async (client: Client) => {
 			const signals = untilFatalSignals();
 			const patience = values.timeout || undefined;
 			const limit = patience === undefined ? undefined : createLimit(signals.signal, patience);
+
 			try {
 				tell(`Waiting for the lock at ${prefix} ...`);
 				const held = await acquireLock({
@@ -71,31 +75,34 @@ if the lock is lost. Its environment contains CONSUL_LOCK_HELD=true.
 						`another command holds the lock at ${prefix}; it was not released within ${formatDuration(patience ?? 0)}`,
 					);
 				}
-				tell("The lock is held, the command starts");
+
+				tell("Acquired the lock; starting the command");
 				let exitCode: number | undefined;
 				try {
 					const command = { words, shell: values.shell !== false, passStdin: values["pass-stdin"] === true };
 					exitCode = await runWhile(command, io, AbortSignal.any([held.lost, signals.signal]));
 				} finally {
-					tell("The lock is released");
+					tell("Releasing the lock");
 					await held.release();
 				}
-				if (held.lost.aborted) io.stderr("Error: the lock was lost, the command was ended\n");
+
+				if (held.lost.aborted) io.stderr("Error: the lock was lost, so the command was stopped\n");
 				if (signals.signal.aborted) return 0;
-				if (exitCode !== 0) io.stderr(`Error: the command ended with ${exitCode ?? "a signal"}\n`);
+				if (exitCode !== 0) io.stderr(`Error: the command exited with ${exitCode ?? "a signal"}\n`);
 				if (held.lost.aborted) return 1;
 				return exitCode !== 0 && values["child-exit-code"] === true ? exitCodeChildFailed : 0;
 			} finally {
 				signals.release();
 			}
 		};
+
 		return withClient(values, io, run, { userAgent: "disco lock" });
 	},
 });
 
 /**
- * Runs the command and returns its exit code, or undefined if a signal ended it. When `signal` aborts, all its processes
- * are stopped.
+ * Runs the command and returns its exit code, or undefined if a signal killed it. When `signal` aborts, all of the
+ * command's processes are stopped.
  */
 async function runWhile(
 	command: { readonly words: readonly string[]; readonly shell: boolean; readonly passStdin: boolean },
@@ -105,7 +112,7 @@ async function runWhile(
 	const [file, args] = shellCommand(command, io.env);
 	const env = { ...io.env, CONSUL_LOCK_HELD: "true", DISCO_LOCK_HELD: "true" };
 
-	// A separate process group can be ended as a whole, but only our own group may read from the terminal.
+	// A separate process group can be killed as a whole, but only our own group may read from the terminal.
 	const hasOwnGroup = !command.passStdin;
 	const spec = { ...jobStop, file, args, env, shell: hasOwnGroup, stdin: hasOwnGroup ? "ignore" : "inherit" } as const;
 	const job = await SupervisedProgram.start(spec, nodeClock).catch((error: unknown) => {
@@ -113,10 +120,10 @@ async function runWhile(
 	});
 
 	const releaseWatchdog = startWatchdog(hasOwnGroup ? -job.pid : job.pid, jobStop.killTimeoutMs, ({ message }) =>
-		io.stderr(`Warning: the command would outlive a killed disco lock: ${message}\n`),
+		io.stderr(`Warning: the command will keep running if disco lock is killed: ${message}\n`),
 	);
 
-	// Ctrl-Z would suspend only the renewal of the lock, and not a job in another group.
+	// Ctrl-Z would suspend only the renewal of the lock, while a job in another process group would keep running.
 	const refuseSuspension = () => io.stderr("Warning: disco lock cannot be suspended while it holds the lock\n");
 	if (hasOwnGroup) process.on("SIGTSTP", refuseSuspension);
 

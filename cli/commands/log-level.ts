@@ -5,8 +5,8 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 
 export const logLevel = simpleCommand({
 	usage: "[options] [LEVEL] [MODULE=LEVEL...]",
-	about: `Print or change the levels of the agent's log, until the configuration is read again. MODULE is a name from the log's lines, such as
-agent.raft, and includes the modules below it. MODULE= removes its level.`,
+	about: `Print or change the agent's log levels. Changes last until the next reload. MODULE is a name from the log, such as
+agent.raft, and includes the modules below it. MODULE= removes the module's own level.`,
 	examples: [
 		"disco log-level",
 		"disco log-level debug",
@@ -30,15 +30,19 @@ function parsed(words: readonly string[]): {
 } {
 	let general = "";
 	const modules: Record<string, string> = Object.create(null);
+
 	for (const word of words) {
 		const [, name, level = ""] = /^([^=]+)=(.*)$/.exec(word) ?? [undefined, undefined, word];
-		if (parseLogLevel(level) === undefined && (name === undefined || level !== ""))
+		const clearsModule = name !== undefined && level === "";
+		if (parseLogLevel(level) === undefined && !clearsModule)
 			throw new DiscoError(
 				"ARGUMENT_INVALID",
-				`"${level}" is not a level; write one of ${logLevels.join(", ")}, or MODULE=LEVEL`,
+				`"${level}" is not a level; use one of ${logLevels.join(", ")}, or MODULE=LEVEL`,
 			);
+
 		if (name === undefined) general = level;
 		else modules[name] = level;
 	}
+
 	return { general, modules };
 }

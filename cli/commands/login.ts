@@ -7,7 +7,7 @@ import { secretArgument } from "../input/secret-argument.ts";
 import { fileReason } from "../output/file-reason.ts";
 import { requireOption } from "./acl/find.ts";
 
-/** Consul's options for AWS. They are known so that the error can say why they do not work. */
+/** Consul's options for AWS. They are declared so that the error can explain why they do not work. */
 const awsFlags = {
 	"aws-auto-bearer-token": { kind: "bool", usage: "Not supported", hidden: true },
 	"aws-include-entity": { kind: "bool", usage: "Not supported", hidden: true },
@@ -21,10 +21,10 @@ const awsFlags = {
 
 export const login = simpleCommand({
 	usage: "-docker | -server | -method NAME -bearer-token-file FILE -token-sink-file FILE [options]",
-	about: `Get a token. -docker stores that of disco-edge on this machine in your profile, where all four programs find it. -server stores a management
-token on any server of a secure cluster, and needs access to its data directory.
+	about: `Get a token. -docker copies the token of the local disco-edge container into your profile, where all four programs find it. -server stores a management
+token there; run it on any server of a secure cluster, with access to the data directory.
 
-With -method, exchange a credential of another system, such as a JWT, for a token. The token's secret is written to a file that only you can read; other
+With -method, exchange a credential from another system, such as a JWT, for a token. The token's secret is written to a file that only you can read; other
 commands use it with -token-file. "disco logout" deletes the token.`,
 	examples: [
 		"disco login -docker",
@@ -37,7 +37,7 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 		server: { kind: "bool", usage: "Get a management token from the server on this machine" },
 		"data-dir": {
 			kind: "string",
-			usage: "Data directory of that server (default: that of disco cluster join)",
+			usage: "Data directory of that server (default: the one that disco cluster join uses)",
 			placeholder: "dir",
 		},
 		method: { kind: "string", usage: "Name of the auth method", placeholder: "name" },
@@ -58,6 +58,7 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 			allowOnly(values, "docker", "container");
 			return (await import("./login/docker.ts")).loginWithDocker(values.container ?? "disco", io);
 		}
+
 		if (values.server === true || values["data-dir"] !== undefined) {
 			allowOnly(values, "server", "data-dir", "http-addr");
 			return (await import("./login/server.ts")).loginAtServer(values["data-dir"], values["http-addr"], io);
@@ -66,11 +67,13 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 		if (Object.keys(awsFlags).some((name) => name in values) || values.type === "aws-iam") {
 			throw new DiscoError("ARGUMENT_INVALID", "disco cannot log in with AWS IAM; use an auth method of type jwt");
 		}
+
 		const authMethod = requireOption(values.method, "-docker, -server or -method");
 		const sink = requireOption(values["token-sink-file"], "-token-sink-file");
 		const file = requireOption(values["bearer-token-file"], "-bearer-token-file");
 		const bearerToken = await secretArgument(file === "-" ? file : `@${file}`, io);
 		const meta = metaOf(values.meta ?? []);
+
 		const token = await withClient(values, io, ({ acl }) => acl.login({ authMethod, bearerToken, meta }));
 		await writeFileAtomic(sink, token.SecretID, { mode: 0o600 }).catch((error: unknown) => {
 			throw new DiscoError("FILE_UNWRITABLE", `cannot write ${sink}: ${fileReason(error)}`);
@@ -81,8 +84,7 @@ commands use it with -token-file. "disco logout" deletes the token.`,
 
 function allowOnly(values: object, mode: string, ...options: readonly string[]): void {
 	const other = Object.keys(values).find((name) => name !== mode && !options.includes(name));
-	if (other !== undefined)
-		throw new DiscoError("ARGUMENT_INVALID", `-${other} has no effect with -${mode}; leave it out`);
+	if (other !== undefined) throw new DiscoError("ARGUMENT_INVALID", `-${other} has no effect with -${mode}; remove it`);
 }
 
 function metaOf(given: readonly string[]): Readonly<Record<string, string>> {

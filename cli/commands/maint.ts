@@ -9,7 +9,7 @@ import { unknownService } from "../output/unknown-service.ts";
 export const maint = simpleCommand({
 	usage: "[options]",
 	about:
-		"Begin or end the maintenance of the node or of a service. DNS and health queries leave it out in the meantime. Without options, print what is in maintenance.",
+		"Put the node or a service into maintenance, or take it out again. DNS and health queries exclude it in the meantime. Without options, print what is in maintenance.",
 	examples: [
 		"disco maint -enable -reason 'new disk'",
 		"disco maint -enable -service api-1",
@@ -17,8 +17,8 @@ export const maint = simpleCommand({
 		"disco maint",
 	],
 	flags: {
-		disable: { kind: "bool", usage: "End the maintenance" },
-		enable: { kind: "bool", usage: "Begin the maintenance" },
+		disable: { kind: "bool", usage: "End maintenance" },
+		enable: { kind: "bool", usage: "Start maintenance" },
 		node: { kind: "string", usage: "Name of another node (default: the agent's own)", placeholder: "name" },
 		reason: { kind: "string", usage: "Reason to show in the check", placeholder: "text" },
 		service: { kind: "string", usage: "ID of a service (default: the whole node)", placeholder: "id" },
@@ -28,10 +28,11 @@ export const maint = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const { enable = false, disable = false, reason, service, node } = values;
-		if (enable && disable) throw invalid("give either -enable or -disable, not both");
+		if (enable && disable) throw invalid("specify either -enable or -disable, not both");
 		if (!enable && reason !== undefined) throw invalid("-reason needs -enable");
 		if (!enable && !disable && service !== undefined) throw invalid("-service needs -enable or -disable");
 		if (!enable && !disable && node !== undefined) throw invalid("-node needs -enable or -disable");
+
 		return withClient(values, io, async (client) => {
 			if (!enable && !disable) {
 				const found = await inMaintenance(client.agent);
@@ -39,6 +40,7 @@ export const maint = simpleCommand({
 				io.stdout(wantsJson(values.format) ? jsonText(found) : found.map(block).join("\n"));
 				return 0;
 			}
+
 			const options = reason === undefined ? {} : { reason };
 			if (node !== undefined) await maintainOther(client.agents, { node, service, enable }, options);
 			else if (service === undefined) await client.agent.maintenance(enable, options);
@@ -47,8 +49,9 @@ export const maint = simpleCommand({
 					throw isHttpStatus(error, 404) ? await unknownService(client, service) : error;
 				});
 			}
+
 			const what = service === undefined ? `Node${node === undefined ? "" : ` ${node}`}` : `Service ${service}`;
-			io.stdout(`${what} is ${enable ? "in maintenance" : "back from maintenance"}\n`);
+			io.stdout(`${what} is ${enable ? "in maintenance" : "no longer in maintenance"}\n`);
 			return 0;
 		});
 	},
@@ -71,13 +74,14 @@ interface Maintained {
 }
 
 async function inMaintenance(agent: Client["agent"]): Promise<readonly Maintained[]> {
-	// Fails without `agent:read`. The list of checks would only be empty, as if nothing was in maintenance.
+	// This call fails without `agent:read`. The list of checks would just be empty, as if nothing were in maintenance.
 	const { NodeName } = (await agent.self()).Config;
 	const checks = Object.values(await agent.checks());
 	const node = checks.find((check) => check.CheckID === nodeMaintenanceId);
 	const services = checks
 		.filter((check) => check.CheckID.startsWith(serviceMaintenancePrefix))
 		.map((check) => ({ ServiceID: check.CheckID.slice(serviceMaintenancePrefix.length), Reason: check.Notes }));
+
 	if (node === undefined) return services;
 	return [{ Node: NodeName, Reason: node.Notes }, ...services];
 }

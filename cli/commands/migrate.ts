@@ -21,33 +21,33 @@ import { readSnapshot } from "./snapshot/read-snapshot.ts";
 
 export const migrate = simpleCommand({
 	usage: "-from=ADDRESS [options]",
-	about: `Move a datacenter from the servers of Consul to those of disco, or back, while the other agents keep running. Without -run, the command only checks
-whether the move can begin, and prints its steps. -from is the HTTP address of the leader of the old servers. The options for the connection name one of the new servers.`,
+	about: `Move a datacenter from Consul's servers to disco's, or back, while the other agents keep running. Without -run, the command only checks
+whether the move can begin, and prints its steps. -from is the HTTP address of the old servers' leader. The connection options must point to one of the new servers.`,
 	examples: [
 		"disco migrate -from=10.0.0.1:8500",
 		"disco migrate -from=10.0.0.1:8500 -run -stop='ssh \"$ADDRESS\" sudo systemctl stop consul'",
 	],
 	flags: {
-		from: { kind: "string", usage: "HTTP address of the leader of the old servers", placeholder: "address" },
+		from: { kind: "string", usage: "HTTP address of the old servers' leader", placeholder: "address" },
 		"from-token": {
 			kind: "string",
-			usage: "ACL token for the old servers (default: the one of -token)",
+			usage: "ACL token for the old servers (default: the value of -token)",
 			placeholder: "token",
 		},
 		"from-token-file": {
 			kind: "string",
-			usage: "File that contains the ACL token for the old servers; other users cannot see it in the list of processes",
+			usage: "File that contains the ACL token for the old servers; keeps the token out of the process list",
 			placeholder: "path",
 		},
 		run: { kind: "bool", usage: "Move the datacenter" },
 		"trusts-both": {
 			kind: "bool",
-			usage: "Accept another CA for the certificates of the new servers, because all agents trust both",
+			usage: "Accept a different CA for the new servers' certificates; all agents must trust both CAs",
 		},
 		stop: {
 			kind: "string",
 			usage:
-				"Command that stops an old server, whose name and address are in $NODE and $ADDRESS (default: the command asks you to do it). It must not ask for a password",
+				"Command that stops an old server, whose name and address are in $NODE and $ADDRESS (default: you are asked to stop it). It must not prompt for a password",
 			placeholder: "command",
 		},
 		file: {
@@ -61,7 +61,8 @@ whether the move can begin, and prints its steps. -from is the HTTP address of t
 		requireArguments(rest, 0, 0, "options only");
 		const { from: address, stop, file } = values;
 		if (address === undefined)
-			throw new DiscoError("ARGUMENT_INVALID", "-from is missing: the HTTP address of the leader of the old servers");
+			throw new DiscoError("ARGUMENT_INVALID", "-from is missing; specify the HTTP address of the old servers' leader");
+
 		const moved = withFromToken(values);
 		return withClient({ ...moved, "http-addr": address }, io, (fromClient) =>
 			withClient(moved, io, (movedClient) =>
@@ -72,6 +73,7 @@ whether the move can begin, and prints its steps. -from is the HTTP address of t
 						readSide(toClient, values["http-addr"] ?? "the agent"),
 					]);
 					await assertMayRestore(toClient);
+
 					const others = from.servers.filter(({ Node }) => Node !== from.node);
 					const { leftOut, unusable } = await losses(fromClient, { from, to });
 					const found = [
@@ -81,12 +83,15 @@ whether the move can begin, and prints its steps. -from is the HTTP address of t
 					];
 					const trust = { nowMs: nodeClock.nowMs(), trustsBoth: values["trusts-both"] === true };
 					for await (const finding of certificateObstacles(from, to, trust)) found.push(finding);
+
 					io.stdout(findingsText(found, outputWidth(io)));
 					if (found.some(({ severity }) => severity === "critical")) return 1;
+
 					if (values.run !== true) {
 						io.stdout(planOf(from, to));
 						return 0;
 					}
+
 					const time = new Date(nodeClock.nowMs()).toISOString().replaceAll(/[-:]|\..*/g, "");
 					await withNewFile(resolve(file ?? `migrated-${from.datacenter}-${time}.snap`), io, (keep) =>
 						move({
@@ -111,12 +116,15 @@ whether the move can begin, and prints its steps. -from is the HTTP address of t
 	},
 });
 
-/** Fails if the token may not restore snapshots, because the move would then fail after it stopped the writes. Saving needs the same permission. */
+/**
+ * Fails if the token may not restore snapshots, because the migration would otherwise fail after it has stopped the
+ * writes. It tests this by saving a snapshot, which needs the same permission.
+ */
 async function assertMayRestore(client: Client): Promise<void> {
 	try {
 		(await client.snapshot.save({ stale: true })).cancel();
 	} catch (error) {
-		// Servers of Consul cannot save a snapshot in their first seconds, but they can restore one.
+		// Ignore other errors: Consul's servers cannot save a snapshot in their first seconds, but they can restore one.
 		if (isHttpStatus(error, 403)) throw error;
 	}
 }
@@ -124,7 +132,7 @@ async function assertMayRestore(client: Client): Promise<void> {
 type TokenFlag = "token" | "token-file" | "from-token" | "from-token-file";
 type Tokens = { readonly [Name in TokenFlag]?: string };
 
-/** Returns the options with the token of the old servers. */
+/** Returns the options with the token replaced by the one for the old servers. */
 export function withFromToken<Values extends Tokens>(values: Values): Omit<Values, TokenFlag> & Tokens {
 	const { token, "token-file": tokenFile, "from-token": fromToken, "from-token-file": fromFile, ...others } = values;
 	if (fromFile !== undefined) return { ...others, "token-file": fromFile };
@@ -133,8 +141,8 @@ export function withFromToken<Values extends Tokens>(values: Values): Omit<Value
 }
 
 /**
- * Creates the file before anything is stopped, so that a full disk or a missing permission is found in time. It replaces no file, because that may be
- * the only copy of an earlier state.
+ * Creates the snapshot file before anything is stopped, so that a full disk or a missing permission is detected in
+ * time. It never overwrites a file, because that file may be the only copy of an earlier state.
  */
 async function withNewFile(
 	path: string,
@@ -144,9 +152,10 @@ async function withNewFile(
 	const handle = await open(path, "wx", 0o600).catch((error: unknown) => {
 		throw new DiscoError(
 			"FILE_UNWRITABLE",
-			`${path} cannot be written: ${fileReason(error)}; choose another with -file`,
+			`${path} cannot be written: ${fileReason(error)}; choose another path with -file`,
 		);
 	});
+
 	let isKept = false;
 	try {
 		await use(async (content) => {
@@ -160,7 +169,7 @@ async function withNewFile(
 	}
 }
 
-/** Saves a snapshot of the old servers to find what the new ones do not have, or cannot use. */
+/** Saves a snapshot of the old servers to find the data that the new servers would drop or could not use. */
 async function losses(
 	client: Client,
 	{ from, to }: { readonly from: Side; readonly to: Side },
@@ -169,11 +178,13 @@ async function losses(
 	const response = await client.snapshot.save({ stale: true, ...(isForConsul ? { format: "consul" } : {}) });
 	const pieces: Buffer[] = [];
 	for await (const piece of response.body) pieces.push(piece);
+
 	const named = response.headers["x-disco-left-out"];
 	if (typeof named === "string" || to.isConsul) {
 		const counts = typeof named === "string" ? named.split(",").map((each) => each.split("=")) : [];
 		return { leftOut: new Map(counts.map(([kind = "", count]) => [kind, Number(count)])), unusable: [] };
 	}
+
 	const dir = await mkdtemp(join(tmpdir(), "disco-migrate-"));
 	try {
 		const file = join(dir, "state.snap");
@@ -195,20 +206,21 @@ function planOf(from: Side, to: Side): string {
 	const others = from.servers.filter(({ Node }) => Node !== from.node).map(({ Node }) => Node);
 	const agents = from.clients.length === 1 ? "the other agent" : `the ${from.clients.length} other agents`;
 	const steps = [
-		`Copy the state of ${from.node} to the new servers (${to.servers.map(({ Node }) => Node).join(", ")}) while everything continues.`,
+		`Copy the state of ${from.node} to the new servers (${to.servers.map(({ Node }) => Node).join(", ")}) while everything keeps running.`,
 		...(others.length === 0
 			? []
 			: [`Stop ${programOf(from)} on ${others.join(" and ")}. From here on, writes fail; reads and DNS continue.`]),
 		`Copy the state of ${from.node} again.`,
-		...(from.clients.length === 0 ? [] : [`Connect ${agents} with the new servers, which accept writes from then on.`]),
+		...(from.clients.length === 0 ? [] : [`Connect ${agents} to the new servers, which accept writes from then on.`]),
 		`Stop ${programOf(from)} on ${from.node}. Until then, writes that other agents send there wait or fail.`,
 	];
+
 	const lines = steps.map((step, at) => `  ${at + 1}. ${step}\n`);
-	return `The move can begin. It has these steps; -run starts it:\n${lines.join("")}`;
+	return `The move can begin. Add -run to perform these steps:\n${lines.join("")}`;
 }
 
 function doneText(to: Side): string {
 	return `Done: the datacenter uses the new servers. Keep the data directories of the old ones until you are sure.
-Change retry_join of the other agents to the new servers: ${to.joinAddresses.join(", ")}
+Point retry_join on the other agents to the new servers: ${to.joinAddresses.join(", ")}
 `;
 }

@@ -8,7 +8,7 @@ import { untilSignals } from "../signals.ts";
 export const monitor = simpleCommand({
 	usage: "[options]",
 	about:
-		"Print the agent's log as it is written, until Ctrl-C. The level may be lower than that of the agent's own log.",
+		"Print the agent's log as it is written, until Ctrl-C. The level may be more verbose than the agent's own log level.",
 	examples: ["disco monitor -log-level debug"],
 	flags: {
 		"log-json": { kind: "bool", usage: "Print each line as a JSON object" },
@@ -26,16 +26,18 @@ export const monitor = simpleCommand({
 		if (level === undefined) {
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -log-level: "${given}" is not one of ${logLevels.join(", ")}`);
 		}
+
 		const path = "/v1/agent/monitor";
 		return withClient(values, io, async (client) => {
 			const signals = untilSignals();
 			try {
 				const query = { loglevel: level, logjson: values["log-json"] };
 				const response = await client.stream({ path, query, signal: signals.signal });
+
 				for await (const chunk of response.body) {
 					if (response.status !== 200) {
 						response.cancel();
-						const what = `the agent at ${client.address} answered ${response.status} to GET ${path}`;
+						const what = `the agent at ${client.address} returned ${response.status} for GET ${path}`;
 						throw new HttpStatusError(response.status, chunk.toString("utf8"), what);
 					}
 					io.stdout(chunk);
@@ -45,7 +47,8 @@ export const monitor = simpleCommand({
 			} finally {
 				signals.release();
 			}
-			// Ctrl-C is the usual end.
+
+			// The command normally stops because of Ctrl-C.
 			if (!signals.signal.aborted) io.stderr("The agent closed the connection; it has probably stopped\n");
 			return 0;
 		});

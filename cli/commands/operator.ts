@@ -1,8 +1,8 @@
 import { commandGroup } from "../command.ts";
 
-const raft = commandGroup("Show and change the servers of the replicated log.", {
+const raft = commandGroup("Show and change the Raft peers.", {
 	"list-peers": {
-		summary: "Print the servers of the log",
+		summary: "Print the Raft peers",
 		load: async () => (await import("./operator/raft-list-peers.ts")).raftListPeers,
 	},
 	"remove-peer": {
@@ -15,7 +15,7 @@ const raft = commandGroup("Show and change the servers of the replicated log.", 
 	},
 });
 
-const autopilot = commandGroup("Show and change how servers are added, removed and watched.", {
+const autopilot = commandGroup("Show and change how servers are added, removed and monitored.", {
 	"get-config": {
 		summary: "Print the settings",
 		load: async () => (await import("./operator/autopilot-get-config.ts")).autopilotGetConfig,
@@ -38,7 +38,10 @@ const usage = commandGroup("Count what is registered.", {
 });
 
 export const operator = commandGroup("Manage the servers.", {
-	autopilot: { summary: "Settings for adding and removing servers, and their health", load: async () => autopilot },
-	raft: { summary: "Servers of the replicated log", load: async () => raft },
-	usage: { summary: "Number of services, instances and nodes", load: async () => usage },
+	autopilot: {
+		summary: "Manage how servers are added and removed, and show their health",
+		load: async () => autopilot,
+	},
+	raft: { summary: "Manage the Raft peers", load: async () => raft },
+	usage: { summary: "Count services, instances and nodes", load: async () => usage },
 });

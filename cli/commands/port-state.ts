@@ -4,7 +4,10 @@ const connectMsMax = 3_000;
 
 export type PortState = "open" | "closed" | "filtered" | "unknown host";
 
-/** Connects once. "closed" means that the host refuses the connection, "filtered" that it does not answer in time. */
+/**
+ * Tries one TCP connection. "closed" means that the host refuses it, and "filtered" that the host does not respond in
+ * time.
+ */
 export function portState(host: string, port: number): Promise<PortState> {
 	return new Promise((resolve) => {
 		const socket = connect({ host, port });
@@ -12,12 +15,13 @@ export function portState(host: string, port: number): Promise<PortState> {
 			socket.destroy();
 			resolve(state);
 		};
+
 		socket.setTimeout(connectMsMax, () => end("filtered"));
 		socket.on("connect", () => end("open"));
-		socket.on("error", ({ code }: NodeJS.ErrnoException) =>
-			end(
-				code === "ECONNREFUSED" ? "closed" : code === "ENOTFOUND" || code === "EAI_AGAIN" ? "unknown host" : "filtered",
-			),
-		);
+		socket.on("error", ({ code }: NodeJS.ErrnoException) => {
+			if (code === "ECONNREFUSED") end("closed");
+			else if (code === "ENOTFOUND" || code === "EAI_AGAIN") end("unknown host");
+			else end("filtered");
+		});
 	});
 }

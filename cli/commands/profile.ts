@@ -7,7 +7,7 @@ import { makeDirs, writeFileAtomic } from "../../lib/node/index.ts";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Returns the file's path. Fails with `PROFILE_UNWRITABLE`. */
+/** Writes the user's profile and returns its path. Fails with `PROFILE_UNWRITABLE`. */
 export async function writeProfile(env: Environment, profile: Profile, advice = "set HOME"): Promise<string> {
 	const path = profilePath(env);
 	try {
@@ -15,21 +15,25 @@ export async function writeProfile(env: Environment, profile: Profile, advice = 
 		if (profile.login === undefined) await keepOtherProfile(path, profile.token);
 		await writeFileAtomic(path, `${JSON.stringify(profile, undefined, "\t")}\n`, { mode: 0o600 });
 	} catch (error) {
-		throw new DiscoError("PROFILE_UNWRITABLE", `cannot keep the token in ${path}: ${errorMessage(error)}; ${advice}`);
+		throw new DiscoError("PROFILE_UNWRITABLE", `cannot save the token in ${path}: ${errorMessage(error)}; ${advice}`);
 	}
 	return path;
 }
 
-/** A new cluster must not destroy the only copy of another cluster's token. */
+/**
+ * Backs up a profile that holds a different token, because a new cluster must not destroy the only copy of another
+ * cluster's token.
+ */
 async function keepOtherProfile(path: string, token: string): Promise<void> {
 	if (!existsSync(path)) return;
-	const present = await readFile(path);
-	if (!present.includes(token)) await writeFileAtomic(`${path}.before-${Date.now()}`, present, { mode: 0o600 });
+	const existing = await readFile(path);
+	if (!existing.includes(token)) await writeFileAtomic(`${path}.before-${Date.now()}`, existing, { mode: 0o600 });
 }
 
 /**
- * Returns a function that stores the present authorities of the client's cluster in the user's profile. It does nothing if the profile belongs to
- * another cluster, which is decided by the authorities at the time of this call.
+ * Returns a function that stores the cluster's current CA certificates in the user's profile. That function does
+ * nothing if the profile belongs to another cluster, that is, if it contains none of the certificates that the cluster
+ * has at the time of this call.
  */
 export async function followCaCerts({ authority }: Client, env: Environment): Promise<() => Promise<void>> {
 	const present = async () => (await authority.roots()).value.Roots.map(({ RootCert: certificate }) => certificate);

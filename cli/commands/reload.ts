@@ -4,13 +4,13 @@ import { clientFlags, withClient } from "../input/client-flags.ts";
 export const reload = simpleCommand({
 	usage: "[options]",
 	about:
-		"Make the agent read its configuration files again. If a file is invalid, the error is printed and the old configuration stays active.",
+		"Reload the agent's configuration files. If a file is invalid, the error is printed and the old configuration stays active.",
 	examples: ["disco reload"],
 	flags: clientFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		await withClient(values, io, (client) => client.agent.reload());
-		io.stdout("The agent has read its configuration again\n");
+		io.stdout("The agent has reloaded its configuration\n");
 		return 0;
 	},
 });

@@ -3,15 +3,15 @@ import { routesList } from "./routes/list.ts";
 
 const commands: Readonly<Record<string, CommandEntry>> = {
 	add: {
-		summary: "Put a host outside Docker on a domain",
+		summary: "Route a domain to a host outside Docker",
 		load: async () => (await import("./routes/add.ts")).routesAdd,
 	},
 	adopt: {
-		summary: "Let existing DNS records follow the machines",
+		summary: "Take over the existing DNS records of a host",
 		load: async () => (await import("./routes/adopt.ts")).routesAdopt,
 	},
 	ban: {
-		summary: "Keep an address or a network out",
+		summary: "Block an address or a network",
 		load: async () => (await import("./routes/ban.ts")).routesBan,
 	},
 	bans: {
@@ -23,7 +23,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./routes/ca.ts")).routesCa,
 	},
 	import: {
-		summary: "Import the files of Traefik",
+		summary: "Import Traefik's configuration files",
 		load: async () => (await import("./routes/import/command.ts")).routesImport,
 	},
 	log: {
@@ -39,7 +39,7 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./routes/options.ts")).routesOptions,
 	},
 	release: {
-		summary: "End the reservation of a host",
+		summary: "Release a reserved host",
 		load: async () => (await import("./routes/reserve.ts")).routesRelease,
 	},
 	remove: {
@@ -51,17 +51,17 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 		load: async () => (await import("./routes/renew.ts")).routesRenew,
 	},
 	reserve: {
-		summary: "Limit a host to some services",
+		summary: "Reserve a host for specific services",
 		load: async () => (await import("./routes/reserve.ts")).routesReserve,
 	},
 	unban: {
-		summary: "End a ban",
+		summary: "Lift a ban",
 		load: async () => (await import("./routes/ban.ts")).routesUnban,
 	},
 };
 const group = commandGroup("", commands);
 
-/** Without one of its subcommands, it lists or explains routes. */
+/** Runs a subcommand or, if none is given, lists or explains routes. */
 export const routes: Command = {
 	...routesList,
 	commands,

@@ -29,11 +29,11 @@ const commands: Readonly<Record<string, CommandEntry>> = {
 };
 const group = commandGroup("List, register and deregister services.", commands);
 
-/** Makes the command without a subcommand. `args` shows whether a name follows `--`. */
+/** Creates the command that runs when no subcommand is given. It needs `args` to tell whether a name follows `--`. */
 const show = (args: readonly string[]) =>
 	simpleCommand({
 		usage: "[options] [NAME]",
-		about: `List the services of the datacenter, worst first, or the instances of one service. Write -- before a NAME that is also one of these
+		about: `List the services of the datacenter, worst first, or the instances of one service. Put -- before a NAME that is also one of these
 subcommands:
 
 ${commandList(commands)}`,
@@ -46,9 +46,10 @@ ${commandList(commands)}`,
 			if (name !== undefined && reservedWords.includes(name) && !args.includes("--")) {
 				throw new DiscoError(
 					"ARGUMENT_INVALID",
-					`write the options after "disco services ${name}", or "${servicesCommand(name)}" for a service with this name`,
+					`put the options after "disco services ${name}", or use "${servicesCommand(name)}" for a service with this name`,
 				);
 			}
+
 			const { showServices } = await import("./services/show.ts");
 			return showServices(name, { values, json: wantsJson(values.format), io, otherwise: subcommandHint(name) });
 		},
@@ -66,13 +67,16 @@ export const services: Command = {
 	async run(args, io, path) {
 		const [first, ...rest] = args;
 		if (first === "help" && rest.length === 0) return show([]).run(["-h"], io, path);
+
 		// Consul prints its subcommands and fails if none is given.
-		if (first === undefined ? isCompatible(io) : reservedWords.includes(first)) return group.run(args, io, path);
+		const isForGroup = first === undefined ? isCompatible(io) : reservedWords.includes(first);
+		if (isForGroup) return group.run(args, io, path);
+
 		return show(args)
 			.run(args, io, path)
 			.catch((error: unknown) => {
 				const isUsage = error instanceof DiscoError && ["FLAG_UNKNOWN", "ARGUMENT_INVALID"].includes(error.code);
-				// A mistyped subcommand has options or arguments that do not fit the name of a service.
+				// A mistyped subcommand is first parsed as a service name, and then fails on its options or arguments.
 				if (isUsage && subcommandHint(first) !== undefined) return group.run(args, io, path);
 				throw error;
 			});

@@ -10,7 +10,7 @@ export const snapshot = commandGroup("Save and restore the whole replicated stat
 		load: async () => (await import("./snapshot/inspect.ts")).snapshotInspect,
 	},
 	restore: {
-		summary: "Replace the state with that of a snapshot",
+		summary: "Restore the state from a snapshot",
 		load: async () => (await import("./snapshot/restore.ts")).snapshotRestore,
 	},
 	save: { summary: "Write a snapshot file", load: async () => (await import("./snapshot/save.ts")).snapshotSave },

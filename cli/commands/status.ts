@@ -22,12 +22,12 @@ export const status = simpleCommand({
 	about: `Show on one screen whether servers, agents, services, routes, tools and certificates are healthy, and what to do if not. "disco doctor" also
 checks DNS, ports and every node.
 
-The exit code is 0 when everything is all right, 1 when there are only warnings or something is unknown, and 2 when something is
-critical or the agent cannot be asked.`,
+The exit code is 0 when everything is healthy, 1 when there are only warnings or something is unknown, and 2 when something is
+critical or the agent cannot be queried.`,
 	examples: ["disco status", "disco status -watch", "disco status -format=json | jq .FailureTolerance"],
 	flags: {
 		watch: { kind: "bool", usage: "Repeat until Ctrl-C" },
-		interval: { kind: "duration", usage: "Pause between two checks with -watch (default: 2s)" },
+		interval: { kind: "duration", usage: "Interval between checks with -watch (default: 2s)" },
 		...formatFlags,
 		...clientFlags,
 	},
@@ -35,19 +35,22 @@ critical or the agent cannot be asked.`,
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
 		const intervalMs = values.interval ?? intervalMsDefault;
-		if (intervalMs <= 0) throw new DiscoError("FLAG_VALUE_INVALID", "option -interval: give more than 0");
+		if (intervalMs <= 0) throw new DiscoError("FLAG_VALUE_INVALID", "option -interval must be greater than 0");
+
 		return withClient(values, io, async (client) => {
 			if (values.watch !== true) {
 				const seen = await look(client);
 				io.stdout(shownText(seen, { json, io }));
 				return exitCodes[seen.Status];
 			}
+
 			const signals = untilSignals();
 			try {
 				while (!signals.signal.aborted) {
 					const seen = await look(client);
-					// Clear the screen only now, so that the old text stays until the new one is ready. In a pipe, a line with the time separates
-					// the texts.
+
+					// Clear the screen only now, so that the old report stays until the new one is ready. In a pipe, a timestamp
+					// separates the reports.
 					if (!json) io.stdout(io.columns === undefined ? `--- ${new Date().toISOString()}\n` : "\u001b[H\u001b[J");
 					const text = shownText(seen, { json, io });
 					io.stdout(json || io.rows === undefined ? text : fitted(text, io.rows));
@@ -61,7 +64,10 @@ critical or the agent cannot be asked.`,
 	},
 });
 
-/** Asks the agent for its verdict. If it has none, such as Consul or an agent up to 0.3.0, the same rules judge its other answers. */
+/**
+ * Fetches the status from the agent. If the agent does not provide one (Consul, or disco up to 0.3.0), computes it from
+ * other API responses with the same rules.
+ */
 async function look(client: Client): Promise<Verdict> {
 	try {
 		const verdict = await readVerdict(client, { compareClock: true });
@@ -71,13 +77,15 @@ async function look(client: Client): Promise<Verdict> {
 		if (errorCode(error) === "REQUEST_TIMEOUT")
 			return verdictWithoutFacts({ code: "agent-silent", text: error.message }, Date.now());
 	}
-	// This also finds out why the agent has refused the token, or cannot be reached.
+
+	// This also finds out why the agent rejected the token or cannot be reached.
 	const { gatherVerdict } = await import("./doctor/gather.ts");
 	return gatherVerdict(client, { nowMs: Date.now, resolver: undefined, certificates: [], isThorough: false });
 }
 
 function shownText(verdict: Verdict, { json, io }: { readonly json: boolean; readonly io: CommandIo }): string {
 	if (!json) return statusText(verdict, { width: outputWidth(io), nowMs: Date.now() });
+
 	const { Status, Headline, Overview, Unchecked, Problems } = verdict;
 	const figures = Overview && { ...Overview, Unchecked };
 	return jsonText({
@@ -89,11 +97,11 @@ function shownText(verdict: Verdict, { json, io }: { readonly json: boolean; rea
 	});
 }
 
-/** Cuts the text at the end of the screen, because its beginning would scroll away. */
+/** Truncates the text to the height of the screen, because its beginning would otherwise scroll away. */
 function fitted(text: string, rows: number): string {
 	const lines = text.trimEnd().split("\n");
 	// The cursor needs the last line.
 	if (lines.length < rows) return text;
 	const shown = lines.slice(0, Math.max(1, rows - 2));
-	return `${shown.join("\n")}\n... ${lines.length - shown.length} more lines; disco status prints all\n`;
+	return `${shown.join("\n")}\n... ${lines.length - shown.length} more lines; run disco status to see them\n`;
 }

@@ -10,7 +10,7 @@ const stepTexts: Readonly<Record<TraceStepName, string>> = {
 	event: "inspected the container",
 	register: "wrote the service",
 	raft: "stored the change",
-	watch: "got the change",
+	watch: "received the change",
 	render: "wrote files",
 	command: "ran the command",
 	runtime: "changed HAProxy's servers",
@@ -18,7 +18,7 @@ const stepTexts: Readonly<Record<TraceStepName, string>> = {
 
 export const trace = simpleCommand({
 	usage: "[options] SERVICE",
-	about: "Print the last changes of a service, with the time of each step until programs used them.",
+	about: "Print a service's recent changes, and how long each step took until programs applied them.",
 	examples: ["disco trace api", "disco trace -limit=1 -format=json api"],
 	flags: {
 		limit: { kind: "int", usage: "Number of changes (default: 5)" },
@@ -30,12 +30,14 @@ export const trace = simpleCommand({
 		requireArguments(rest, 1, 1, "one SERVICE");
 		const [service = ""] = rest;
 		const json = wantsJson(values.format);
+
 		return withClient(values, io, async (client) => {
 			const traces = await client.consumers.traces(service, { limit: values.limit ?? 5 });
 			if (json) io.stdout(jsonText(traces));
-			else if (traces.length === 0) io.stdout(`No changes of ${service} in the last 24 hours\n`);
+			else if (traces.length === 0) io.stdout(`No changes to ${service} in the last 24 hours\n`);
 			else io.stdout(traces.map(textOf).join("\n"));
-			// A service that is gone may still have changes, so the name is doubted only if there are none.
+
+			// A removed service may still have changes, so check for a mistyped name only if there are none.
 			const missing =
 				traces.length === 0 ? await missingService(client, service).catch(ifUnanswered(undefined)) : undefined;
 			if (missing !== undefined) io.stderr(`Warning: ${missing}\n`);

@@ -18,18 +18,18 @@ const usual: readonly (readonly [port: number, use: string])[] = [
 
 export const troubleshootPorts = simpleCommand({
 	usage: "[options]",
-	about: `Test the TCP ports of an agent from this machine. "closed" means that the host refuses the connection, "filtered" that it does not answer,
+	about: `Test the TCP ports of an agent from this machine. "closed" means that the host refuses the connection, "filtered" that it does not respond,
 usually because of a firewall. "disco reachability" tests UDP between the agents.`,
 	examples: ["disco troubleshoot ports -host 10.0.0.7", "disco troubleshoot ports -host 10.0.0.7 -ports 8300,8301"],
 	flags: {
 		host: {
 			kind: "string",
-			usage: "Host to test (default: that of CONSUL_HTTP_ADDR, or this machine)",
+			usage: "Host to test (default: the host in CONSUL_HTTP_ADDR, or this machine)",
 			placeholder: "address",
 		},
 		ports: {
 			kind: "string",
-			usage: "Ports to test, separated by commas (default: those of an agent)",
+			usage: "Ports to test, separated by commas (default: an agent's standard ports)",
 			placeholder: "ports",
 		},
 		...formatFlags,
@@ -39,9 +39,11 @@ usually because of a firewall. "disco reachability" tests UDP between the agents
 		const json = wantsJson(values.format);
 		const host = hostOf(values.host ?? io.env["DISCO_HTTP_ADDR"] ?? io.env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1");
 		const ports = values.ports === undefined ? usual : givenPorts(values.ports);
+
 		const found = await Promise.all(
 			ports.map(async ([port, use]) => ({ Port: port, Use: use, State: await portState(host, port) })),
 		);
+
 		io.stdout(
 			json
 				? jsonText(found)

@@ -11,27 +11,35 @@ import { parseUiAddress } from "../../lib/routes/web-ui.ts";
 import { requireArguments, simpleCommand } from "../command.ts";
 import { clientFlags, tokenOf, withClient } from "../input/client-flags.ts";
 
-/** Time in which the browser must open the page that passes the token on. */
+/** How long the browser has to open the page that hands over the token. */
 const browserMaxMs = 30_000;
 
 export const ui = simpleCommand({
 	usage: "[options]",
-	about: `Open the agent's web UI in a browser, and log in there with the token of the options or of the environment. The variable BROWSER names another
-browser. On a machine without a desktop, such as a server, print the line for ssh and the address with the token instead.`,
+	about: `Open the agent's web UI in a browser, and log in with the token from the options or the environment. Set BROWSER to use a different
+browser. On a machine without a desktop, such as a server, print an ssh tunnel command and the address with the token instead.`,
 	examples: ["disco ui", "CONSUL_HTTP_TOKEN=... disco ui -http-addr http://10.0.0.5:8500"],
-	flags: { print: { kind: "bool", usage: "Print the addresses with the token, and open no browser" }, ...clientFlags },
+	flags: {
+		print: { kind: "bool", usage: "Print the addresses with the token instead of opening a browser" },
+		...clientFlags,
+	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		const { address, status, location } = await withClient(values, io, async (client) => {
 			const response = await client.request({ path: "/" });
 			return { address: client.address, status: response.status, location: String(response.headers["location"] ?? "") };
 		});
 		if (address.startsWith("unix:")) {
-			throw new DiscoError("UI_UNREACHABLE", `browsers cannot open ${address}; give a host and port with -http-addr`);
+			throw new DiscoError(
+				"UI_UNREACHABLE",
+				`browsers cannot open ${address}; specify a host and port with -http-addr`,
+			);
 		}
 		if (status === 404) {
 			throw new DiscoError("UI_OFF", `the agent at ${address} has no web UI; start it with -ui`);
 		}
+
 		const token = tokenOf(values, io);
 		const login = token === "" ? "" : `#token=${encodeURIComponent(token)}`;
 		const url = `${address}/`;
@@ -39,6 +47,7 @@ browser. On a machine without a desktop, such as a server, print the line for ss
 			io.stdout(directions(new URL(`${location}${login}`, url), io.env));
 			return 0;
 		}
+
 		io.stdout(`Opening ${url}\n`);
 		if (token === "") await openBrowser(url, io.env);
 		else await openWithToken(`${url}${login}`, io.env);
@@ -48,16 +57,18 @@ browser. On a machine without a desktop, such as a server, print the line for ss
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Returns the ways to the web UI from another machine. */
+/** Returns instructions for opening the web UI from another machine. */
 function directions(url: URL, env: Environment): string {
 	const { protocol, hostname: host, pathname, hash } = url;
 	const blocks: string[] = [];
+
 	const route = parseUiAddress(env["DISCO_UI"]);
 	if (route !== undefined) {
 		const routed = new URL(`${route.scheme}://${route.host}${pathname}${hash}`);
 		routed.port = env[`DISCO_${route.scheme.toUpperCase()}_PORT`] ?? "";
 		blocks.push(`From an allowed network (${env["DISCO_UI_ALLOW"]?.trim() || "lan"}), open:`, `  ${routed.href}`);
 	}
+
 	if (/^(?:127\.|localhost$|\[::1\]$)/.test(host)) {
 		const port = url.port || (protocol === "https:" ? "443" : "80");
 		blocks.push(
@@ -67,6 +78,7 @@ function directions(url: URL, env: Environment): string {
 			`  ${protocol}//127.0.0.1:${port}${pathname}${hash}`,
 		);
 	} else blocks.push("Open:", `  ${url.href}`);
+
 	if (hash !== "") blocks.push("The text after # is your token. Keep it secret.");
 	return `${blocks.join("\n\n")}\n`;
 }
@@ -75,21 +87,22 @@ function hasBrowser(env: Environment): boolean {
 	const [program] = browserCommand(env);
 	if (program !== "xdg-open" || env["BROWSER"] === program) return true;
 
-	// Servers often have xdg-open as a dependency of another package. WSL opens the browser of Windows without a display.
+	// Servers often have xdg-open as a dependency of another package. WSL opens the Windows browser without a display.
 	const hasDesktop = ["DISPLAY", "WAYLAND_DISPLAY", "WSL_DISTRO_NAME"].some((name) => (env[name] ?? "") !== "");
 	const isInstalled = (env["PATH"] ?? "").split(delimiter).some((dir) => existsSync(join(dir, program)));
 	return hasDesktop && isInstalled;
 }
 
 /**
- * Opens a URL that contains a secret. Other users of this machine can read the arguments of the browser's command, so they contain only a
- * random address that redirects to the URL once.
+ * Opens a URL that contains a secret. Other users of this machine can read the browser's arguments, so the browser is
+ * given only a random local address, which redirects to the URL once.
  */
 async function openWithToken(url: string, env: Environment): Promise<void> {
 	const path = `/${randomUUID()}`;
 	const server = createServer();
 	server.listen(0, "127.0.0.1");
 	await once(server, "listening");
+
 	try {
 		const opened = new Promise<void>((resolve, reject) => {
 			const late = setTimeout(() => {
@@ -103,6 +116,7 @@ async function openWithToken(url: string, env: Environment): Promise<void> {
 			});
 			server.on("close", () => clearTimeout(late));
 		});
+
 		const { port } = server.address() as AddressInfo;
 		await Promise.all([opened, openBrowser(`http://127.0.0.1:${port}${path}`, env)]);
 	} finally {
@@ -118,7 +132,7 @@ async function openBrowser(url: string, env: Environment): Promise<void> {
 	if (exitCode !== 0) {
 		throw new DiscoError(
 			"BROWSER_FAILED",
-			`no browser could be opened with ${program}; disco ui -print shows the address`,
+			`failed to open a browser with ${program}; disco ui -print shows the address`,
 		);
 	}
 }

@@ -19,7 +19,8 @@ export const validate = simpleCommand({
 		if (format !== undefined && format !== "hcl" && format !== "json") {
 			throw new DiscoError("FLAG_VALUE_INVALID", `option -config-format: "${format}" is not hcl or json`);
 		}
-		if (rest.length === 0) throw new DiscoError("ARGUMENT_INVALID", "nothing to check: give a FILE or FOLDER");
+		if (rest.length === 0) throw new DiscoError("ARGUMENT_INVALID", "nothing to check; specify a FILE or DIR");
+
 		const skipped: string[] = [];
 		const compat = io.env["DISCO_COMPAT"] === "1";
 		const reader = createConfigReader({ format, compat, warn: (text) => skipped.push(text) });
@@ -27,8 +28,10 @@ export const validate = simpleCommand({
 		reader.finish();
 		const [reason] = skipped;
 		if (fragments.length === 0 && reason !== undefined) throw new DiscoError("CONFIG_UNREADABLE", reason);
+
 		const config = validateFragments(fragments, { hostName: hostname(), env: io.env });
 		checkDefinitions(config);
+
 		if (values.quiet !== true) {
 			for (const warning of [...skipped, ...config.warnings]) io.stderr(`Warning: ${warning}\n`);
 			io.stdout("Configuration is valid!\n");

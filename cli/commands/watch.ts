@@ -8,8 +8,8 @@ import { untilFatalSignals } from "../signals.ts";
 
 export const watch = simpleCommand({
 	usage: "[options] [COMMAND ...]",
-	about: `Print keys, services, nodes, checks or events as JSON, or run a command for the first result and each new one until Ctrl-C. The command gets the
-result on standard input and the index in CONSUL_INDEX. If the command fails, the watch ends with exit code 1.`,
+	about: `Print keys, services, nodes, checks or events as JSON, or run a command for the first result and each new one until Ctrl-C. The command receives the
+result on standard input and the index in CONSUL_INDEX. If the command fails, the watch exits with code 1.`,
 	examples: [
 		"disco watch -type checks -service api /usr/local/bin/check.sh",
 		"disco watch -type key -key app/version 'cat; echo'",
@@ -21,7 +21,7 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 			placeholder: "expression",
 		},
 		key: { kind: "string", usage: "Key to watch (type key)" },
-		name: { kind: "string", usage: "Only events of this name (type event)" },
+		name: { kind: "string", usage: "Only events with this name (type event)" },
 		passingonly: { kind: "bool", usage: "Only instances whose checks all pass (type service)" },
 		prefix: { kind: "string", usage: "Prefix of the keys to watch (type keyprefix)" },
 		service: { kind: "string", usage: "Service to watch (types service and checks)" },
@@ -38,12 +38,14 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 	literal: "command",
 	async run({ values, rest }, io) {
 		const definition = parseWatch({ ...values, tags: values.tag, passingOnly: values.passingonly });
+
 		return withClient(values, io, async (client, read) => {
 			if (rest.length === 0) {
 				const { value } = await readWatched(client, definition, read);
 				io.stdout(`${hideUrlSecrets(encodeJson(value as Encodable, true))}\n`);
 				return 0;
 			}
+
 			const signals = untilFatalSignals();
 			try {
 				await followWatch({
@@ -61,7 +63,7 @@ result on standard input and the index in CONSUL_INDEX. If the command fails, th
 							index,
 							signal,
 						}),
-					// An error before the first answer is a mistake of the user. Later ones are temporary.
+					// An error before the first response is a user error. Later errors are treated as temporary.
 					onError: ({ error, retryInMs }, answered) => {
 						if (!answered) return "stop";
 						io.stderr(`${error.message}; retrying in ${Math.ceil(retryInMs / 1000)} s\n`);

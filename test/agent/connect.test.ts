@@ -275,11 +275,11 @@ test("the second signal closes open connections", async () => {
 });
 
 test.each<[string[], RegExp]>([
-	[[], /give -listen ADDRESS:PORT and then -service NAME/],
+	[[], /specify -listen ADDRESS:PORT followed by -service NAME/],
 	[["-listen", "127.0.0.1:x", "-service", "a"], /-listen: "127.0.0.1:x" is not ADDRESS:PORT/],
-	[["-service", "a", "-listen", ":1"], /first -listen and then its -service/],
+	[["-service", "a", "-listen", ":1"], /each -listen must be followed by exactly one -service/],
 	[["-listen", ":1", "-service", "a b"], /-service: "a b" is not \[TAG.\]NAME/],
-	[["-listen", ":1", "-service", "a", "-max-connections", "0"], /0 is below 1/],
+	[["-listen", ":1", "-service", "a", "-max-connections", "0"], /must be at least 1 \(got 0\)/],
 ])("%j is refused", async (args, message) => {
 	const program = start(["connect", ...args]);
 	expect(await program.ended).toBe(1);
@@ -292,5 +292,5 @@ test("names a port that is in use", async () => {
 	const args = ["-http-addr", agent.httpAddress, "-listen", `${host}:${port}`, "-service", "taken"];
 	const program = start(["connect", ...args]);
 	expect(await program.ended).toBe(1);
-	expect(program.output()).toContain(`cannot listen on ${host}:${port}: another program listens there`);
+	expect(program.output()).toContain(`cannot listen on ${host}:${port}: another program is listening there`);
 });

@@ -51,6 +51,6 @@ describe("disco ui", () => {
 	it("reports a browser that cannot be started", async () => {
 		const { exitCode, stderr } = await ui({ BROWSER: join(dir, "none"), CONSUL_HTTP_TOKEN: "secret" });
 		expect(exitCode).toBe(1);
-		expect(stderr).toContain("no browser could be opened");
+		expect(stderr).toContain("failed to open a browser");
 	});
 });

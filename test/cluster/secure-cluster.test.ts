@@ -149,7 +149,7 @@ describe("a cluster from disco cluster init and join", () => {
 
 		const path = join(home, ".config/disco/profile.json");
 		await writeFile(path, JSON.stringify({ address: there.CONSUL_HTTP_ADDR, token: "copied" }));
-		expect((await login("s2")).stderr).toContain("is not overwritten");
+		expect((await login("s2")).stderr).toContain("will not be overwritten");
 
 		await rm(path);
 		expect(await login("s2")).toMatchObject({ exitCode: 0 });
@@ -247,7 +247,7 @@ describe("a cluster from disco cluster init and join", () => {
 		const previous = await identityOf("s2");
 		const open = await connectWith(previous);
 		const closed = once(open, "close");
-		expect(await disco("cluster", "rotate", "ca", "-now")).toContain("The old one is removed.");
+		expect(await disco("cluster", "rotate", "ca", "-now")).toContain("The old one has been removed.");
 		await closed;
 		await expect(connectWith(previous)).rejects.toThrow();
 		for (const name of ["s1", "s2"] as const)

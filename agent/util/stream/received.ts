@@ -1,8 +1,8 @@
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 
 /**
- * Reads one value at `offset`. Returns the value and the position after it; throws `MSGPACK_TRUNCATED` if the value is not
- * complete yet.
+ * Reads one value at `offset`. Returns the value and the position after it; throws `MSGPACK_TRUNCATED` if the value is
+ * not complete yet.
  */
 export type Parse<Value> = (
 	buffer: Uint8Array,
@@ -11,11 +11,11 @@ export type Parse<Value> = (
 
 const nothing = new Uint8Array();
 
-/** The bytes of a stream that have arrived but were not read yet. */
+/** Buffers the bytes of a stream that have arrived but have not been read yet. */
 export class Received {
-	/** The unread bytes are those from `#at` on. */
+	/** The unread bytes start at `#offset`. */
 	#buffer: Uint8Array = nothing;
-	/** The memory of `#buffer`, which can have free space after it. */
+	/** The memory that backs `#buffer`. It can have free space at its end. */
 	#room: Uint8Array = nothing;
 	#at = 0;
 
@@ -41,8 +41,8 @@ export class Received {
 	}
 
 	/**
-	 * Returns the next value; undefined if it is not complete yet. Fails with the errors of `parse`, and with `MESSAGE_TOO_LARGE`
-	 * if it has more than `bytesMax` bytes.
+	 * Returns the next value, or undefined if it is not complete yet. Fails with the errors of `parse`, and with
+	 * `MESSAGE_TOO_LARGE` if an incomplete value exceeds `bytesMax` bytes.
 	 */
 	value<Value>(parse: Parse<Value>, bytesMax: number): { readonly value: Value } | undefined {
 		if (this.sizeBytes > 0) {
@@ -54,28 +54,34 @@ export class Received {
 				if (errorCode(error) !== "MSGPACK_TRUNCATED") throw error;
 			}
 		}
+
 		if (this.sizeBytes <= bytesMax) return undefined;
-		throw new DiscoError("MESSAGE_TOO_LARGE", `a message is larger than ${bytesMax} bytes; the connection is closed`);
+		throw new DiscoError("MESSAGE_TOO_LARGE", `a message is larger than ${bytesMax} bytes; closing the connection`);
 	}
 
-	/** Releases the buffer when everything in it was read, because a stream may wait for its next message for minutes. */
+	/**
+	 * Advances the read position. Releases the buffer once all of it has been read, because a stream may wait minutes for
+	 * its next message.
+	 */
 	#moveTo(offset: number): void {
 		this.#at = offset;
 		if (offset === this.#buffer.length) this.push(nothing);
 	}
 
 	/**
-	 * Appends a chunk to the unread bytes. A new buffer is twice as large as necessary, so that a long message is not copied with
-	 * each chunk.
+	 * Appends a chunk to the unread bytes. A new buffer is twice as large as necessary, so that a long message is not
+	 * copied with each chunk.
 	 */
 	#append(chunk: Uint8Array): void {
 		const end = this.#buffer.length;
 		const wanted = this.sizeBytes + chunk.length;
+
 		if (end + chunk.length <= this.#room.length) {
 			this.#room.set(chunk, end);
 			this.#buffer = this.#room.subarray(0, end + chunk.length);
 			return;
 		}
+
 		this.#room = new Uint8Array(2 * wanted);
 		this.#room.set(this.#buffer.subarray(this.#at));
 		this.#room.set(chunk, this.sizeBytes);

@@ -16,9 +16,18 @@ const contentFlags = {
 	description: { kind: "string", usage: "Description", placeholder: "text" },
 	"display-name": { kind: "string", usage: "Name for user interfaces", placeholder: "name" },
 	"max-token-ttl": { kind: "duration", usage: "Delete tokens after this time", placeholder: "duration" },
-	"token-locality": { kind: "string", usage: "Where its tokens are valid: local or global", placeholder: "where" },
+	"token-locality": {
+		kind: "string",
+		usage: "Where the method's tokens are valid: local or global",
+		placeholder: "where",
+	},
 	"kubernetes-host": { kind: "string", usage: "Address of the Kubernetes API", placeholder: "url", hidden: true },
-	"kubernetes-ca-cert": { kind: "string", usage: "Its CA certificate; @FILE", placeholder: "pem", hidden: true },
+	"kubernetes-ca-cert": {
+		kind: "string",
+		usage: "CA certificate of the Kubernetes API; @FILE",
+		placeholder: "pem",
+		hidden: true,
+	},
 	"kubernetes-service-account-jwt": {
 		kind: "string",
 		usage: "Credential for the Kubernetes API; @FILE",
@@ -31,7 +40,7 @@ const nameFlag = { name: { kind: "string", usage: "Name of the auth method", pla
 
 const create = simpleCommand({
 	usage: "-name NAME -type TYPE [options]",
-	about: "Create an auth method, which lets programs log in with credentials of another system.",
+	about: "Create an auth method, which lets programs log in with credentials from another system.",
 	examples: ["disco acl auth-method create -name ci -type jwt -config @ci.json -max-token-ttl 1h"],
 	flags: {
 		...nameFlag,
@@ -67,13 +76,14 @@ const update = simpleCommand({
 	flags: {
 		...nameFlag,
 		...contentFlags,
-		"no-merge": { kind: "bool", usage: "Clear what is not given instead of keeping it" },
+		"no-merge": { kind: "bool", usage: "Clear omitted fields instead of keeping them" },
 		...shownFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const name = requireOption(values.name, "-name");
 		const content = await contentOf(values, io);
+
 		const changed = await withClient(values, io, async (client) => {
 			const { CreateIndex, ModifyIndex, ...present } = await named(client, name);
 			const kept = values["no-merge"] === true ? { Type: present.Type } : present;
@@ -119,7 +129,7 @@ type ContentValues = { readonly [Name in Exclude<keyof typeof contentFlags, "max
 	readonly "max-token-ttl"?: number;
 };
 
-/** Returns the given part of an auth method. */
+/** Returns the fields of an auth method that the options set. */
 async function contentOf(values: ContentValues, io: CommandIo): Promise<AclAuthMethodRequest> {
 	const given = {
 		DisplayName: values["display-name"],
@@ -133,17 +143,19 @@ async function contentOf(values: ContentValues, io: CommandIo): Promise<AclAuthM
 
 async function configOf(given: string, io: CommandIo): Promise<Readonly<Record<string, unknown>>> {
 	const text = decodeText(await dataArgument(given, io, { maxBytes: configBytesMax }), "option -config");
+
 	let config: unknown;
 	try {
 		config = JSON.parse(text);
 	} catch (error) {
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -config: not JSON: ${errorMessage(error)}`);
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -config is not valid JSON: ${errorMessage(error)}`);
 	}
+
 	if (typeof config === "object" && config !== null && !Array.isArray(config)) return { ...config };
-	throw new DiscoError("FLAG_VALUE_INVALID", 'option -config: must be an object such as {"BoundIssuer": "ci"}');
+	throw new DiscoError("FLAG_VALUE_INVALID", 'option -config must be an object such as {"BoundIssuer": "ci"}');
 }
 
-/** Returns the settings for Kubernetes, whose options Consul's agents need; undefined without them. */
+/** Returns the Kubernetes settings, which only Consul's agents use, or undefined if none of their options was given. */
 async function kubernetesConfig(
 	values: ContentValues,
 	io: CommandIo,
@@ -155,6 +167,7 @@ async function kubernetesConfig(
 		CACert: certificate === undefined ? undefined : (await dataArgument(certificate, io)).toString("utf8"),
 		ServiceAccountJWT: credential === undefined ? undefined : await secretArgument(credential, io),
 	};
+
 	const settings = Object.entries(given).filter(([, value]) => value !== undefined);
 	return settings.length === 0 ? undefined : Object.fromEntries(settings);
 }
@@ -176,6 +189,7 @@ function methodText(method: AclAuthMethod, meta: boolean): string {
 		...optional("TokenLocality", method.TokenLocality),
 		...metaFields(method, meta),
 	] as const;
+
 	return `${fieldLines(fields, 15)}Config:\n${JSON.stringify(method.Config ?? {}, undefined, "  ")}\n`;
 }
 

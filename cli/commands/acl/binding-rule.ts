@@ -14,19 +14,23 @@ const contentFlags = {
 		usage: "What to grant: service (default), node, role, policy or templated-policy",
 		placeholder: "type",
 	},
-	"bind-name": { kind: "string", usage: `Its name; $\{...} inserts the caller's attributes`, placeholder: "name" },
+	"bind-name": {
+		kind: "string",
+		usage: `Name of what is granted; $\{...} inserts the caller's attributes`,
+		placeholder: "name",
+	},
 	"bind-vars": { kind: "list", usage: "Variable of the templated policy, such as name=web", placeholder: "name=value" },
 	selector: { kind: "string", usage: "Condition on the caller's attributes (default: none)", placeholder: "filter" },
 	description: { kind: "string", usage: "Description", placeholder: "text" },
 } as const;
 
 const idFlag = {
-	id: { kind: "string", usage: "ID of the binding rule, or its first characters", placeholder: "id" },
+	id: { kind: "string", usage: "ID of the binding rule, or a unique prefix", placeholder: "id" },
 } as const;
 
 const create = simpleCommand({
 	usage: "-method NAME -bind-name NAME [options]",
-	about: "Create a binding rule, which says what programs may do that log in with an auth method.",
+	about: "Create a binding rule, which grants permissions to programs that log in with an auth method.",
 	examples: [
 		"disco acl binding-rule create -method ci -bind-type role -bind-name deploy -selector 'value.project==web'",
 	],
@@ -61,7 +65,7 @@ const update = simpleCommand({
 	flags: {
 		...idFlag,
 		...contentFlags,
-		"no-merge": { kind: "bool", usage: "Clear what is not given instead of keeping it" },
+		"no-merge": { kind: "bool", usage: "Clear omitted fields instead of keeping them" },
 		...shownFlags,
 	},
 	async run({ values, rest }, io) {
@@ -69,6 +73,7 @@ const update = simpleCommand({
 		const id = requireOption(values.id, "-id");
 		const isReplaced = values["no-merge"] === true;
 		if (isReplaced) requireOption(values["bind-name"], "-bind-name");
+
 		const changed = await withClient(values, io, async (client) => {
 			const { ID, CreateIndex, ModifyIndex, ...present } = await withId(client, id);
 			const kept = isReplaced ? { AuthMethod: present.AuthMethod, BindType: "service" as const } : present;
@@ -80,11 +85,12 @@ const update = simpleCommand({
 
 const remove = simpleCommand({
 	usage: "-id ID [options]",
-	about: "Delete a binding rule. Tokens that it helped to create stay.",
+	about: "Delete a binding rule. Existing tokens are not affected.",
 	flags: { ...idFlag, ...serverFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const given = requireOption(values.id, "-id");
+
 		const id = await withClient(values, io, async (client) => {
 			const wanted = await bindingRuleId(client, given);
 			await client.acl.deleteBindingRule(wanted);
@@ -122,7 +128,7 @@ export const bindingRule = commandGroup("Manage binding rules, which grant permi
 	update: { summary: "Change a binding rule", load: async () => update },
 });
 
-/** Returns the given part of a binding rule. */
+/** Returns the fields of a binding rule that the options set. */
 function contentOf(values: {
 	readonly "bind-type"?: string;
 	readonly "bind-name"?: string;
@@ -137,6 +143,7 @@ function contentOf(values: {
 		Selector: values.selector,
 		Description: values.description,
 	};
+
 	if (given.BindType !== undefined && !bindTypes.some((each) => each === given.BindType)) {
 		const known = bindTypes.join(", ");
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -bind-type: "${given.BindType}" is not one of ${known}`);

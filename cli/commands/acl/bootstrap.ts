@@ -11,18 +11,20 @@ import { formatFlags } from "../../output/format.ts";
 import { show } from "./shown.ts";
 import { tokenForm } from "./token-text.ts";
 
-/** The server reads this file in its data folder, and allows another bootstrap if it contains the right index. */
+/**
+ * The server looks for this file in its data directory, and allows another bootstrap if it contains the right index.
+ */
 const resetFile = "acl-bootstrap-reset";
 
 export const bootstrap = simpleCommand({
 	usage: "[options] [FILE]",
-	about: `Create the first token, which may do everything, and print it with its secret. It works once in a cluster. FILE contains the secret that the
-token gets, a UUID; - is standard input.
+	about: `Create the first token, which has all permissions, and print it with its secret. This works only once per cluster. FILE contains the secret for the
+token, a UUID; - is standard input.
 
-If all management tokens are lost, run it with -reset on the leader's machine, as a user that may write its data directory.`,
+If all management tokens are lost, run it with -reset on the leader's machine, as a user who can write to its data directory.`,
 	examples: ["disco acl bootstrap", "disco acl bootstrap -reset -data-dir /var/lib/disco"],
 	flags: {
-		reset: { kind: "bool", usage: "Create another management token although a first one exists" },
+		reset: { kind: "bool", usage: "Create another management token even though the cluster is already bootstrapped" },
 		"data-dir": { kind: "string", usage: "Data directory of the leader, for -reset", placeholder: "dir" },
 		...formatFlags,
 		...clientFlags,
@@ -31,6 +33,7 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
 		requireArguments(rest, 0, 1, "at most one FILE");
 		const [file] = rest;
 		const secretId = file === undefined ? undefined : await secretArgument(file === "-" ? file : `@${file}`, io);
+
 		const token = await withClient(values, io, (client) => {
 			const create = () => client.acl.bootstrap(secretId === undefined ? {} : { secretId });
 			return values.reset === true ? reset(client, values["data-dir"], create) : create();
@@ -39,7 +42,10 @@ If all management tokens are lost, run it with -reset on the leader's machine, a
 	},
 });
 
-/** Tries to bootstrap. If it was done before, writes the index from the refusal where the leader looks for it, and tries again. */
+/**
+ * Tries to bootstrap. If the cluster is already bootstrapped, writes the index from the error to the leader's reset
+ * file and tries again.
+ */
 async function reset(client: Client, dir: string | undefined, create: () => Promise<AclToken>): Promise<AclToken> {
 	const index = await create().then(
 		(token) => token,
@@ -50,17 +56,20 @@ async function reset(client: Client, dir: string | undefined, create: () => Prom
 		},
 	);
 	if (typeof index !== "string") return index;
+
 	if (dir === undefined) {
 		throw new DiscoError("ARGUMENT_INVALID", "-reset needs -data-dir, the data directory of the leader");
 	}
+
 	const path = join(dir, resetFile);
 	await writeFileAtomic(path, index, { mode: 0o600 }).catch((error: unknown) => {
 		throw new DiscoError("FILE_UNWRITABLE", `cannot write ${path}: ${fileReason(error)}`);
 	});
+
 	try {
 		return await create();
 	} catch (error) {
-		// It would allow whoever comes next to bootstrap.
+		// Left in place, the file would let the next caller bootstrap.
 		await rm(path, { force: true });
 		if (!isHttpStatus(error, 403)) throw error;
 		const leader = await client.status.leader();

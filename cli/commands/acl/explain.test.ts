@@ -45,7 +45,7 @@ async function explain(line: string, stdin = "", env: Readonly<Record<string, st
 		},
 		stdin: async () => Buffer.from(stdin),
 		// Nothing listens at this address.
-		env: { CONSUL_HTTP_ADDR: "127.13.0.1:1", ...env },
+		env: { CONSUL_HTTP_ADDR: "127.0.0.1:1", ...env },
 	});
 	return { exitCode, ...output };
 }
@@ -149,7 +149,7 @@ Allowed with
 		],
 		["+wrong key:read a", 1, 'Error: wrong:1:20: key "a": "zap" is not deny, read, list or write\n'],
 		["+latin key:read a", 1, "Error: latin, line 1: not UTF-8 text (byte 0xfc); save it as UTF-8\n"],
-		["+web", 1, "Error: nothing to evaluate: give a PERMISSION and a NAME, as in key:write app/db\n"],
+		["+web", 1, "Error: nothing to evaluate: specify a PERMISSION and a NAME, as in key:write app/db\n"],
 		["+web key:write", 1, "Error: key:write needs a name, as in key:write web\n"],
 		[
 			"+web key:wirte a",
@@ -165,12 +165,16 @@ Allowed with
 		["+empty key:read -a", 2, "Warning: empty has no rules that take effect\n"],
 		["+empty key:read a", 2, "Warning: empty has no rules that take effect\n"],
 		["+wrongJson key:read a", 1, "Error: wrongJson:1:9: expected a value"],
-		["+web GET /v1/kv/a", 1, "Error: -rules and identities explain permissions such as key:write app/db only\n"],
+		[
+			"+web GET /v1/kv/a",
+			1,
+			"Error: -rules and identities work only with permissions such as key:write app/db, not with a request or -accessor-id\n",
+		],
 		["-default-policy=maybe +web key:read a", 1, 'Error: option -default-policy: "maybe" is not allow or deny\n'],
 		[
 			"-service-identity Web key:read a",
 			1,
-			'Error: option -service-identity: "Web" is not a name of lower-case letters',
+			'Error: option -service-identity: "Web" is not a valid name; use lower-case letters',
 		],
 		[
 			"-templated-policy builtin/node key:read a",

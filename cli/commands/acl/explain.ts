@@ -14,12 +14,12 @@ const exitCodeDenied = 2;
 
 export const aclExplain = simpleCommand({
 	usage: "[options] METHOD PATH | PERMISSION [NAME] ...",
-	about: `Print whether a token may send a request, which rule decides, which rules it overrules, and the smallest policy that would allow a denied
-request. The request is not carried out. Without -accessor-id, it is about the token that this command uses. With -rules or an identity, the
-command evaluates these policies without an agent.
+	about: `Print whether a token may send a request, which rule decides that, which rules it overrules, and the smallest policy that would allow a denied
+request. The request is not carried out. Without -accessor-id, it is checked against the token that this command uses. With -rules or an identity, the
+command evaluates those policies without an agent.
 
-Instead of a request, give permissions. A PERMISSION is a resource and an access, such as key:write or service:read. NAME is the key, service, node,
-session's node, event or query; acl, keyring and operator have none. key:write-prefix asks whether everything below a prefix may be deleted. The exit
+You can specify permissions instead of a request. A PERMISSION is a resource and an access level, such as key:write or service:read. NAME is the key, service, node,
+session's node, event or query; acl, keyring and operator take no NAME. key:write-prefix asks whether everything below a prefix may be deleted. The exit
 code is 0 if everything is allowed and 2 if something is denied.`,
 	examples: [
 		"disco acl explain -accessor-id 7090591a PUT /v1/kv/app/color",
@@ -30,7 +30,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 	flags: {
 		"accessor-id": {
 			kind: "string",
-			usage: "Accessor ID of the token, or its first characters",
+			usage: "Accessor ID of the token, or a unique prefix",
 			placeholder: "id",
 			aliases: ["accessor", "id"],
 		},
@@ -38,7 +38,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 		...policyFlags,
 		"default-policy": {
 			kind: "string",
-			usage: "What applies without a rule, for -rules: allow or deny (default: deny)",
+			usage: "With -rules: the policy if no rule matches, allow or deny (default: deny)",
 			placeholder: "policy",
 		},
 		...formatFlags,
@@ -50,14 +50,16 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 		const defaultPolicy = defaultPolicyOf(values["default-policy"]);
 		const request = requestOf(rest);
 		const asked = request === undefined ? parseNeeds(rest) : [];
+
 		const policies = await givenPolicies(values, io);
 		if (policies !== undefined && (request !== undefined || values["accessor-id"] !== undefined)) {
 			throw new DiscoError(
 				"ARGUMENT_INVALID",
-				"-rules and identities explain permissions such as key:write app/db only",
+				"-rules and identities work only with permissions such as key:write app/db, not with a request or -accessor-id",
 			);
 		}
 		for (const warning of (policies ?? []).flatMap(({ warnings }) => warnings)) io.stderr(`Warning: ${warning}\n`);
+
 		const explanation: AclExplanation =
 			policies === undefined
 				? await withClient(values, io, async (client) => {
@@ -68,6 +70,7 @@ code is 0 if everything is allowed and 2 if something is denied.`,
 					})
 				: explainedNeeds(policies, defaultPolicy, asked);
 		io.stdout(json ? jsonText(explanation) : explanationText(explanation, outputWidth(io)));
+
 		const { Allowed, Needs, Lists = [], OtherError } = explanation;
 		// The request is invalid, so nothing is known about its permissions.
 		if (OtherError !== undefined && Needs.length + Lists.length === 0) return 1;
@@ -80,15 +83,19 @@ function defaultPolicyOf(text = "deny"): DefaultPolicy {
 	throw new DiscoError("FLAG_VALUE_INVALID", `option -default-policy: "${text}" is not allow or deny`);
 }
 
-/** Reads `PUT /v1/kv/a`. Returns undefined if the words are not a request. */
+/** Parses a request such as `PUT /v1/kv/a`. Returns undefined if the words are not a request. */
 function requestOf(words: readonly string[]): Pick<AclExplainRequest, "Method" | "Path"> | undefined {
 	const [method = "", path = "", ...more] = words;
 	if (!/^[a-z]+$/i.test(method) || !/^(?:https?:\/)?\//i.test(path)) return undefined;
-	if (more.length > 0) throw new DiscoError("ARGUMENT_INVALID", `"${more[0]}" is not expected after METHOD and PATH`);
+	if (more.length > 0)
+		throw new DiscoError("ARGUMENT_INVALID", `unexpected argument "${more[0]}" after METHOD and PATH`);
 	return { Method: method.toUpperCase(), Path: path };
 }
 
-/** Asks the agent. Consul's agents can only say whether the caller's own token has some permissions. */
+/**
+ * Asks the agent to explain the request. Consul's agents can only report whether the caller's own token has certain
+ * permissions.
+ */
 async function ask(client: Client, question: AclExplainRequest, needs: readonly NamedNeed[]): Promise<AclExplanation> {
 	const permissions = needs.map(({ permissionName, name }) => ({ Permission: permissionName, Name: name }));
 	try {
@@ -98,11 +105,12 @@ async function ask(client: Client, question: AclExplainRequest, needs: readonly 
 		if (needs.length > 0 && question.AccessorID === undefined) return authorized(client, needs);
 		throw new DiscoError(
 			"ACL_EXPLAIN_UNKNOWN",
-			"this agent cannot explain requests; it can say whether your own token has permissions such as key:write app/db",
+			"this agent cannot explain requests; it can only check whether your own token has permissions such as key:write app/db",
 		);
 	}
 }
 
+/** Builds a minimal explanation from the authorize endpoint, which reports only whether each permission is granted. */
 async function authorized({ acl }: Client, needs: readonly NamedNeed[]): Promise<AclExplanation> {
 	const responses = await acl.authorize(
 		needs.map(({ permission, name }) => {
@@ -110,6 +118,7 @@ async function authorized({ acl }: Client, needs: readonly NamedNeed[]): Promise
 			return { Resource: permission.resource, Access: permission.access, Segment: name };
 		}),
 	);
+
 	return {
 		Allowed: responses.every(({ Allow }) => Allow),
 		Smallest: "",

@@ -4,33 +4,37 @@ import { quoteText } from "../../../lib/text/index.ts";
 import { wrapped } from "../../output/wrap.ts";
 import { indented } from "./shown.ts";
 
-const partialText = `Not refused, but the answer leaves out the entries that the anonymous token may not read.
+const partialText = `Not refused, but the response omits the entries that the anonymous token may not read.
 To see which, use a token with acl:read and -accessor-id=00000000-0000-0000-0000-000000000002.
 `;
 
-/** Returns an explanation as text. Lines with rules are never broken, so that they can be pasted. */
+/** Formats an explanation as text. Lines that contain rules are never wrapped, so that they can be pasted. */
 export function explanationText(explanation: AclExplanation, width: number): string {
 	const { Needs: needs, Lists: lists = [], Token: token, OtherError: otherError, Smallest: smallest } = explanation;
 	const parts = needs.map((need) => needText(need, explanation.DefaultPolicy, width));
 	parts.push(...lists.map(listText));
 	if (parts.length === 0 && otherError === undefined)
 		parts.push(explanation.Partial === true ? partialText : "Allowed: the request needs no permission\n");
+
 	const denied = needs.filter(({ Allowed }) => !Allowed);
 	const isPossible = denied.every(({ Blocking }) => Blocking.length === 0);
 	if (denied.length > 1 && isPossible && smallest !== "")
 		parts.push(`Everything is allowed with\n${rulesText(smallest)}`);
+
 	if (otherError !== undefined) {
 		const when = parts.length === 0 ? "before its permissions are checked" : "for another reason";
 		parts.push(`The request would fail ${when}: ${otherError}\n`);
 	}
+
 	if (token !== undefined) {
 		const description = token.Description === "" ? "" : ` ${quoteText(token.Description)}`;
 		parts.push(`Token ${token.AccessorID}${description}\n`);
 	}
+
 	return parts.join("\n");
 }
 
-/** Returns how much of an answer a token sees. */
+/** Describes how much of a list response a token can see. */
 function listText({
 	Permission: name,
 	Shown: shown,
@@ -38,7 +42,8 @@ function listText({
 	HiddenNames: names = [],
 }: AclExplainedList): string {
 	const permission = permissionNames.get(name);
-	if (permission !== undefined && !hasName(permission)) return `Parts of the answer are hidden without ${name}\n`;
+	if (permission !== undefined && !hasName(permission)) return `Parts of the response are hidden without ${name}\n`;
+
 	const title = names.length < hidden ? "Some of the hidden ones" : "Hidden";
 	const hiddenText = names.length === 0 ? "" : `\n${title}\n${names.map((each) => `  ${quoteText(each)}\n`).join("")}`;
 	return `Entries with ${name}: ${shown} shown, ${hidden} hidden\n${hiddenText}`;
@@ -49,26 +54,31 @@ function needText(need: AclExplainedNeed, defaultPolicy: string, width: number):
 		const place = wrapped(`${each.Policy}, line ${each.Line}${reason}`, { indent: "    ", width });
 		return `  ${each.Text}\n${place}`;
 	};
+
 	const permission = permissionNames.get(need.Permission);
 	const on = permission === undefined || hasName(permission) ? ` on ${quoteText(need.Name)}` : "";
 	const lines = [`${need.Allowed ? "Allowed" : "Denied"}: ${need.Permission}${on}\n`];
-	// Consul's agents say only whether it is allowed.
+	// Consul's agents report only whether the permission is granted.
 	if (defaultPolicy === "") return lines.join("");
+
 	lines.push("\nDecided by\n");
 	if (need.Rule !== null) lines.push(rule(need.Rule));
 	else lines.push(`  the default policy, ${defaultPolicy}, because no rule matches\n`);
+
 	if (need.Overruled.length > 0) {
 		lines.push("\nOverruled\n", ...need.Overruled.map((each) => rule(each, `: ${each.Reason}`)));
 	}
 	if (need.TooNarrow !== null) {
 		const [resource = ""] = need.TooNarrow.Text.split(" ");
-		const cause = `${resource} covers only the exact name, ${resource}_prefix every name that begins with it`;
+		const cause = `${resource} covers only the exact name; ${resource}_prefix covers every name that begins with it`;
 		lines.push("\nDoes not match\n", rule(need.TooNarrow, `: ${cause}`));
 	}
+
 	if (need.Missing !== "") lines.push("\nAllowed with\n", rulesText(need.Missing));
 	if (need.Blocking.length > 0) {
 		lines.push("\nChange first, because no rule can override it\n", ...need.Blocking.map((each) => rule(each)));
 	}
+
 	return lines.join("");
 }
 

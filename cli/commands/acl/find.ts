@@ -3,21 +3,26 @@ import { DiscoError } from "../../../lib/errors.ts";
 
 const idLength = 36;
 
-/** Returns the only ID that begins with the given text, so that users can type the first characters. Whole IDs are not looked up. */
+/**
+ * Expands a unique prefix to the full ID, so that users need to type only the first characters. A full ID is returned
+ * without a lookup.
+ */
 async function wholeId(given: string, kind: string, list: () => Promise<readonly string[]>): Promise<string> {
 	if (given.length === idLength) return given;
-	const [found, another] = (await list()).filter((id) => id.startsWith(given));
-	if (found === undefined) throw new DiscoError("ACL_UNKNOWN", `no ${kind} has an ID that begins with "${given}"`);
+
+	const [match, another] = (await list()).filter((id) => id.startsWith(given));
+	if (match === undefined) throw new DiscoError("ACL_UNKNOWN", `no ${kind} has an ID that begins with "${given}"`);
 	if (another !== undefined) {
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			`more than one ${kind} has an ID that begins with "${given}"; give more of it`,
+			`more than one ${kind} has an ID that begins with "${given}"; use a longer prefix`,
 		);
 	}
-	return found;
+
+	return match;
 }
 
-/** Names of tokens and policies that exist in every cluster. */
+/** The IDs of the token and the policy that exist in every cluster, by name. */
 const builtin: Readonly<Record<string, string>> = {
 	anonymous: "00000000-0000-0000-0000-000000000002",
 	"global-management": "00000000-0000-0000-0000-000000000001",
@@ -49,8 +54,8 @@ export function unknown(kind: string, name: string): DiscoError {
 }
 
 /**
- * Reads a policy or token, and fails with a clear error if it does not exist. Agents answer `ACL not found` for that, but also if the
- * caller's own token does not exist.
+ * Reads a policy or token, and fails with a clear error if it does not exist. Agents respond with `ACL not found` in
+ * that case, but also if the caller's own token does not exist.
  */
 export async function found<Value>(
 	client: Client,
@@ -77,7 +82,7 @@ async function isOwnTokenKnown({ acl }: Client): Promise<boolean> {
 	}
 }
 
-/** Fails unless exactly one of `-id` and `-name`, or whatever `options` names, was given. */
+/** Returns an option's value, and fails if it is missing or empty. `optionName` is used in the error. */
 export function requireOption(value: string | undefined, what: string): string {
 	if (value !== undefined && value !== "") return value;
 	throw new DiscoError("ARGUMENT_INVALID", `${what} is missing`);

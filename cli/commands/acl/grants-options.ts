@@ -13,16 +13,20 @@ import { readTemplatedPolicies } from "./templated-policy-file.ts";
 
 const identityForm = "NAME or NAME:DATACENTER,...";
 
-/** Options for what a token or role may do. All may be repeated. */
+/** The options that grant permissions to a token or role. The list options may be repeated. */
 export const grantsFlags = {
-	"policy-id": { kind: "list", usage: "ID of a policy, or its first characters", placeholder: "id" },
+	"policy-id": { kind: "list", usage: "ID of a policy, or a unique prefix", placeholder: "id" },
 	"policy-name": { kind: "list", usage: "Name of a policy", placeholder: "name" },
 	"service-identity": {
 		kind: "list",
-		usage: `Service to register, with permission to find all others: ${identityForm}`,
+		usage: `Service that may be registered, with permission to discover all others: ${identityForm}`,
 		placeholder: "service",
 	},
-	"node-identity": { kind: "list", usage: "Node whose agent it is for: NAME:DATACENTER", placeholder: "node" },
+	"node-identity": {
+		kind: "list",
+		usage: "Node whose agent permissions are granted: NAME:DATACENTER",
+		placeholder: "node",
+	},
 	"templated-policy": {
 		kind: "list",
 		usage: "Built-in policy, such as builtin/dns or disco/registrator",
@@ -55,15 +59,16 @@ export async function grantsOf(client: Client, values: GrantsValues): Promise<Ac
 		NodeIdentities: (values["node-identity"] ?? []).map(nodeIdentity),
 		TemplatedPolicies: templated,
 	};
+
 	return Object.fromEntries(Object.entries(grants).filter(([, items]) => items.length > 0));
 }
 
-/** Fails unless the options grant something, because a token or role without rights is probably a mistake. */
+/** Fails unless the options grant something, because a token or role without permissions is probably a mistake. */
 export function requireGrants(grants: object, what: string): void {
 	if (Object.keys(grants).length > 0) return;
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
-		`the ${what} would have no rights; add a policy, an identity or a templated policy (-h lists the options)`,
+		`the ${what} would have no permissions; add a policy, an identity or a templated policy (-h lists the options)`,
 	);
 }
 
@@ -85,6 +90,7 @@ async function templatedPolicies(values: GrantsValues): Promise<readonly AclTemp
 	if (variables.Name !== undefined && names.length === 0) {
 		throw new DiscoError("ARGUMENT_INVALID", "-var needs -templated-policy");
 	}
+
 	return [
 		...names.map((TemplateName) => ({
 			TemplateName,
@@ -94,7 +100,7 @@ async function templatedPolicies(values: GrantsValues): Promise<readonly AclTemp
 	];
 }
 
-/** Reads `name:VALUE`. No template has another variable. */
+/** Parses `name:VALUE`, the only variable that templates have. */
 export function templateVariables(given: readonly string[]): { readonly Name?: string } {
 	let name: string | undefined;
 	for (const each of given) {

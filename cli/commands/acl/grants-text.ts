@@ -1,6 +1,6 @@
 import type { AclGrants, AclLink } from "../../../client/index.ts";
 
-/** Returns the policies, roles, identities and templated policies of a token or role, as far as it has any. */
+/** Formats the policies, roles, identities and templated policies of a token or role. Empty sections are omitted. */
 export function grantsText(grants: AclGrants & { readonly Roles?: readonly AclLink[] }): string {
 	return [
 		section("Policies", grants.Policies, linkText),
@@ -23,7 +23,7 @@ export function grantsText(grants: AclGrants & { readonly Roles?: readonly AclLi
 	].join("");
 }
 
-/** Returns the names of datacenters, or `all` if a rule is not limited to some. */
+/** Returns the names of the datacenters, or `all` if the list is empty or missing. */
 export function datacentersText(datacenters: readonly string[] | null | undefined): string {
 	return datacenters === undefined || datacenters === null || datacenters.length === 0 ? "all" : datacenters.join(", ");
 }

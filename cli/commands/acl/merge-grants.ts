@@ -1,14 +1,15 @@
 import type { AclGrants, AclLink } from "../../../client/index.ts";
 
-/** The rights of a token. Those of a role have no roles. */
+/** The permissions of a token or role. Only tokens have `Roles`. */
 export type Grants = AclGrants & { readonly Roles?: readonly AclLink[] };
 
 const kinds = ["Policies", "Roles", "ServiceIdentities", "NodeIdentities", "TemplatedPolicies"] as const;
 export type GrantKind = (typeof kinds)[number];
 
 /**
- * Returns the rights of a token after a change. `given` replaces the present rights of the same kind, unless `isAddedTo` returns true for
- * it, and `more` is always added. `keepsOthers` says what happens to kinds that were not given.
+ * Returns the permissions of a token after an update. `given` replaces the current permissions of the same kind, unless
+ * `isAddedTo` returns true for that kind. `more` is always added. `keepsOthers` decides whether kinds that were not
+ * given are kept.
  */
 export function changed(
 	present: Grants,
@@ -21,12 +22,12 @@ export function changed(
 	return added(added(kept, given), more);
 }
 
-/** Adds rights to those that a token or role has. Rights that it already has are not repeated. */
+/** Adds permissions to those that a token or role already has, without creating duplicates. */
 export function added(present: Grants, more: Grants): Grants {
 	const grants: Grants = {
 		Policies: joined(present.Policies, more.Policies, isSameLink),
 		Roles: joined(present.Roles, more.Roles, isSameLink),
-		// A service identity replaces the one of the same service, so that its datacenters can be changed.
+		// A new service identity replaces the existing one for the same service, so that its datacenters can be changed.
 		ServiceIdentities: joined(
 			present.ServiceIdentities?.filter(
 				({ ServiceName: name }) => !(more.ServiceIdentities ?? []).some((each) => each.ServiceName === name),
@@ -45,6 +46,7 @@ export function added(present: Grants, more: Grants): Grants {
 			(a, b) => a.TemplateName === b.TemplateName && a.TemplateVariables?.Name === b.TemplateVariables?.Name,
 		),
 	};
+
 	return Object.fromEntries(Object.entries(grants).filter(([, items]) => items.length > 0));
 }
 
@@ -56,7 +58,7 @@ function joined<Item>(
 	return [...present, ...more.filter((item) => !present.some((each) => isSame(each, item)))];
 }
 
-/** Links from options have only an ID or a name. */
+/** Compares two links. A link from the command line has either an ID or a name, not both. */
 function isSameLink(present: AclLink, given: AclLink): boolean {
 	return given.ID === undefined ? present.Name === given.Name : present.ID === given.ID;
 }

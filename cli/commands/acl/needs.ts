@@ -2,23 +2,28 @@ import { hasName, type NamedNeed, permissionNames } from "../../../agent/securit
 import { DiscoError } from "../../../lib/errors.ts";
 import { nearest } from "../../../lib/text/nearest.ts";
 
-/** Reads `key:write app/db operator:read`: each permission is followed by a name if its resource has names. */
+/**
+ * Parses arguments such as `key:write app/db operator:read`. A permission is followed by a name if its resource has
+ * names.
+ */
 export function parseNeeds(words: readonly string[]): readonly NamedNeed[] {
 	const asked: NamedNeed[] = [];
 	for (let at = 0; at < words.length; at++) {
 		const typed = words[at] as string;
 		const permission = permissionNames.get(typed);
 		if (permission === undefined) throw unknownPermission(typed, asked.at(-1));
+
 		const name = hasName(permission) ? words[++at] : "";
 		if (name === undefined) {
 			throw new DiscoError("ARGUMENT_INVALID", `${typed} needs a name, as in ${typed} web`);
 		}
 		asked.push({ permissionName: typed, permission, name });
 	}
+
 	if (asked.length === 0) {
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			"nothing to evaluate: give a PERMISSION and a NAME, as in key:write app/db",
+			"nothing to evaluate: specify a PERMISSION and a NAME, as in key:write app/db",
 		);
 	}
 	return asked;
@@ -34,8 +39,9 @@ export function hasDashesOnlyInNames(words: readonly string[]): boolean {
 
 function unknownPermission(word: string, before: NamedNeed | undefined): DiscoError {
 	if (word.startsWith("-")) {
-		return new DiscoError("ARGUMENT_INVALID", `"${word}" comes too late: options come before the permissions`);
+		return new DiscoError("ARGUMENT_INVALID", `"${word}" is misplaced: options come before the permissions`);
 	}
+
 	const meant = nearest(word, permissionNames.keys());
 	const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
 	const previous =

@@ -13,18 +13,18 @@ import { decodeText } from "../../../lib/text/index.ts";
 import type { CommandIo } from "../../command.ts";
 import { printedPolicy } from "./printed-policy.ts";
 
-/** Options that name the policies to evaluate. */
+/** The options that select the policies to evaluate. */
 export const policyFlags = {
 	rules: {
 		kind: "list",
-		usage: "File with a policy's rules in HCL or JSON, or the rules; - is standard input",
+		usage: "File with a policy's rules in HCL or JSON, or the rules themselves; - is standard input",
 		placeholder: "file",
 	},
 	"service-identity": { kind: "list", usage: "Add the rules of this service's identity", placeholder: "name" },
 	"node-identity": { kind: "list", usage: "Add the rules of this node's identity", placeholder: "name" },
 	"templated-policy": {
 		kind: "list",
-		usage: "Add a policy that is built in, such as builtin/dns or disco/registrator",
+		usage: "Add a built-in policy, such as builtin/dns or disco/registrator",
 		placeholder: "name",
 	},
 } as const satisfies FlagSpecs;
@@ -34,7 +34,7 @@ type PolicyValues = { readonly [Name in keyof typeof policyFlags]?: readonly str
 /** Limits the size of a policy, which normally has about a page of text. A larger file is probably not a policy. */
 const rulesBytesMax = 1024 * 1024;
 
-/** Returns the policies that the options name; undefined without such an option. */
+/** Returns the policies that the options select, or undefined if none of these options was given. */
 export async function givenPolicies(values: PolicyValues, io: CommandIo): Promise<readonly Policy[] | undefined> {
 	if (Object.keys(policyFlags).every((name) => values[name as keyof PolicyValues] === undefined)) return undefined;
 	return [
@@ -52,6 +52,7 @@ async function readPolicies(given: readonly string[], io: CommandIo): Promise<Po
 		const printed = printedPolicy(text);
 		const policy =
 			printed === undefined ? parsePolicy(text, place) : parsePolicy(printed.rules, `policy ${printed.name}`);
+
 		if (policy.rules.length === 0 && policy.warnings.length === 0) {
 			io.stderr(`Warning: ${place} has no rules that take effect\n`);
 		}
@@ -61,14 +62,15 @@ async function readPolicies(given: readonly string[], io: CommandIo): Promise<Po
 }
 
 /**
- * Returns the text of a `-rules` option. It accepts `@FILE` and rules themselves, too, as `acl policy create` does. Every rule has a
- * brace or an equals sign.
+ * Returns the text of a `-rules` option. Besides a file name, it accepts `@FILE` and inline rules, as
+ * `acl policy create` does. Inline rules are recognized by a brace or an equals sign.
  */
 async function textOf(given: string, io: CommandIo): Promise<{ readonly place: string; readonly text: string }> {
 	if (given === "-") {
 		const place = "standard input";
 		return { place, text: decodeText(await io.stdin(rulesBytesMax), place) };
 	}
+
 	if (!given.startsWith("@") && /[{=]/.test(given)) return { place: "-rules", text: given };
 	const place = given.replace(/^@/, "");
 	return { place, text: await read(place) };
@@ -87,7 +89,10 @@ async function read(path: string): Promise<string> {
 function identity(kind: "service" | "node", name: string, rules: (name: string) => string): Policy {
 	if (!isIdentityName(name)) {
 		const allowed = "lower-case letters, digits, - and _, with a letter or digit at both ends";
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -${kind}-identity: "${name}" is not a name of ${allowed}`);
+		throw new DiscoError(
+			"FLAG_VALUE_INVALID",
+			`option -${kind}-identity: "${name}" is not a valid name; use ${allowed}`,
+		);
 	}
 	return parsePolicy(rules(name), `${kind} identity ${name}`);
 }
@@ -98,6 +103,7 @@ function templated(name: string): Policy {
 		const known = policyTemplates.filter(({ needsName }) => !needsName).map((each) => each.name);
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -templated-policy: "${name}" is not one of ${known.join(", ")}`);
 	}
+
 	if (template.needsName) {
 		const option = name === "builtin/service" ? "-service-identity" : "-node-identity";
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -templated-policy: ${name} needs a name; use ${option} NAME`);

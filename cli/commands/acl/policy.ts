@@ -20,13 +20,13 @@ const contentFlags = {
 } as const;
 
 const selectFlags = {
-	id: { kind: "string", usage: "ID of the policy, or its first characters", placeholder: "id" },
+	id: { kind: "string", usage: "ID of the policy, or a unique prefix", placeholder: "id" },
 	name: { kind: "string", usage: "Name of the policy", placeholder: "name" },
 } as const;
 
 const create = simpleCommand({
 	usage: "-name NAME [options]",
-	about: "Create a policy. Its rules say what tokens with the policy may read and write.",
+	about: "Create a policy. Its rules define what tokens with the policy may read and write.",
 	examples: [
 		"disco acl policy create -name web -rules @web.hcl",
 		`disco acl policy create -name metrics -rules 'agent_prefix "" { policy = "read" }'`,
@@ -65,7 +65,7 @@ const update = simpleCommand({
 	flags: {
 		...selectFlags,
 		...contentFlags,
-		"no-merge": { kind: "bool", usage: "Clear what is not given instead of keeping it" },
+		"no-merge": { kind: "bool", usage: "Clear omitted fields instead of keeping them" },
 		...shownFlags,
 	},
 	async run({ values, rest }, io) {
@@ -116,7 +116,7 @@ export const policy = commandGroup("Manage policies, which are sets of rules.", 
 	update: { summary: "Change a policy", load: async () => update },
 });
 
-/** Returns the given part of a policy's content. */
+/** Returns the fields of a policy that the options set. */
 async function contentOf(
 	values: { readonly description?: string; readonly rules?: string; readonly "valid-datacenter"?: readonly string[] },
 	io: CommandIo,
@@ -129,7 +129,10 @@ async function contentOf(
 	};
 }
 
-/** Refuses an empty file or input, which usually comes from a failed command and would revoke all permissions of the policy. */
+/**
+ * Reads the `-rules` option. Rejects an empty file or input, which usually comes from a failed command and would revoke
+ * all of the policy's permissions.
+ */
 async function readRules(given: string, io: CommandIo): Promise<string> {
 	const rules = decodeText(await dataArgument(given, io, { maxBytes: rulesBytesMax }), "option -rules");
 	if (rules.trim() !== "" || given.trim() === "" || isCompatible(io)) return rules;
@@ -137,7 +140,7 @@ async function readRules(given: string, io: CommandIo): Promise<string> {
 	const source = given === "-" ? "standard input" : given.slice(1);
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
-		`option -rules: ${source} is empty, so nothing was changed; for a policy without rules, write -rules ''`,
+		`option -rules: ${source} is empty, so nothing was changed; for a policy without rules, use -rules ''`,
 	);
 }
 
@@ -150,6 +153,7 @@ async function selected(
 		const whole = await policyId(client, id);
 		return found(client, "policy", whole, async () => (await client.acl.policy(whole)).value);
 	}
+
 	if (name === undefined) throw new DiscoError("ARGUMENT_INVALID", "no policy given; add -id or -name");
 	return found(client, "policy", name, async () => (await client.acl.policyByName(name)).value);
 }
@@ -165,6 +169,7 @@ export const policyForm = {
 		] as const;
 		return `${fieldLines(fields, 14)}Rules:\n${policy.Rules ?? ""}\n`;
 	},
+
 	json: (policy: AclPolicy) => {
 		const { ID, Name, Description, Rules = "", Datacenters = null, ...meta } = policy;
 		return { ID, Name, Description, Rules, Datacenters, ...meta };

@@ -4,7 +4,7 @@ export interface PrintedPolicy {
 	readonly rules: string;
 }
 
-/** Returns the policy in a text that describes a whole policy, or undefined if the text has only rules. */
+/** Parses the printed form of a whole policy. Returns undefined if the text contains only rules. */
 export function printedPolicy(text: string): PrintedPolicy | undefined {
 	// No line of HCL ends with a colon, so plain rules do not match.
 	const [, name, rules] = /^ID: .*\nName: *(.*)\n(?:.*\n)*?Rules:\n([\s\S]*)$/.exec(text) ?? [];
@@ -17,9 +17,10 @@ function printedJson(text: string): PrintedPolicy | undefined {
 	try {
 		value = JSON.parse(text);
 	} catch {
-		// The parser of the rules reports where the error is.
+		// The rule parser will report the position of the error.
 		return undefined;
 	}
+
 	const { Name: name, Rules: rules } = value;
 	return typeof name === "string" && typeof rules === "string" ? { name, rules } : undefined;
 }

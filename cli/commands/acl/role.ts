@@ -11,7 +11,7 @@ import { fieldLines, indented, metaFields, show, shownFlags } from "./shown.ts";
 const descriptionFlag = { kind: "string", usage: "Description", placeholder: "text" } as const;
 
 const selectFlags = {
-	id: { kind: "string", usage: "ID of the role, or its first characters", placeholder: "id" },
+	id: { kind: "string", usage: "ID of the role, or a unique prefix", placeholder: "id" },
 	name: { kind: "string", usage: "Name of the role", placeholder: "name" },
 } as const;
 
@@ -51,7 +51,7 @@ const read = simpleCommand({
 
 const update = simpleCommand({
 	usage: "-id ID | -name NAME [options]",
-	about: "Change a role. Policies and identities are added to those that it has. With -id, -name is the new name.",
+	about: "Change a role. Policies and identities are added to the existing ones. With -id, -name is the new name.",
 	examples: ["disco acl role update -name web -policy-name web-write"],
 	flags: {
 		...selectFlags,
@@ -62,6 +62,7 @@ const update = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		const changed = await withClient(values, io, async (client) => {
 			const present = await selected(client, values);
 			const grants = await grantsOf(client, values);
@@ -119,6 +120,7 @@ async function selected(
 	if (id === undefined && name === undefined) {
 		throw new DiscoError("ARGUMENT_INVALID", "no role given; add -id or -name");
 	}
+
 	const { value } =
 		id === undefined ? await client.acl.roleByName(name ?? "") : await client.acl.role(await roleId(client, id));
 	if (value === undefined) throw unknown("role", id ?? name ?? "");

@@ -15,7 +15,7 @@ const names: Readonly<Record<string, AgentTokenName>> = {
 
 export const setAgentToken = simpleCommand({
 	usage: "[options] TYPE TOKEN",
-	about: `Set a token that the agent uses itself. TOKEN is the secret, @FILE, or - for standard input, where other users cannot see it.
+	about: `Set a token that the agent uses itself. TOKEN is the secret, @FILE, or - for standard input; the last two hide it from other users.
 
 TYPE is default (requests without a token), agent (its own entry in the catalog), dns, config_file_service_registration (services in its files),
 recovery (its API while no server can be reached) or replication. An empty TOKEN ("") removes the token.`,
@@ -29,6 +29,7 @@ recovery (its API while no server can be reached) or replication. An empty TOKEN
 		if (name === undefined) {
 			throw new DiscoError("ARGUMENT_INVALID", `"${type}" is not one of ${Object.keys(names).join(", ")}`);
 		}
+
 		const secret = given === "" ? "" : await secretArgument(given, io);
 		await withClient(values, io, ({ agent }) => agent.setToken(name, secret));
 		io.stdout(`${secret === "" ? "Removed" : "Set"}: the agent's token "${type}"\n`);

@@ -3,10 +3,10 @@ import type { CommandIo } from "../../command.ts";
 import { serverFlags } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
-/** Options of commands that print an object of access control. */
+/** The options of the commands that print an ACL object. */
 export const shownFlags = {
 	...formatFlags,
-	meta: { kind: "bool", usage: "Also print the hash of the content and the indexes" },
+	meta: { kind: "bool", usage: "Also print the content hash and the Raft indexes" },
 	...serverFlags,
 } as const satisfies FlagSpecs;
 
@@ -15,7 +15,10 @@ interface ShownValues {
 	readonly meta?: boolean;
 }
 
-/** Prints a value as `-format` and `-meta` request. `text` makes the pretty form, `json` the value for JSON. */
+/**
+ * Prints a value according to `-format` and `-meta`. `form.text` renders the readable form, and `form.json` returns the
+ * value to print as JSON.
+ */
 export function show<Value>(
 	value: Value,
 	{ format, meta = false }: ShownValues,
@@ -56,7 +59,7 @@ export function indented(text: string, by: string): string {
 	return text.replace(/^(?=.)/gm, by);
 }
 
-/** Returns a time of the API as Go prints it: `2026-12-24 03:00:55.34 +0000 UTC`. */
+/** Formats an API timestamp as Go prints it: `2026-12-24 03:00:55.34 +0000 UTC`. */
 export function goTime(time: string): string {
 	return time.replace("T", " ").replace(/Z$/, " +0000 UTC");
 }

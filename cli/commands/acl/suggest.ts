@@ -7,16 +7,16 @@ import { accessorId } from "./find.ts";
 
 export const aclSuggest = simpleCommand({
 	usage: "[options]",
-	about: `Print a policy for each token that does something which no rule allows yet. Servers and agents observe this while acl.default_policy is
-allow, and in stage "counted" of disco cluster secure, where they also name the machine whose programs do it. After the tokens have these policies, the default policy can be deny.
+	about: `Print a policy for each token that makes requests which no rule allows yet. Servers and agents record such requests while acl.default_policy is
+allow, and in stage "counted" of disco cluster secure, where they also record the machine that sent them. Once the tokens have these policies, you can set the default policy to deny.
 
-The policies allow what was observed since the agents started, and similar names: other keys under the same prefix, and all services if there were many. Check
+The policies allow what was observed since the agents started, and similar names: other keys under the same prefix, and all services if there were many. Review
 them before you create them.`,
 	examples: ["disco acl suggest", "disco acl suggest -accessor-id 7090591a > web.hcl"],
 	flags: {
 		"accessor-id": {
 			kind: "string",
-			usage: "Print only the policy of this token; anonymous for requests without one",
+			usage: "Print only the policy of this token; use anonymous for requests without a token",
 			placeholder: "id",
 			aliases: ["accessor", "id"],
 		},
@@ -26,6 +26,7 @@ them before you create them.`,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const { uses, tokens } = await withClient(values, io, async (client) => {
 			const given = values["accessor-id"];
 			const wanted = given === undefined ? undefined : await accessorId(client, given);
@@ -34,7 +35,8 @@ them before you create them.`,
 				tokens: new Map((await client.acl.tokens()).value.map((token) => [token.AccessorID, token])),
 			};
 		});
-		// Nobody can use a deleted token any more.
+
+		// Skip tokens that have been deleted in the meantime.
 		const suggestions = uses.filter(({ AccessorID: id }) => tokens.has(id)).map((seen) => suggestion(seen, tokens));
 		if (json) io.stdout(jsonText(suggestions));
 		else if (suggestions.length > 0) io.stdout(suggestions.map(suggestionText).join("\n"));
@@ -61,7 +63,7 @@ function suggestion({ AccessorID, Address, Uses }: AclTokenUses, tokens: Readonl
 	return { AccessorID, ...(Address === undefined ? {} : { Address }), Description, Rules };
 }
 
-/** Returns a policy in HCL. The token is a comment, so that the output can be used as a file. */
+/** Formats a policy as HCL. The token is named in a comment, so that the output can be used as a policy file. */
 function suggestionText({
 	AccessorID: id,
 	Address: address,

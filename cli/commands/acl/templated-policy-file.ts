@@ -13,7 +13,7 @@ export async function readTemplatedPolicies(path: string): Promise<readonly AclT
 	});
 	const policies = parseConfig(text, path).entries.flatMap((entry) => policiesOf(entry, path));
 	if (policies.length > 0) return policies;
-	throw new DiscoError("CONFIG_VALUE_INVALID", `${path} has no templated policy; write ${example}`);
+	throw new DiscoError("CONFIG_VALUE_INVALID", `${path} has no templated policy; expected ${example}`);
 }
 
 const example = 'TemplatedPolicy "builtin/service" { Name = "web" }';
@@ -22,7 +22,7 @@ function policiesOf({ key, at, value }: ConfigEntry, path: string): readonly Acl
 	if (key.toLowerCase() !== "templatedpolicy" || value.kind !== "object") {
 		throw new DiscoError(
 			"CONFIG_VALUE_INVALID",
-			`${path}:${at.line}:${at.column}: "${key}" is not a templated policy; write ${example}`,
+			`${path}:${at.line}:${at.column}: "${key}" is not a templated policy; expected ${example}`,
 		);
 	}
 	return value.entries.map((entry) => policyOf(entry.key, entry.value));

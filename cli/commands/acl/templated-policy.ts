@@ -43,7 +43,7 @@ const read = simpleCommand({
 
 const preview = simpleCommand({
 	usage: "-name NAME | -file FILE [options]",
-	about: "Print the policy that a templated policy makes.",
+	about: "Print the policy that a templated policy expands to.",
 	examples: ["disco acl templated-policy preview -name builtin/service -var name:web"],
 	flags: {
 		...nameFlag,
@@ -59,9 +59,9 @@ const preview = simpleCommand({
 	},
 });
 
-export const templatedPolicy = commandGroup("Show the policies that are built in.", {
+export const templatedPolicy = commandGroup("Show the built-in policy templates.", {
 	list: { summary: "Print the names of all templated policies", load: async () => list },
-	preview: { summary: "Print the policy that a templated policy makes", load: async () => preview },
+	preview: { summary: "Print the policy that a templated policy expands to", load: async () => preview },
 	read: { summary: "Print a templated policy", load: async () => read },
 });
 
@@ -73,6 +73,7 @@ async function templateOf(values: {
 	if (values.file === undefined) {
 		return { name: requireOption(values.name, "-name or -file"), variables: templateVariables(values.var ?? []) };
 	}
+
 	const [policy, another] = await readTemplatedPolicies(values.file);
 	if (policy === undefined || another !== undefined) {
 		throw new DiscoError("ARGUMENT_INVALID", `${values.file} has more than one templated policy; use -name`);
@@ -89,6 +90,7 @@ function templateText(policy: AclTemplatedPolicy, meta: boolean): string {
 		["Input variables", needsName ? "name" : "None"],
 		["Example usage", `disco acl token create -templated-policy ${name}${needsName ? " -var name:web" : ""}`],
 	] as const;
+
 	const schemaText = needsName ? `Schema:\n${schema}\n` : "";
 	return `${fieldLines(fields, 17)}${meta ? `${schemaText}Raw Template:\n${rules.trim()}\n` : ""}`;
 }

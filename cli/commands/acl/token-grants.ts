@@ -4,10 +4,10 @@ import { roleId } from "./find.ts";
 import { type GrantsValues, grantsFlags, grantsOf } from "./grants-options.ts";
 import type { Grants } from "./merge-grants.ts";
 
-/** Options for what a token may do. */
+/** The options that grant permissions to a token. */
 export const tokenGrantsFlags = {
 	...grantsFlags,
-	"role-id": { kind: "list", usage: "ID of a role, or its first characters", placeholder: "id" },
+	"role-id": { kind: "list", usage: "ID of a role, or a unique prefix", placeholder: "id" },
 	"role-name": { kind: "list", usage: "Name of a role", placeholder: "name" },
 } as const satisfies FlagSpecs;
 
@@ -24,20 +24,23 @@ export async function tokenGrantsOf(client: Client, values: TokenGrantsValues): 
 	return { ...(await grantsOf(client, values)), ...(roles.length === 0 ? {} : { Roles: roles }) };
 }
 
-/** Options that add to the rights of a token. */
+/** The options that add to a token's existing permissions. */
 export const appendFlags = {
 	"append-policy-id": { kind: "list", usage: "Add the policy with this ID", placeholder: "id" },
 	"append-policy-name": { kind: "list", usage: "Add a policy", placeholder: "name" },
 	"append-role-id": { kind: "list", usage: "Add the role with this ID", placeholder: "id" },
 	"append-role-name": { kind: "list", usage: "Add a role", placeholder: "name" },
-	"append-service-identity": { kind: "list", usage: "Add a service", placeholder: "service" },
-	"append-node-identity": { kind: "list", usage: "Add a node", placeholder: "node" },
+	"append-service-identity": { kind: "list", usage: "Add a service identity", placeholder: "service" },
+	"append-node-identity": { kind: "list", usage: "Add a node identity", placeholder: "node" },
 	"append-templated-policy": { kind: "list", usage: "Add a built-in policy", placeholder: "name" },
 } as const satisfies FlagSpecs;
 
 type AppendValues = { readonly [Name in keyof typeof appendFlags]?: readonly string[] };
 
-/** Returns the rights of the `-append-...` options. `-var` belongs to them if no other templated policy was given. */
+/**
+ * Returns the permissions that the `-append-...` options grant. `-var` applies to them if `-append-templated-policy`
+ * was given.
+ */
 export function appendedGrants(
 	client: Client,
 	values: AppendValues & { readonly var?: readonly string[] },
@@ -47,6 +50,7 @@ export function appendedGrants(
 		values[option as keyof AppendValues],
 	]);
 	const given = Object.fromEntries(named.filter(([, value]) => value !== undefined));
+
 	const { "append-templated-policy": templates, var: variables } = values;
 	return tokenGrantsOf(client, {
 		...given,

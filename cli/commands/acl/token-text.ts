@@ -12,7 +12,7 @@ function tokenText(token: AclToken, meta: boolean): string {
 	return fieldLines(tokenFields(token, meta), width) + grantsText(token);
 }
 
-/** Returns a token with its fields in the order of Consul's command. */
+/** Returns a token with its fields in the order in which Consul's CLI prints them. */
 function tokenJson({ CreateIndex, ModifyIndex, ...token }: AclToken): object {
 	return { CreateIndex, ModifyIndex, ...token };
 }
@@ -23,7 +23,8 @@ export const tokensForm = {
 };
 
 function listedText(token: AclToken, meta: boolean): string {
-	const [head, metaLines] = [tokenFields(token, false), metaFields(token, meta)];
+	const head = tokenFields(token, false);
+	const metaLines = metaFields(token, meta);
 	return fieldLines([...head, ["Legacy", "false"], ...metaLines], width) + grantsText(token);
 }
 
@@ -43,13 +44,14 @@ function tokenFields(token: AclToken, meta: boolean): readonly (readonly [string
 
 export const expandedTokenForm = { text: expandedText, json: expandedJson };
 
-/** Returns a token with the rules of everything that it refers to. */
+/** Formats a token together with the rules of everything that it refers to. */
 function expandedText(token: AclToken, meta: boolean): string {
 	const policies = new Map((token.ExpandedPolicies ?? []).map((policy) => [policy.ID, policy]));
 	const roles = (token.ExpandedRoles ?? []).map(
 		(role) =>
 			`\tRole Name: ${role.Name}\n\t\tID: ${role.ID}\n\t\tDescription: ${role.Description}\n${indented(rulesOf(role, policies), "\t\t")}`,
 	);
+
 	return [
 		fieldLines(tokenFields(token, meta), width),
 		rulesOf(token, policies),

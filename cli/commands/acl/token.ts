@@ -16,7 +16,7 @@ const descriptionFlag = { kind: "string", usage: "Description", placeholder: "te
 const accessorFlag = {
 	"accessor-id": {
 		kind: "string",
-		usage: "Accessor ID of the token, its first characters, or anonymous",
+		usage: "Accessor ID of the token, a unique prefix, or anonymous",
 		placeholder: "id",
 		aliases: ["id"],
 	},
@@ -47,6 +47,7 @@ const create = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const secret = values.secret === undefined ? undefined : await secretArgument(values.secret, io);
+
 		const created = await withClient(values, io, async (client) => {
 			const grants = await tokenGrantsOf(client, values);
 			requireGrants(grants, "token");
@@ -66,7 +67,7 @@ const create = simpleCommand({
 
 const read = simpleCommand({
 	usage: "-accessor-id ID | -self [options]",
-	about: "Print a token. Its secret is hidden if your own token may not change access control.",
+	about: "Print a token. Its secret is hidden if your own token lacks acl:write.",
 	examples: ["disco acl token read -self", "disco acl token read -accessor-id 7090591a -expanded"],
 	flags: {
 		...accessorFlag,
@@ -80,6 +81,7 @@ const read = simpleCommand({
 		if (given === undefined && !self) {
 			throw new DiscoError("ARGUMENT_INVALID", "no token given; add -accessor-id, or -self for your own");
 		}
+
 		const token = await withClient(values, io, async (client, options) => {
 			const own = self ? (await client.acl.selfToken(options)).value : undefined;
 			if (own !== undefined && !expanded) return own;
@@ -107,7 +109,7 @@ const mergeOptions: Readonly<Record<GrantKind, keyof typeof mergeFlags | undefin
 
 const update = simpleCommand({
 	usage: "-accessor-id ID [options]",
-	about: `Change a token. -policy-name and similar options replace the permissions of the same kind, -append-policy-name and similar ones add to
+	about: `Change a token. -policy-name and similar options replace the permissions of the same kind; -append-policy-name and similar options add to
 them. Everything else stays as it is.`,
 	examples: [
 		"disco acl token update -accessor-id 7090591a -append-policy-name web-write",
@@ -124,9 +126,11 @@ them. Everything else stays as it is.`,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const given = requireOption(values["accessor-id"], "-accessor-id");
+
 		const updated = await withClient(values, io, async (client) => {
 			const id = await accessorId(client, given);
 			const token = await found(client, "token", id, async () => (await client.acl.token(id)).value);
+
 			const hasAppended = values["append-templated-policy"] !== undefined;
 			const { var: variables, ...others } = values;
 			const grants = changed(
@@ -140,10 +144,11 @@ them. Everything else stays as it is.`,
 						const option = mergeOptions[kind];
 						return option !== undefined && values[option] === true;
 					},
-					// Consul removes the rights that the command line does not mention.
+					// Consul removes the permissions that the command line does not mention.
 					keepsOthers: !isCompatible(io),
 				},
 			);
+
 			return client.acl.updateToken(id, {
 				...withoutGrants(token),
 				Description: values.description ?? token.Description,
@@ -154,7 +159,7 @@ them. Everything else stays as it is.`,
 	},
 });
 
-/** Returns the parts of a token that an update must repeat. */
+/** Returns the fields of a token that an update must send again unchanged. */
 function withoutGrants({ SecretID, Name, Local, ExpirationTime, AuthMethod }: AclToken) {
 	return {
 		SecretID,
@@ -182,11 +187,12 @@ const clone = simpleCommand({
 
 const remove = simpleCommand({
 	usage: "-accessor-id ID [options]",
-	about: "Delete a token. Requests with its secret are refused immediately.",
+	about: "Delete a token. Requests with its secret are rejected immediately.",
 	flags: { ...accessorFlag, ...serverFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const given = requireOption(values["accessor-id"], "-accessor-id");
+
 		const id = await withClient(values, io, async (client) => {
 			const wanted = await accessorId(client, given);
 			await client.acl.deleteToken(wanted);
@@ -199,7 +205,7 @@ const remove = simpleCommand({
 
 const list = simpleCommand({
 	usage: "[options]",
-	about: "Print all tokens. Their secrets are hidden if your own token may not change access control.",
+	about: "Print all tokens. Their secrets are hidden if your own token lacks acl:write.",
 	flags: shownFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");

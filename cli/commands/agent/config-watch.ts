@@ -2,16 +2,17 @@ import { type BigIntStats, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 
 /**
- * How often the files are checked. A check needs only a few system calls and misses no change. The kernel's notifications are less
- * reliable: they are lost if a file changes while the watch is being set up, and network file systems never send them.
+ * How often the files are checked. A check needs only a few system calls and misses no change. The kernel's
+ * notifications are less reliable: they are lost if a file changes while the watch is being set up, and network file
+ * systems never send them.
  */
 const pollMs = 500;
 
-/** Watches the files of the configuration. Create it before they are read, so that it notices a change in between. */
+/** Watches the configuration files. Create it before reading them, so that it notices a change in between. */
 export interface ConfigWatch {
 	/**
-	 * Calls `changed` when files (or files in the folders) were written, added or removed and have then stayed the same for one more check.
-	 * Continues until `stop`. Implements `auto_reload_config`.
+	 * Calls `onChange` when files (or files in the directories) were written, added or removed and have then stayed the
+	 * same for one more poll. Continues until `stop`. Implements `auto_reload_config`.
 	 */
 	start(changed: () => void): void;
 	stop(): void;
@@ -23,6 +24,7 @@ export function watchConfig(paths: readonly string[]): ConfigWatch {
 	let known = fingerprint(paths);
 	let seen = known;
 	let timer: NodeJS.Timeout | undefined;
+
 	return {
 		start(changed) {
 			timer = setInterval(() => {

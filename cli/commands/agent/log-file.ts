@@ -9,7 +9,7 @@ type Settings = NonNullable<RuntimeConfig["log"]["file"]>;
 
 /** A log that starts a new file when the current one is too large or too old. */
 export interface LogFile {
-	/** Writes a line. It never fails; the first of several failures is reported through `onProblem`. */
+	/** Writes a line and never throws. Of several failures in a row, only the first is reported through `onProblem`. */
 	write(line: string): void;
 	close(): void;
 }
@@ -17,7 +17,7 @@ export interface LogFile {
 interface LogFileDependencies {
 	readonly clock: Clock;
 	readonly onProblem: (text: string) => void;
-	/** Whether every file has a time in its name, including the current one, as with Consul. */
+	/** Whether every file has a timestamp in its name, including the current one, as in Consul. */
 	readonly compat?: boolean;
 }
 
@@ -30,13 +30,13 @@ interface OpenFile {
 	readonly inode: number;
 	readonly sinceMs: number;
 	sizeBytes: number;
-	lookedMs: number;
+	checkedAtMs: number;
 }
 
 /**
- * Opens the log file. The newest lines are always in the file with the configured name (`disco.log`); older files carry the time at which
- * they were replaced, in nanoseconds (`disco-1690000000000000000.log`), and the oldest of them are removed. Fails with
- * `LOG_FILE_UNUSABLE`.
+ * Opens the log file. The newest lines are always in the file with the configured name (`disco.log`). Older files carry
+ * the time of their rotation in nanoseconds (`disco-1690000000000000000.log`), and the oldest of them are removed.
+ * Fails with `LOG_FILE_UNUSABLE`.
  */
 export function openLogFile(settings: Settings, { clock, onProblem, compat = false }: LogFileDependencies): LogFile {
 	const dir = dirname(settings.path);
@@ -46,7 +46,7 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	let current: OpenFile | undefined;
 	let hasFailed = false;
 
-	/** Returns a path with the current time that no file has. */
+	/** Returns an unused path that contains the current time. */
 	function timedPath(): string {
 		const nowMs = clock.nowMs();
 		for (let count = 0; ; count++) {
@@ -59,11 +59,12 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 		const path = compat ? timedPath() : plainPath;
 		const fd = openSync(path, "a", 0o640);
 		if (current !== undefined) closeSync(current.fd);
+
 		const { size, ino, birthtimeMs } = fstatSync(fd);
-		// Lines of an earlier run count, too, if the file system stores the creation time.
+		// A file from an earlier run keeps its age, if the file system stores the creation time.
 		const ageMs = size > 0 && birthtimeMs > 0 ? Math.max(0, clock.nowMs() - birthtimeMs) : 0;
 		const nowMs = clock.monotonicMs();
-		current = { path, fd, inode: ino, sinceMs: nowMs - ageMs, sizeBytes: size, lookedMs: nowMs };
+		current = { path, fd, inode: ino, sinceMs: nowMs - ageMs, sizeBytes: size, checkedAtMs: nowMs };
 		removeOld();
 	}
 
@@ -83,8 +84,8 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	/** Returns whether the open file was moved or replaced by another program. */
 	function wasMoved(file: OpenFile): boolean {
 		const nowMs = clock.monotonicMs();
-		if (nowMs - file.lookedMs < lookMs) return false;
-		file.lookedMs = nowMs;
+		if (nowMs - file.checkedAtMs < lookMs) return false;
+		file.checkedAtMs = nowMs;
 		return statSync(file.path, { throwIfNoEntry: false })?.ino !== file.inode;
 	}
 
@@ -98,9 +99,10 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 	} catch (error) {
 		throw new DiscoError(
 			"LOG_FILE_UNUSABLE",
-			`log_file ${settings.path} cannot be written: ${errorMessage(error)}; give a path in a folder that exists (-log-file)`,
+			`log_file ${settings.path} cannot be written: ${errorMessage(error)}; specify a path in an existing directory (-log-file)`,
 		);
 	}
+
 	return {
 		write(line) {
 			if (current === undefined) return;
@@ -110,11 +112,12 @@ export function openLogFile(settings: Settings, { clock, onProblem, compat = fal
 				current.sizeBytes += writeSync(current.fd, line);
 				hasFailed = false;
 			} catch (error) {
-				// A full disk must neither end the agent nor fill the other log with errors.
+				// A full disk must neither stop the agent nor flood the other log with errors.
 				if (!hasFailed) onProblem(`log_file ${settings.path} cannot be written: ${errorMessage(error)}`);
 				hasFailed = true;
 			}
 		},
+
 		close() {
 			if (current !== undefined) closeSync(current.fd);
 			current = undefined;

@@ -22,6 +22,7 @@ export const catalogNodes = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const options = {
 			...(values.filter === undefined ? {} : { filter: values.filter }),
 			...(values.near === undefined ? {} : { near: values.near }),
@@ -33,10 +34,12 @@ export const catalogNodes = simpleCommand({
 			const byName = new Map(entries.map((entry) => [entry.Node, { ...entry, Meta: entry.NodeMeta }]));
 			return [...byName.values()];
 		});
+
 		if (nodes.length === 0) {
 			io.stderr("No node matches\n");
 			return 0;
 		}
+
 		if (json) io.stdout(jsonText(nodes));
 		else io.stdout(values.detailed === true ? detailed(nodes, io.columns) : brief(nodes, io.columns));
 		return 0;

@@ -25,15 +25,18 @@ export const catalogServices = simpleCommand({
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
 		const nodeMeta = keyValues(values["node-meta"], "node-meta");
+
 		const services = await withClient(values, io, async (client, read) =>
 			values.node === undefined
 				? Object.entries((await client.catalog.services({ ...read, nodeMeta })).value)
 				: servicesOfNode(client, values.node, read),
 		);
+
 		if (services.length === 0) {
 			io.stderr("No service matches\n");
 			return 0;
 		}
+
 		const sorted = services.toSorted(([a], [b]) => (a < b ? -1 : 1));
 		if (json) {
 			io.stdout(jsonText(Object.fromEntries(sorted)));

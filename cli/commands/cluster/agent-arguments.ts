@@ -20,30 +20,35 @@ const shown: ReadonlySet<string> = new Set([
 	"node",
 ]);
 
-/** The options of `disco agent`, most of them hidden from the help. Only here, the data folder has a default. */
+/** The options of `disco agent`, most of them hidden from the help. Unlike there, the data directory has a default. */
 export const passedFlags: FlagSpecs = {
 	...Object.fromEntries(
 		Object.entries(agentFlags).map(([name, spec]) => [name, shown.has(name) ? spec : { ...spec, hidden: true }]),
 	),
 	"data-dir": {
 		...agentFlags["data-dir"],
-		usage: "Data directory (default: /var/lib/disco, or ~/.local/share/disco for other users than root)",
+		usage: "Data directory (default: /var/lib/disco, or ~/.local/share/disco for users other than root)",
 	},
 };
 
-/** Returns the options for `disco agent`: those that are not in `own`, and a data folder if none is configured. */
+/**
+ * Returns the options for `disco agent`: those that are not in `own`, plus the default data directory if none is
+ * configured.
+ */
 export function agentArguments(
 	inOrder: readonly { readonly name: string; readonly text: string }[],
 	own: FlagSpecs,
 	io: CommandIo,
 ): { readonly args: readonly string[]; readonly config: RuntimeConfig } {
 	const args = inOrder.filter(({ name }) => !Object.hasOwn(own, name)).map(({ name, text }) => `-${name}=${text}`);
+
 	try {
 		const config = load(args, io);
 		if (config.dataDir !== "") return { args, config };
 	} catch (error) {
 		if (!(error instanceof DiscoError) || !error.message.startsWith("data_dir is missing")) throw error;
 	}
+
 	const complete = [...args, `-data-dir=${defaultDataDir(io)}`];
 	return { args: complete, config: load(complete, io) };
 }
@@ -51,11 +56,11 @@ export function agentArguments(
 function load(args: readonly string[], io: CommandIo): RuntimeConfig {
 	const config = loadAgentConfig(args, { hostName: nodeNameOf(hostname()), env: io.env });
 	if (config === undefined || config.dev)
-		throw new DiscoError("ARGUMENT_INVALID", "a secure cluster needs a data directory; leave out -dev");
+		throw new DiscoError("ARGUMENT_INVALID", "a secure cluster needs a data directory; remove -dev");
 	return config;
 }
 
-/** Returns the default name of a node whose machine has this name. Machines are often called `Web1.example.com`. */
+/** Derives the default node name from a host name, which often looks like `Web1.example.com`. */
 function nodeNameOf(hostName: string): string {
 	return (
 		hostName
@@ -65,7 +70,7 @@ function nodeNameOf(hostName: string): string {
 	);
 }
 
-/** Fails with `ARGUMENT_INVALID` if the agent's token cannot be made for this name. */
+/** Fails with `ARGUMENT_INVALID` if an agent token cannot be created for this name. */
 export function requireNodeName(node: string): void {
 	if (!isIdentityName(node)) throw new DiscoError("ARGUMENT_INVALID", nodeNameInvalid(node));
 }

@@ -21,16 +21,15 @@ import {
 	requireLostServers,
 } from "./previous-cluster.ts";
 
-/** The options with which a cluster begins with the data of another one. */
+/** The options for starting a cluster from the data of another one. */
 export const restoreFlags = {
-	restore: { kind: "string", usage: "Begin with the data of this snapshot", placeholder: "file" },
+	restore: { kind: "string", usage: "Start with the data from this snapshot", placeholder: "file" },
 	"restore-identity": {
 		kind: "string",
-		usage:
-			"With -restore: cluster/identity.json of a lost server, so that the clients of its cluster return by themselves",
+		usage: "With -restore: cluster/identity.json of a lost server, so that its cluster's clients rejoin automatically",
 		placeholder: "file",
 	},
-	force: { kind: "bool", usage: "With -restore-identity: continue although a previous server can be reached" },
+	force: { kind: "bool", usage: "With -restore-identity: continue even if a previous server can be reached" },
 } as const;
 
 /** Writes the files of a new cluster, unless they exist. An interrupted call can be repeated with the same options. */
@@ -45,29 +44,36 @@ export async function beginCluster(
 ): Promise<void> {
 	const { dataDir, identity: present } = config;
 	if (present !== undefined && present.founding?.isRestoring !== true) return;
+
 	const { restore: backup, "restore-identity": previousIdentity } = values;
 	const routes = values.balancers === true ? { routesKey: createSealKey() } : {};
+
 	if (backup === undefined) {
 		if (previousIdentity !== undefined) throw new DiscoError("ARGUMENT_INVALID", "-restore-identity needs -restore");
 		if (present === undefined) await writeIdentity(dataDir, newCluster(config, routes));
-		// Otherwise the agent does not start, and says why.
+		// If a restore is unfinished, the agent refuses to start and reports why.
 		return;
 	}
+
 	const snapshot = await readBackup(backup);
 	const previous = previousIdentity === undefined ? undefined : await previousCluster(previousIdentity, snapshot);
 	const keepsAgents = previous !== undefined;
 	if (keepsAgents) requireFreeName(config.nodeName, snapshot);
 	if (keepsAgents && values.force !== true) await requireLostServers(previous);
+
 	const identity = present ?? newCluster(config, routes, previous, { isRestoring: true });
 	if (present === undefined) await writeIdentity(dataDir, identity);
 	await restoreCluster(config, { snapshot, nodeId: identity.nodeId, keepsAgents });
+
 	await changeIdentity(dataDir, ({ founding, ...others }) => {
 		const { isRestoring: _, ...restored } = founding ?? { managementToken: "" };
 		return { ...others, founding: restored };
 	});
 }
 
-/** Creates all keys and tokens of a new cluster. With `previous`, its authority and its gossip key are those of a cluster that was lost. */
+/**
+ * Creates all keys and tokens of a new cluster. With `previous`, it reuses the CA and the gossip key of a lost cluster.
+ */
 function newCluster(
 	config: RuntimeConfig,
 	routes: Pick<Identity, "routesKey">,

@@ -18,5 +18,5 @@ it("names the agents that still need the old authority, and what to do about eac
 	expect(text).toMatch(/^Not ready yet: s1$/m);
 	expect(text).toMatch(/not connected.*disco cluster remove NODE:\nNode +Certificate until\nweb7 +2027-03-24\n/);
 	expect(text).toMatch(/^These agents run Consul: old1\nWith auto_encrypt.*\n {2}disco cluster token create -consul/m);
-	expect(progressText({ ...status, Step: "trust", Waiting: [] })).toMatch(/when the agents trust it\.\n$/);
+	expect(progressText({ ...status, Step: "trust", Waiting: [] })).toMatch(/once the agents trust it\.\n$/);
 });

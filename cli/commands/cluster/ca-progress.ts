@@ -1,18 +1,21 @@
 import type { ClusterAuthority } from "../../../client/index.ts";
 import { columns } from "../../output/columns.ts";
 
-/** Returns how far the replacement of the authority is; an empty text if none is in progress. */
+/** Describes the progress of a CA rotation. Returns an empty string if none is in progress. */
 export function progressText({ Step: step, Waiting: waiting }: ClusterAuthority): string {
 	if (step === "none") return "";
+
 	const connected = waiting.filter((each) => each.Reachable).map((each) => each.Node);
 	const others = waiting.filter((each) => !each.Reachable && !each.Consul);
 	const consul = waiting.filter((each) => each.Consul).map((each) => each.Node);
+
 	const lines = [
 		step === "trust"
-			? "A new authority is ready. It signs certificates when the agents trust it."
-			: "A new authority signs certificates. The old one is removed when no agent needs it.",
+			? "A new CA is ready. It will sign certificates once the agents trust it."
+			: "A new CA signs certificates. The old one will be removed once no agent needs it.",
 	];
 	if (connected.length > 0) lines.push(`Not ready yet: ${connected.join(", ")}`);
+
 	if (others.length > 0) {
 		const rows = others.map((each) => [each.Node, each.CertificateExpires.slice(0, 10)]);
 		lines.push(
@@ -21,13 +24,15 @@ export function progressText({ Step: step, Waiting: waiting }: ClusterAuthority)
 			columns([["Node", "Certificate until"], ...rows]).trimEnd(),
 		);
 	}
+
 	if (consul.length > 0) {
 		lines.push(
 			"",
 			`These agents run Consul: ${consul.join(", ")}`,
-			"With auto_encrypt, they get a new certificate within some minutes. For each other one, run:",
+			"With auto_encrypt, they get a new certificate within a few minutes. For each of the others, run:",
 			"  disco cluster token create -consul -node=NAME client",
 		);
 	}
+
 	return `${lines.join("\n")}\n`;
 }

@@ -8,7 +8,7 @@ import { consulFiles, installScript } from "./consul-configuration.ts";
 
 const dirDefault = "/etc/consul.d";
 
-/** Admits a client agent of Consul, and prints a script that writes its configuration. */
+/** Admits a Consul client agent, and prints a script that writes its configuration. */
 export async function createConsulClient(
 	kind: string,
 	values: Parameters<typeof withClient>[0] & {
@@ -22,17 +22,20 @@ export async function createConsulClient(
 	io: CommandIo,
 ): Promise<number> {
 	const { node, ttl, uses, "config-dir": given = dirDefault } = values;
-	if (kind !== "client") throw invalid("only client agents of Consul can join this cluster; write client");
-	if (node === undefined) throw invalid("name the node of the Consul agent: -node=NAME");
-	if (ttl !== undefined || uses !== undefined) throw invalid("options -ttl and -uses have no meaning with -consul");
+	if (kind !== "client") throw invalid("Consul agents can join this cluster only as clients; specify client");
+	if (node === undefined) throw invalid("specify the Consul agent's node with -node=NAME");
+	if (ttl !== undefined || uses !== undefined) throw invalid("options -ttl and -uses cannot be used with -consul");
 	if (!isAbsolute(given)) throw invalid(`option -config-dir: "${given}" is not an absolute path`);
+
 	const dir = given.replace(/(?<=.)\/+$/, "");
 	const isAsking = values["auto-encrypt"] === true;
 	const isJson = wantsJson(values.format);
+
 	// The private key is created here, so that the servers never have it.
 	const keys = isAsking ? undefined : createKeyPair();
 	const agent = { Node: node, ...(keys === undefined ? {} : { PublicKey: keys.publicKey }) };
 	const admission = await withClient(values, io, ({ membership }) => membership.admitConsulAgent(agent));
+
 	const files = consulFiles(admission, { dir, privateKey: keys?.privateKey });
 	io.stdout(
 		isJson

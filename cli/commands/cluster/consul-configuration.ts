@@ -1,13 +1,13 @@
 import type { ConsulAgentAdmission } from "../../../client/index.ts";
 import { includesStage } from "../../../lib/api/index.ts";
 
-/** The files of a client agent of Consul, by name. All of them are for one folder. */
+/** The files of a Consul client agent, by name. All names are relative to one directory. */
 export type ConsulFiles = Readonly<Record<string, string>>;
 
 const serverPortDefault = 8300;
-/** The folder of HashiCorp's packages. Consul does not start without one. */
+/** The data directory of HashiCorp's packages. Consul does not start without one. */
 const dataDir = "/opt/consul";
-/** Consul warns about files of other kinds in its folder, but ignores folders in it. */
+/** Consul warns about unknown kinds of files in its configuration directory, but ignores subdirectories. */
 const names = {
 	settings: "disco.hcl",
 	data: "disco-data.hcl",
@@ -16,7 +16,10 @@ const names = {
 	key: "disco/agent-key.pem",
 };
 
-/** Returns the complete configuration of a client agent. Without a private key, the agent asks the servers for its certificate. */
+/**
+ * Returns the complete configuration of a client agent. Without a private key, the agent asks the servers for its
+ * certificate.
+ */
 export function consulFiles(
 	admission: ConsulAgentAdmission,
 	{ dir, privateKey }: { readonly dir: string; readonly privateKey: string | undefined },
@@ -36,6 +39,7 @@ function settingsOf(admission: ConsulAgentAdmission, dir: string, hasCertificate
 	const path = (name: string) => JSON.stringify(`${dir}/${name}`);
 	const serverPort = Number(/:(\d+)$/.exec(servers[0] ?? "")?.[1] ?? serverPortDefault);
 	const renewal = `disco cluster token create -consul -node=${node} client`;
+
 	return [
 		`# Made by disco for the client agent "${node}". It contains secrets.`,
 		`datacenter = ${JSON.stringify(datacenter)}`,
@@ -71,9 +75,9 @@ function settingsOf(admission: ConsulAgentAdmission, dir: string, hasCertificate
 }
 
 /**
- * While an open cluster becomes secure, other agents still send plain gossip. The agent itself encrypts from the start, because it would
- * otherwise have to be restarted again before the others require it. Other agents of Consul that do not have the key yet reach it through
- * disco's agents.
+ * Returns the settings that accept plain gossip, which other agents still send while an open cluster is being secured.
+ * The agent itself encrypts from the start, because it would otherwise need another restart before the others require
+ * encryption. Other Consul agents that do not have the key yet reach it through disco's agents.
  */
 function gossipLines({ Stage: stage }: ConsulAgentAdmission): readonly string[] {
 	if (stage === undefined || includesStage(stage, "required")) return [];
@@ -83,12 +87,13 @@ function gossipLines({ Stage: stage }: ConsulAgentAdmission): readonly string[] 
 	];
 }
 
-/** Returns a shell script that writes the files into the folder. The data folder of an existing configuration stays. */
+/** Returns a shell script that writes the files into the directory. An existing configuration keeps its `data_dir`. */
 export function installScript(
 	files: ConsulFiles,
 	{ dir, node }: { readonly dir: string; readonly node: string },
 ): string {
 	const { [names.data]: data = "", ...others } = files;
+
 	return [
 		"#!/bin/sh",
 		`# Configures the Consul agent of "${node}" as a client of this cluster. Run it on the agent's machine, for example with:`,
@@ -113,7 +118,7 @@ function fileLines(name: string, text: string): string {
 	return `cat > ${name} <<'EOF'\n${text}EOF`;
 }
 
-/** Returns a word for the shell. */
+/** Quotes a word for the shell. */
 function quoted(text: string): string {
 	return /^[\w./-]+$/.test(text) ? text : `'${text.replaceAll("'", "'\\''")}'`;
 }

@@ -7,7 +7,7 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock, nodeRandom } from "../../../lib/node/index.ts";
 import { requireNodeName } from "./agent-arguments.ts";
 
-/** Returns the identity of a datacenter's first server, which has this configuration. */
+/** Creates the identity of a datacenter's first server from its configuration. */
 export function firstServer(
 	{ nodeName, nodeId, advertiseAddress }: RuntimeConfig,
 	datacenter: Omit<FirstServer, "node" | "nodeId" | "addresses" | "nowMs">,
@@ -16,12 +16,15 @@ export function firstServer(
 	return firstIdentity({ ...datacenter, ...agent, nowMs: nodeClock.nowMs() });
 }
 
-/** Fails with `CLUSTER_EXISTS` if the data folder has a server's data, or with `ARGUMENT_INVALID` if the node's name cannot be used. */
+/**
+ * Fails with `CLUSTER_EXISTS` if the data directory contains a server's data, or with `ARGUMENT_INVALID` if the node
+ * name cannot be used.
+ */
 export function requireNewServer({ dataDir, nodeName }: RuntimeConfig, owner: string): void {
 	if (existsSync(join(dataDir, "raft")))
 		throw new DiscoError(
 			"CLUSTER_EXISTS",
-			`${dataDir} has the data of a server ${owner}; choose another one with -data-dir`,
+			`${dataDir} has the data of a server ${owner}; choose another directory with -data-dir`,
 		);
 	requireNodeName(nodeName);
 }

@@ -9,24 +9,25 @@ const readyMsMax = 30_000;
 
 export const addServersAdvice = "Add two servers, so that one of the three may fail.";
 
-/** How many machines can join with the lines of a new cluster, so that the same line works on each of them. */
+/** How many machines each of a new cluster's join commands admits, so that the same command works on all of them. */
 const firstUses = { server: 2, client: 10 } as const;
 
-/** Returns the lines that say how other machines join. Without `withTokens`, they contain no secrets. */
+/** Returns the lines that explain how other machines join. Without `withTokens`, they contain no secrets. */
 export async function joinLines({ membership }: Client, withTokens: boolean): Promise<readonly string[]> {
 	const joinLine = async (kind: "server" | "client") => {
 		const { Token: token } = await membership.createJoinToken({ Kind: kind, Uses: firstUses[kind] });
 		return `${`To add ${firstUses[kind]} ${kind}s, within 1 hour:`.padEnd(35)}disco cluster join ${token}`;
 	};
+
 	if (withTokens) return [await joinLine("server"), await joinLine("client")];
 	return [
-		"These commands print the lines for other machines:",
+		"These commands print the join commands for other machines:",
 		`  disco cluster token create -uses=${firstUses.server} server`,
 		`  disco cluster token create -uses=${firstUses.client} client`,
 	];
 }
 
-/** Repeats a call until the first leader has written the tokens of the cluster. */
+/** Retries a call until the first leader has written the cluster's tokens. */
 export async function untilFounded<T>(call: () => Promise<T>): Promise<T> {
 	const untilMs = nodeClock.monotonicMs() + readyMsMax;
 	for (;;) {
@@ -36,7 +37,7 @@ export async function untilFounded<T>(call: () => Promise<T>): Promise<T> {
 			if (nodeClock.monotonicMs() > untilMs)
 				throw new DiscoError(
 					"CLUSTER_INCOMPLETE",
-					`the cluster is not complete: ${errorMessage(error)}; run the same command again`,
+					`the cluster is not fully initialized: ${errorMessage(error)}; run the same command again`,
 				);
 			await pause(100, nodeClock);
 		}

@@ -22,11 +22,11 @@ const own = {
 			"Give every machine a token for disco-template balancer, and the secret that encrypts the private keys of certificates",
 	},
 	...restoreFlags,
-	"no-profile": { kind: "bool", usage: "Do not keep the management token for this user's commands" },
+	"no-profile": { kind: "bool", usage: "Do not save the management token in this user's profile" },
 } as const satisfies FlagSpecs;
 
 const about = `Create a cluster, and run its first server. Connections between agents use TLS, gossip is encrypted, and access control denies by default. The
-command prints the line with which other machines join. If the data directory already belongs to a cluster, it only runs the agent.`;
+output includes the join commands for other machines. If the data directory already belongs to a cluster, the command only runs the agent.`;
 
 export const init: Command = {
 	flags: { ...own, ...passedFlags },
@@ -39,17 +39,21 @@ export const init: Command = {
 			return 0;
 		}
 		requireArguments(rest, 0, 0, "options only");
+
 		await beginCluster(agentArguments(inOrder, own, io).config, values);
-		// The identity changes the configuration.
+		// Load the configuration again, because the new identity changes it.
 		const { args, config } = agentArguments(inOrder, own, io);
 		const { identity } = config;
 		io.stdout(portsNote(config, io.env));
-		// It is empty in the folder of a datacenter that joined another one.
+
+		// The token is empty in a datacenter that joined another one.
 		const managementToken = identity?.founding?.managementToken || undefined;
 		const keepsProfile = values["no-profile"] !== true;
+
 		if (values.prepare === true) {
 			io.stdout(`The server is prepared. Run it with: disco agent -data-dir=${config.dataDir}\n`);
 			if (managementToken === undefined) return 0;
+
 			const { addresses, port } = config.http;
 			const http = addresses.filter((host) => !host.startsWith("unix://")).map((host) => ({ host, port }));
 			const authorities = identity?.authorities ?? [];
@@ -57,6 +61,7 @@ export const init: Command = {
 			io.stdout(`${(await keepToken(profile, keepsProfile, io)).line}\n`);
 			return 0;
 		}
+
 		const onReady = async (running: RunningAgent) => {
 			if (identity === undefined || managementToken === undefined) return;
 			await complete(identity, { running, config, managementToken, keepsProfile }, io);
@@ -65,7 +70,10 @@ export const init: Command = {
 	},
 };
 
-/** Prints the tokens when the new cluster is complete, and removes what only its foundation needed from the identity. */
+/**
+ * Prints the tokens once the new cluster is ready, and removes the data that only the first start needed from the
+ * identity.
+ */
 async function complete(
 	identity: Identity,
 	parts: {
@@ -83,11 +91,13 @@ async function complete(
 		await untilFounded(() => client.membership.joinTokens());
 		const { authorities } = identity;
 		const { line, isShown } = await keepToken({ address, token: managementToken, authorities }, keepsProfile, io);
+
 		const name = `Cluster ${identity.datacenter} is ready: TLS, encrypted gossip, access control that denies by default.`;
 		const lines = await joinLines(client, isShown);
 		if (io.env[edgeQuietVariable] !== "single" || isShown)
 			io.stdout(`\n${[name, line, ...machineLines(running, config), ...lines, addServersAdvice].join("\n")}\n\n`);
-		// This comes last, so that the tokens are printed again if the command was killed before.
+
+		// This comes last, so that the tokens are printed again if the command is killed before this point.
 		await changeIdentity(config.dataDir, ({ founding: _, ...founded }) => founded);
 	} finally {
 		client.close();
@@ -95,8 +105,8 @@ async function complete(
 }
 
 /**
- * Stores the management token for this user's commands, unless that is not wanted, and returns a line about it. Standard output that is not a
- * terminal is usually a log, so the line then contains the token only if it is stored nowhere else.
+ * Saves the management token in the user's profile if `keepsProfile` is set, and returns a line about it. If standard
+ * output is not a terminal, it is usually a log, so the line then contains the token only if it is stored nowhere else.
  */
 async function keepToken(
 	profile: Profile,
@@ -105,8 +115,9 @@ async function keepToken(
 ): Promise<{ readonly line: string; readonly isShown: boolean }> {
 	const advice = "set HOME, or run the command again with -no-profile, which prints the token";
 	const path = keepsProfile ? await writeProfile(io.env, profile, advice) : undefined;
+
 	if (io.columns === undefined && path !== undefined)
 		return { line: `The management token is in ${path}.`, isShown: false };
-	const place = path === undefined ? "" : `  (kept for this user in ${path})`;
+	const place = path === undefined ? "" : `  (saved for this user in ${path})`;
 	return { line: `Management token, shown once:      ${profile.token}${place}`, isShown: true };
 }

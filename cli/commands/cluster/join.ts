@@ -27,10 +27,10 @@ const own = {
 	"token-file": { kind: "string", usage: "File with the join token; - is standard input", placeholder: "file" },
 } as const satisfies FlagSpecs;
 
-const about = `Add this machine to a cluster, and run its agent. A server prints the token with "disco cluster init" or "disco cluster token create"; it can also be in
-DISCO_JOIN_TOKEN. If the agent runs already, and its cluster is becoming secure, it continues without a restart. If the data directory already belongs to a cluster, the token is not used, and the command only runs the agent.`;
+const about = `Add this machine to a cluster, and run its agent. A server prints the token with "disco cluster init" or "disco cluster token create"; you can also pass it in
+DISCO_JOIN_TOKEN. If the agent is already running and its cluster is being secured, it continues without a restart. If the data directory already belongs to a cluster, the token is not used, and the command only runs the agent.`;
 
-/** Limits the file with the token. */
+/** Limits the size of the token file. */
 const tokenBytesMax = 16 * 1024;
 
 export const join: Command = {
@@ -38,7 +38,7 @@ export const join: Command = {
 	async run(given, io, path) {
 		const flags = { ...passedFlags, ...own };
 		const first = parseFlags(given, flags);
-		// The token may stand before the options.
+		// The token may come before the options.
 		const [token, ...after] = first.rest;
 		const second = parseFlags(after, flags);
 		if (first.help || second.help) {
@@ -47,9 +47,11 @@ export const join: Command = {
 			return 0;
 		}
 		requireArguments(second.rest, 0, 0, "one join token");
+
 		const values = { ...first.values, ...second.values };
 		const inOrder = [...first.inOrder, ...second.inOrder];
 		const { args, config } = agentArguments(inOrder, own, io);
+
 		const isNew = config.identity === undefined;
 		if (isNew) {
 			const text = await tokenText(token, values["token-file"], io);
@@ -59,15 +61,17 @@ export const join: Command = {
 			io.stdout(portsNote({ ...config, identity }, io.env) + (isForDatacenter(text) ? "" : secondServerNote(identity)));
 		}
 		await forgetNewAgent(config.dataDir);
+
 		if (values.prepare === true) {
 			io.stdout(`The agent is prepared. Run it with: disco agent -data-dir=${config.dataDir}\n`);
 			return 0;
 		}
+
 		return runAgent(args, io, path, async (running) => {
 			await completeDatacenter(running, config.dataDir, io);
 			await keepReadingProfile(running, config.dataDir, io);
 			if (!isNew) return;
-			// The identity changes the configuration.
+			// Load the configuration again, because the new identity changes it.
 			const lines = machineLines(running, agentArguments(inOrder, own, io).config);
 			if (lines.length > 0) io.stdout(`${lines.join("\n")}\n\n`);
 		});
@@ -75,15 +79,16 @@ export const join: Command = {
 };
 
 async function tokenText(argument: string | undefined, file: string | undefined, io: CommandIo): Promise<string> {
-	const fromFile = file === undefined ? undefined : file === "-" ? file : `@${file}`;
+	const fromFile = file === undefined || file === "-" ? file : `@${file}`;
 	const given = fromFile ?? argument ?? io.env["DISCO_JOIN_TOKEN"];
 	if (given === undefined || given === "")
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			"the join token is missing; on a server, disco cluster token create client prints one",
+			"the join token is missing; to get one, run disco cluster token create client on a server",
 		);
+
 	const text = (await dataArgument(given, io, { maxBytes: tokenBytesMax })).toString("utf8");
-	// Users also save the whole line that a server prints.
+	// Some users save the whole command that a server prints, not just the token.
 	return /disco-join-[\w-]+/.exec(text)?.[0] ?? text;
 }
 
@@ -96,6 +101,7 @@ async function admitted(text: string, config: RuntimeConfig): Promise<Identity> 
 	const token = decodeJoinToken(text);
 	requireNewServer(config, "of another cluster");
 	if (token.kind === "datacenter") return newDatacenter(token, config);
+
 	const { dataDir, nodeName, nodeId } = config;
 	const agent = await keptNewAgent(dataDir, nodeId);
 	return joinedIdentity(nodeName, agent, await askToJoin(token, { node: nodeName, ...agent }));

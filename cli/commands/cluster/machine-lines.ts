@@ -5,10 +5,11 @@ import { routesKeyPath, toolName, tools, toolTokenPath } from "../../../agent/se
 import { edgeQuietVariable } from "../../../lib/process/edge-start.ts";
 import { localAddress } from "./first-start.ts";
 
-/** Returns the lines that say where this machine's web UI and the tokens of its tools are. */
+/** Returns the lines that show where to find this machine's web UI and the tokens of its tools. */
 export function machineLines(running: RunningAgent, { dataDir, ui, uiPath }: RuntimeConfig): readonly string[] {
 	// disco-edge starts the tools itself.
 	if (process.env[edgeQuietVariable]) return [];
+
 	const hasHttp = running.http.some((each) => !("path" in each) && each.secure !== true);
 	const tokens = tools
 		.map((tool) => ({ tool, path: toolTokenPath(dataDir, tool) }))
@@ -16,6 +17,7 @@ export function machineLines(running: RunningAgent, { dataDir, ui, uiPath }: Run
 		.map(({ tool, path }) => `${`Token for ${toolName(tool)}:`.padEnd(35)}${path}`);
 	const key = routesKeyPath(dataDir);
 	if (existsSync(key)) tokens.push(`${"Key file for the balancer:".padEnd(35)}${key}`);
+
 	if (!ui || !hasHttp) return tokens;
 	return [`${"Web UI (disco ui logs you in):".padEnd(35)}http://${localAddress(running)}${uiPath}`, ...tokens];
 }

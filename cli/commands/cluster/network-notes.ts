@@ -3,7 +3,7 @@ import type { Identity } from "../../../agent/security/identity/index.ts";
 import { isPublicAddress } from "../../../lib/net/machine-addresses.ts";
 import type { CommandIo } from "../../command.ts";
 
-/** The port at which balancers pass requests to each other. */
+/** The port of the mTLS link, on which balancers forward requests to each other. */
 const linkPortDefault = 8303;
 
 interface Machine {
@@ -12,9 +12,10 @@ interface Machine {
 	readonly identity?: Pick<Identity, "kind" | "routesKey"> | undefined;
 }
 
-/** Returns the text that says which ports to open. It is empty unless the other machines reach this one through the internet. */
+/** Returns a note about which ports to open. It is empty unless the other machines reach this one over the internet. */
 export function portsNote({ advertiseAddress, ports, identity }: Machine, env: CommandIo["env"] = {}): string {
 	if (identity === undefined || !isPublicAddress(advertiseAddress)) return "";
+
 	const linkPort = Number(env["DISCO_LINK_PORT"] || linkPortDefault);
 	const tcp = [
 		...(identity.kind === "server" ? [ports.server] : []),
@@ -27,10 +28,10 @@ export function portsNote({ advertiseAddress, ports, identity }: Machine, env: C
 `;
 }
 
-/** Returns a warning for an agent that was just admitted as the second server, and otherwise an empty text. */
+/** Returns a warning if the agent was just admitted as the second server, and otherwise an empty string. */
 export function secondServerNote({ kind, servers }: Pick<Identity, "kind" | "servers">): string {
 	if (kind !== "server" || servers.length !== 1) return "";
 	return `The cluster had one server before this one. Two servers tolerate no failure: while either is down, the cluster accepts no changes. Make sure that a third one joins.
-With only two machines, join this one as a client instead, so that it may fail: disco cluster token create client
+With only two machines, join this one as a client instead, so that its failure does no harm: disco cluster token create client
 `;
 }

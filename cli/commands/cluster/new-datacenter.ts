@@ -18,19 +18,21 @@ import { firstServer } from "./first-server.ts";
 import { addServersAdvice, joinLines, localAddress, untilFounded } from "./first-start.ts";
 
 /**
- * Creates the authority of a new datacenter, lets the primary datacenter sign it, and returns the identity of the first server. The authority's
- * private key never leaves this machine.
+ * Creates the CA of a new datacenter, has the primary datacenter sign it, and returns the identity of the first server.
+ * The CA's private key never leaves this machine.
  */
 export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Promise<Identity> {
 	const { nodeId, privateKey } = await keptNewAgent(config.dataDir, "", "datacenter");
 	const node = datacenterEntry(token.newDatacenter ?? "");
 	const admission = await askToJoin(token, { node, nodeId, privateKey });
+
 	const { datacenter, domain, authorities, certificate, gossipKey, primary, tokens } = admission;
 	if (!new X509Certificate(certificate).ca || primary === undefined || tokens?.replication === undefined)
 		throw new DiscoError(
 			"SERVERS_OUTDATED",
 			`the servers of ${token.datacenter} cannot admit datacenters; update disco on all of them`,
 		);
+
 	return firstServer(config, {
 		datacenter,
 		domain,
@@ -44,12 +46,13 @@ export async function newDatacenter(token: JoinToken, config: RuntimeConfig): Pr
 }
 
 /**
- * On the first server of a new datacenter, prints how other machines join it. This is possible when the datacenter has the tokens of the primary
- * one; until then it refuses all requests, so the command also reports if they do not arrive.
+ * On the first server of a new datacenter, prints how other machines join it. The datacenter rejects all requests until
+ * it has replicated the primary's tokens, so this waits for them and reports if they do not arrive.
  */
 export async function completeDatacenter(running: RunningAgent, dataDir: string, io: CommandIo): Promise<void> {
 	const { datacenter, primary, tokens, founding } = readIdentity(dataDir) ?? {};
 	if (primary === undefined || founding === undefined) return;
+
 	const client = createClient({ address: localAddress(running), token: tokens?.replication ?? "" });
 	try {
 		await untilFounded(() => client.membership.joinTokens());
@@ -59,7 +62,8 @@ export async function completeDatacenter(running: RunningAgent, dataDir: string,
 			addServersAdvice,
 		];
 		io.stdout(`\n${lines.join("\n")}\n\n`);
-		// This comes last, so that the lines are printed again if the command was killed before.
+
+		// This comes last, so that the lines are printed again if the command is killed before this point.
 		await changeIdentity(dataDir, ({ founding: _, ...founded }) => founded);
 	} catch (error) {
 		io.stderr(

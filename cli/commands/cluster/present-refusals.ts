@@ -1,27 +1,33 @@
 import type { AclToken, AclTokenUses } from "../../../client/index.ts";
 
-/** A use that is older does not count. Blocking queries repeat after at most 5:20 minutes, unless a program asks for longer ones. */
+/**
+ * Older uses are ignored. Blocking queries repeat after at most 5 minutes 20 seconds, unless a program asks for a
+ * longer wait.
+ */
 const recentSeconds = 6 * 60;
 const linesMax = 10;
 const namesMax = 3;
 
-/** Describes what programs still do although no rule allows it: a line for each token, machine and permission. */
+/** Describes the recent requests that no rule allows, in one line for each token, machine and permission. */
 export function presentRefusals(uses: readonly AclTokenUses[], tokens: readonly AclToken[]): readonly string[] {
 	const descriptions = new Map(tokens.map(({ AccessorID: id, Description }) => [id, Description ?? ""]));
 	const lines = uses.flatMap(({ AccessorID: id, Address: address, Uses }) => {
 		const who = (descriptions.get(id) || `token ${id}`).replaceAll(/\s+/g, " ");
 		const from = address === undefined ? "" : ` from ${address}`;
+
 		return Uses.flatMap(({ Permission: permission, Names, SecondsAgo: ages }) => {
 			const recent = Names.map((name, at) => ({ name, age: ages[at] ?? 0 }))
 				.filter(({ age }) => age <= recentSeconds)
 				.sort((a, b) => a.age - b.age);
 			const [last] = recent;
 			if (last === undefined) return [];
+
 			const names = recent.filter(({ name }) => name !== "").map(({ name }) => JSON.stringify(name));
 			const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
 			const on = names.length === 0 ? "" : ` on ${names.slice(0, namesMax).join(", ")}${more}`;
 			return [`${who}${from}: ${permission}${on}, ${last.age} s ago`];
 		});
 	});
+
 	return lines.length > linesMax ? [...lines.slice(0, linesMax), `and ${lines.length - linesMax} more`] : lines;
 }

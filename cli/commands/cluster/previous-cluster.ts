@@ -16,7 +16,7 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { nodeClock, nodeNetwork } from "../../../lib/node/index.ts";
 import { fileReason } from "../../output/file-reason.ts";
 
-/** What `disco cluster init -restore` takes over from the identity file of a lost server. */
+/** The data that `disco cluster init -restore` takes over from the identity file of a lost server. */
 export interface PreviousCluster
 	extends Pick<
 		Identity,
@@ -25,7 +25,7 @@ export interface PreviousCluster
 	readonly signer: Signer & { readonly sealKey: string };
 }
 
-/** Agents of the former cluster that the new server tries to reach by gossip. */
+/** The maximum number of agents of the previous cluster that the new server tries to reach by gossip. */
 const joinMax = 20;
 
 /** Reads a snapshot. Fails with `FILE_UNREADABLE`, `SNAPSHOT_INVALID` or `SNAPSHOT_TOO_LARGE`. */
@@ -39,7 +39,10 @@ export async function readBackup(file: string): Promise<SnapshotContent> {
 	}
 }
 
-/** Reads the identity file of a server of the former cluster. Fails with `IDENTITY_INVALID`; with `mustMatch` also if it is of another cluster. */
+/**
+ * Reads the identity file of a server of the previous cluster. Fails with `IDENTITY_INVALID` if the file is unusable
+ * or, with `mustMatch`, belongs to another cluster.
+ */
 export async function previousCluster(
 	file: string,
 	snapshot: SnapshotContent,
@@ -50,13 +53,15 @@ export async function previousCluster(
 		throw new DiscoError("FILE_UNREADABLE", `${file} cannot be read: ${fileReason(error)}`);
 	});
 	const identity = parseIdentity(file, text);
+
 	const access = signerAccess(identity);
 	const own = ownSigner(identity);
 	if (own === undefined)
 		throw new DiscoError(
 			"IDENTITY_INVALID",
-			`${file} belongs to a client; use that of a server, which has the key of the authority`,
+			`${file} belongs to a client; use a server's file, which contains the CA key`,
 		);
+
 	const stored = records.find(({ kind }) => kind === "membership");
 	const content = stored?.kind === "membership" ? stored.value : undefined;
 	const isListed = records.some(({ kind, value }) => kind === "admission" && value.nodeId === identity.nodeId);
@@ -64,11 +69,13 @@ export async function previousCluster(
 	if (mustMatch && !isListed && content?.authorities?.some((each) => trusted.has(caId(each))) !== true)
 		throw new DiscoError(
 			"IDENTITY_INVALID",
-			`${file} does not belong to the cluster of this snapshot; copy that of one of its servers`,
+			`${file} does not belong to the cluster of this snapshot; copy the file from one of that cluster's servers`,
 		);
-	// The authority may have been replaced after the identity file or the snapshot was written.
+
+	// The CA may have been rotated after the identity file or the snapshot was written.
 	const signer = content?.signer !== undefined && isOpen(content.signer, access) ? content.signer : own;
 	const { sealKey } = caKeyOf(signer, access);
+
 	const { datacenter, domain, gossipKey } = identity;
 	const routesKey = unsealRoutesKey(content?.routesKey, access) ?? identity.routesKey;
 	const nodes = records.flatMap(({ kind, value }) => (kind === "node" ? [value.address] : []));
@@ -85,13 +92,16 @@ export async function previousCluster(
 	};
 }
 
-/** Fails with `SERVERS_ALIVE` if a server of the former cluster can be reached, because its agents would then see two clusters. */
+/**
+ * Fails with `SERVERS_ALIVE` if a server of the previous cluster can be reached, because its agents would then see two
+ * clusters.
+ */
 export async function requireLostServers({ servers }: PreviousCluster): Promise<void> {
 	const [first] = await reachableServers(servers, nodeNetwork);
 	if (first === undefined) return;
 	throw new DiscoError(
 		"SERVERS_ALIVE",
-		`the server at ${first} can be reached, so the cluster of this snapshot still runs. To try the backup, run disco snapshot verify FILE, or leave out -restore-identity. To replace the cluster, stop its servers first. If another program answers there, use -force`,
+		`the server at ${first} can be reached, so the cluster of this snapshot is still running. To test the backup, run disco snapshot verify FILE, or leave out -restore-identity. To replace the cluster, stop its servers first. If another program is listening there, use -force`,
 	);
 }
 
@@ -104,7 +114,7 @@ function isOpen(signer: Signer, access: Parameters<typeof sealKeyOf>[1]): boolea
 	}
 }
 
-/** Fails with `ARGUMENT_INVALID` if a client that returns has the name of the new server. */
+/** Fails with `ARGUMENT_INVALID` if a client that is going to rejoin has the same name as the new server. */
 export function requireFreeName(node: string, { records }: SnapshotContent): void {
 	const isTaken = records.some(
 		({ kind, value }) => kind === "admission" && value.node === node && value.kind !== "server" && !value.isRemoved,

@@ -9,7 +9,7 @@ import { agentArguments, passedFlags } from "./agent-arguments.ts";
 
 const own = {
 	prepare: { kind: "bool", usage: "Only write the files; then disco agent -data-dir=DIR runs the server" },
-	force: { kind: "bool", usage: "Continue although another server can be reached" },
+	force: { kind: "bool", usage: "Continue even if another server can be reached" },
 } as const satisfies FlagSpecs;
 
 const about = `Continue with this server alone after all other servers were permanently lost, and run it. Stop its agent first. The command copies the server's data
@@ -27,20 +27,23 @@ export const recover: Command = {
 			return 0;
 		}
 		requireArguments(rest, 0, 0, "options only");
+
 		const { args, config } = agentArguments(inOrder, own, io);
 		const parts = { network: nodeNetwork, force: values.force === true, logger: silentLogger };
 		const recovered = await recoverServer(config, parts);
+
 		const lines =
 			recovered === undefined
 				? ["This server is already the only one of its cluster."]
 				: [
 						`The cluster continues with this server alone. Lost servers: ${recovered.lost.join(", ")}`,
-						`Its former data is in ${recovered.copy}; remove that folder when everything works.`,
+						`Its previous data is in ${recovered.copy}; remove that directory once everything works.`,
 						config.identity === undefined
 							? "Next: add new servers with -server and -retry-join."
 							: "Next: run disco cluster remove NODE for each lost server, then disco cluster token create server for new ones.",
 					];
 		io.stdout(`${lines.join("\n")}\n`);
+
 		if (values.prepare !== true) return runAgent(args, io, path);
 		io.stdout(`Run it with: disco agent -data-dir=${config.dataDir}\n`);
 		return 0;

@@ -15,7 +15,7 @@ const retryMs = 500;
 
 export const remove = simpleCommand({
 	usage: "[options] NODE",
-	about: `Remove an agent from the cluster, also while it runs: servers close its connections and refuse its certificate, its tokens are deleted, and the others
+	about: `Remove an agent from the cluster, even while it is running: servers close its connections and reject its certificate, its tokens are deleted, and the others
 replace the gossip key, which it knows. Run this on another machine. To add the machine again, empty its data directory and join with a new token. '*.dc2' removes
 datacenter dc2 with all its agents.`,
 	flags: {
@@ -31,25 +31,31 @@ datacenter dc2 with all its agents.`,
 			if (own.NodeName === node)
 				throw new DiscoError(
 					"AGENT_SELF",
-					`this agent is "${node}", and would lose its connection before the end; run the command on another machine, or use -http-addr`,
+					`this agent is "${node}", and would lose its connection during the removal; run the command on another machine, or use -http-addr`,
 				);
+
 			await guardQuorum(client, ({ name }) => name === node, { io, force: values.force });
 			await removeAgent(client, node);
 			await closeLink(client, node, io);
 			if (values["keep-gossip-key"] !== true) await replaceKey(client, node, io);
-			// This comes last, because an agent that still runs and has the gossip key can return to the pool.
+			// This comes after the key rotation, because a running agent that still has the gossip key could rejoin the pool.
 			await forceOut(client, node);
+
 			await releaseNames(client, node, io);
 			await deleteLoginToken(client, node, io);
 			await warnAboutToken(client, node, io);
 			await warnAboutCa(client, node, io);
 		});
+
 		io.stdout(`Removed: ${node}\n`);
 		return 0;
 	},
 });
 
-/** Retries, because the request may pass through the server that it removes, whose connections close before the response arrives. */
+/**
+ * Retries, because the request may pass through the server that it removes, whose connections close before the response
+ * arrives.
+ */
 async function removeAgent({ membership }: Client, node: string): Promise<void> {
 	for (let attempt = 1; ; attempt++) {
 		try {
@@ -61,14 +67,17 @@ async function removeAgent({ membership }: Client, node: string): Promise<void> 
 	}
 }
 
-/** Makes balancers forget the machine's certificate. An agent that still has the gossip key would otherwise return to the link with its node. */
+/**
+ * Makes balancers forget the machine's certificate. Otherwise, an agent that still has the gossip key could bring its
+ * node back onto the mTLS link.
+ */
 async function closeLink({ kv }: Client, node: string, io: CommandIo): Promise<void> {
 	const key = routeKeys.links + node;
 	try {
 		await kv.delete(key);
 	} catch (error) {
 		io.stderr(
-			`Failed to delete the certificate of its balancer: ${errorMessage(error)}. If it ran disco-edge, run disco kv delete ${key}\n`,
+			`Failed to delete the certificate of the node's balancer: ${errorMessage(error)}. If the node ran disco-edge, run disco kv delete ${key}\n`,
 		);
 	}
 }
@@ -77,7 +86,9 @@ async function releaseNames(client: Client, node: string, io: CommandIo): Promis
 	try {
 		await releasePrimaries(client, (each) => each === node);
 	} catch (error) {
-		io.stderr(`Failed to free the internal names of its containers: ${errorMessage(error)}. Use disco routes move\n`);
+		io.stderr(
+			`Failed to free the internal names of the node's containers: ${errorMessage(error)}. Use disco routes move\n`,
+		);
 	}
 }
 
@@ -93,7 +104,7 @@ async function deleteLoginToken({ acl }: Client, node: string, io: CommandIo): P
 		if (token === undefined) return;
 
 		const { value: own } = await acl.selfToken();
-		if (own.AccessorID === token.AccessorID) warn("you are using it, so first run disco login on another server");
+		if (own.AccessorID === token.AccessorID) warn("you are logged in with it; run disco login on another server first");
 		else await acl.deleteToken(token.AccessorID);
 	} catch (error) {
 		warn(errorMessage(error));
@@ -121,7 +132,7 @@ async function replaceKey(client: Client, node: string, io: CommandIo): Promise<
 		);
 	} catch (error) {
 		io.stderr(
-			`The agent is removed, but it still knows the gossip key, which was not replaced: ${errorMessage(error)}. Try again with disco cluster rotate gossip\n`,
+			`The agent was removed, but it still knows the gossip key, which was not replaced: ${errorMessage(error)}. Try again with disco cluster rotate gossip\n`,
 		);
 	}
 }
@@ -129,11 +140,13 @@ async function replaceKey(client: Client, node: string, io: CommandIo): Promise<
 async function warnAboutCa({ membership }: Client, node: string, io: CommandIo): Promise<void> {
 	if (!(await membership.agents()).some((each) => each.Node === node && each.Kind === "server")) return;
 	io.stderr(
-		`"${node}" was a server, and has the key that signs certificates. If its data may be in other hands, run disco cluster rotate ca -now\n`,
+		`"${node}" was a server, and has the key that signs certificates. If its data may be compromised, run disco cluster rotate ca -now\n`,
 	);
 }
 
-/** A machine that was stolen may have the line with the join token in a unit file. */
+/**
+ * Warns if the node's join token is still usable, because a stolen machine may have the join command in a unit file.
+ */
 async function warnAboutToken({ membership }: Client, node: string, io: CommandIo): Promise<void> {
 	const used = new Set((await membership.agents()).filter((each) => each.Node === node).map((each) => each.JoinToken));
 	for (const { ID: id, UsesLeft: usesLeft, Expires: expires } of await membership.joinTokens()) {

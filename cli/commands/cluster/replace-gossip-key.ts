@@ -6,54 +6,64 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
 const attempts = 30;
-/** An agent that is busy may answer too late, and one that has just failed still counts for some seconds. */
+/** A busy agent may reply too late, and one that has just failed still counts as a member for a few seconds. */
 const askAttempts = 6;
 const pauseMs = 1_000;
 const namesMax = 5;
-/** The tag `build` of agents that can fetch a key. It has disco's own version since 0.2.0. */
+/** Matches the `build` tag of agents that can fetch a key. Since 0.2.0, the tag contains disco's own version. */
 const fetchingBuild = /^[^:]+:\d[^:]*:disco$/;
 
 /**
- * Installs a new key on every agent, uses it, and removes the others. Stops before a step that some agent would not survive.
+ * Installs a new key on every agent, makes it the primary key, and removes the others. Stops before any step that would
+ * cut an agent off.
  *
- * The agents fetch the key from a server, so that a removed agent that still runs cannot read it. Only if the cluster or the version of a member
- * cannot do that, or with `byGossip`, the key is sent by gossip; the result is then a sentence that says why. No error ever leads to that.
+ * The agents fetch the key from a server, so that a removed agent that is still running cannot read it. The key is sent
+ * by gossip only with `byGossip`, or if the cluster or a member's version does not support fetching; the result is then
+ * a sentence that explains why. An error never causes this fallback.
  */
 export async function replaceGossipKey(client: Client, { byGossip = false } = {}): Promise<string | undefined> {
 	const { operator, membership } = client;
 	const reason = byGossip ? "-by-gossip was given" : await patiently(() => reasonForGossip(client));
+
 	const ownKey = randomBytes(32).toString("base64");
 	const key = await patiently(async () => {
-		// Each attempt needs a new key, because only the server that created one has it, and another one may lead by now.
+		// Each attempt needs a new key, because only the server that created a key has it, and the leader may have changed.
 		const next = reason === undefined ? (await membership.createGossipKey()).Reference : ownKey;
 		await operator.installKey(next);
 		return next;
 	});
 	await untilAll(operator, key, "Keys");
+
 	await patiently(() => operator.useKey(key));
 	await untilAll(operator, key, "PrimaryKeys");
+
 	const rings = await patiently(() => operator.keyrings());
 	const old = new Set(rings.flatMap(({ Keys: keys }) => Object.keys(keys ?? {})).filter((each) => !isSame(each, key)));
 	for (const each of old) await patiently(() => operator.removeKey(each));
+
 	return reason === undefined ? undefined : `The new gossip key was sent by gossip, because ${reason}.`;
 }
 
-/** Returns why the agents cannot fetch a key from a server; undefined if they can. */
+/** Returns why the agents cannot fetch a key from a server, or undefined if they can. */
 async function reasonForGossip({ agent, catalog, membership }: Client): Promise<string | undefined> {
 	const { Config: config } = await agent.self();
 	const members = [...(await agent.members()), ...(config.Server ? await agent.members({ wan: true }) : [])];
 	const olderMembers = members.filter(({ Status, Tags }) => Status === 1 && !fetchingBuild.test(Tags["build"] ?? ""));
+
 	const own = await membership.agents().catch((error: unknown) => {
 		if (isHttpStatus(error, 404)) return undefined;
-		// Older servers do not know the request.
+		// Older servers do not support the request.
 		if (olderMembers.some(({ Tags }) => Tags["role"] === "consul")) return [];
 		throw error;
 	});
 	if (own === undefined) return "this cluster was not created with disco cluster init";
+
 	const others = (await catalog.datacenters()).filter((datacenter) => datacenter !== config.Datacenter);
-	// Keys are replaced in all datacenters, but gossip shows only their servers. One that does not answer fails the replacement itself.
+	// Keys are replaced in all datacenters, but gossip shows only their servers. An error can be ignored here, because an
+	// unreachable datacenter makes the rotation itself fail.
 	const lists = await Promise.all(others.map((datacenter) => membership.agents({ datacenter }).catch(() => [])));
 	const elsewhere = lists.flat();
+
 	// A removed agent can claim any version.
 	const removed = new Set([...own, ...elsewhere].filter(({ Removed }) => Removed).map(({ ID }) => ID));
 	const older = [
@@ -61,11 +71,15 @@ async function reasonForGossip({ agent, catalog, membership }: Client): Promise<
 		...elsewhere.filter(({ Consul, Removed }) => Consul && !Removed).map(({ Node }) => Node),
 	];
 	if (older.length === 0) return undefined;
+
 	const more = older.length > namesMax ? ` and ${older.length - namesMax} more` : "";
 	return `these agents run Consul or disco 0.1.0: ${older.slice(0, namesMax).join(", ")}${more}`;
 }
 
-/** Repeats a question or a change until all agents have answered. A change has no effect on agents that have made it before. */
+/**
+ * Retries a keyring request until all agents have replied. Repeating a change has no effect on agents that have already
+ * applied it.
+ */
 async function patiently<Response>(ask: () => Promise<Response>): Promise<Response> {
 	for (let attempt = 1; ; attempt++) {
 		try {
@@ -83,6 +97,7 @@ async function untilAll(operator: Client["operator"], key: string, field: "Keys"
 		const countOf = (ring: (typeof rings)[number]) =>
 			Object.entries(ring[field] ?? {}).reduce((sum, [each, count]) => sum + (isSame(each, key) ? count : 0), 0);
 		if (rings.every((ring) => countOf(ring) >= ring.NumNodes)) return;
+
 		if (attempt >= attempts)
 			throw new DiscoError(
 				"KEY_NOT_EVERYWHERE",

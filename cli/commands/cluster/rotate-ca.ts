@@ -8,19 +8,19 @@ import { followCaCerts } from "../profile.ts";
 import { progressText } from "./ca-progress.ts";
 
 const pauseMs = 1_000;
-/** A replacement normally takes some seconds, and about three minutes with -now if agents are off. */
+/** A rotation normally takes a few seconds, or about three minutes with -now if agents are offline. */
 const waitMsMax = 300_000;
-/** Questions in a row that may fail, for example because the leader changes. */
+/** How many polls in a row may fail, for example because the leader changes. */
 const failuresMax = 30;
 
 export const rotateCa = simpleCommand({
 	usage: "[options]",
 	about: `Replace the CA that signs the agents' certificates, and the key with which the servers protect it. The agents learn the new CA and get new
-certificates without an interruption. The old CA is removed when no agent needs it any more; agents that are off renew their certificates
+certificates without an interruption. The old CA is removed when no agent needs it any more; offline agents renew their certificates
 when they return.
 
 After the theft of a server's data directory, run "disco cluster remove NODE" first, and then this command with -now. The new CA then has no
-connection with the old one, agents that are off have to join again, and all join tokens are revoked.`,
+link to the old one, offline agents have to join again, and all join tokens are revoked.`,
 	flags: {
 		now: { kind: "bool", usage: "Remove the old CA in about three minutes, because its key was stolen" },
 		...clientFlags,
@@ -28,6 +28,7 @@ connection with the old one, agents that are off have to join again, and all joi
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const isUrgent = values.now === true;
+
 		const last = await withClient(values, io, async (client) => {
 			const keepCaCerts = await followCaCerts(client, io.env);
 			await client.membership.rotateAuthority({ Now: isUrgent });
@@ -35,8 +36,9 @@ connection with the old one, agents that are off have to join again, and all joi
 			await keepCaCerts();
 			return status;
 		});
+
 		io.stdout(
-			last.Step === "none" ? "Every agent uses the new authority. The old one is removed.\n" : progressText(last),
+			last.Step === "none" ? "Every agent uses the new CA. The old one has been removed.\n" : progressText(last),
 		);
 		if (isUrgent)
 			io.stdout(
@@ -46,11 +48,12 @@ connection with the old one, agents that are off have to join again, and all joi
 	},
 });
 
-/** Waits until the old authority is removed, or only agents that are not connected need it. */
+/** Waits until the old CA is removed, or until only disconnected agents still need it. */
 async function untilReady({ membership }: Client): Promise<ClusterAuthority> {
 	const untilMs = nodeClock.monotonicMs() + waitMsMax;
 	for (let failures = 0; ; ) {
 		await pause(pauseMs, nodeClock);
+
 		let status: ClusterAuthority;
 		try {
 			status = await membership.authority();
@@ -59,14 +62,18 @@ async function untilReady({ membership }: Client): Promise<ClusterAuthority> {
 			if (++failures > failuresMax) throw error;
 			continue;
 		}
+
 		const { Step: step, Waiting: waiting, Now: isUrgent } = status;
 		if (step === "none") return status;
-		if (step === "renew" && !isUrgent && waiting.length > 0 && !waiting.some((each) => each.Reachable)) return status;
+		const waitsOnlyForOffline =
+			step === "renew" && !isUrgent && waiting.length > 0 && !waiting.some((each) => each.Reachable);
+		if (waitsOnlyForOffline) return status;
 		if (nodeClock.monotonicMs() < untilMs) continue;
+
 		const names = waiting.map((each) => each.Node).join(", ");
 		throw new DiscoError(
 			"AUTHORITY_NOT_EVERYWHERE",
-			`some agents are not ready: ${names}; see their logs. The old authority still works, and the replacement continues by itself; disco cluster status shows it`,
+			`some agents are not ready: ${names}; see their logs. The old CA still works, and the rotation continues in the background; disco cluster status shows its progress`,
 		);
 	}
 }

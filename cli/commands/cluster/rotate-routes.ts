@@ -17,12 +17,16 @@ const pollMs = 200;
 
 export const rotateRoutes = simpleCommand({
 	usage: "[options]",
-	about: `Replace what a lost machine's balancer knew: the secret in routes.key, the key of the ACME account, the local CA, and the private keys of all ordered
+	about: `Replace the secrets that a lost machine's balancer had: the secret in routes.key, the key of the ACME account, the local CA, and the private keys of all ordered
 and imported certificates. Sites keep their certificates until new ones arrive within the CA's rate limits. Run this on a machine with a balancer, after
 "disco cluster remove". If it is interrupted, run it again on the same machine.`,
 	flags: {
-		"key-file": { kind: "string", usage: "The balancer's routes.key (default: its usual places)", placeholder: "file" },
-		force: { kind: "bool", usage: "Continue although the key file does not open the stored keys" },
+		"key-file": {
+			kind: "string",
+			usage: "The balancer's routes.key (default: the usual locations)",
+			placeholder: "file",
+		},
+		force: { kind: "bool", usage: "Continue even if the key file cannot decrypt the stored keys" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
@@ -44,9 +48,7 @@ and imported certificates. Sites keep their certificates until new ones arrive w
 			}),
 		);
 
-		const others = isShared
-			? "Machines that are off fetch it when they return."
-			: "Copy the file to all other balancers.";
+		const others = isShared ? "Offline machines fetch it when they return." : "Copy the file to all other balancers.";
 		io.stdout(`Replaced the secret in ${keyFile}. ${others}\n${summary(rotation)}`);
 		return 0;
 	},
@@ -58,7 +60,7 @@ function findKeyFile(paths: readonly string[]): Promise<string> {
 
 	throw new DiscoError(
 		"ROUTES_SECRET",
-		`no key file is at ${paths.join(" or ")}; name the balancer's routes.key with -key-file`,
+		`no key file found at ${paths.join(" or ")}; specify the balancer's routes.key with -key-file`,
 	);
 }
 
@@ -75,7 +77,7 @@ async function sendToAgents(key: string, keyFile: string, { membership }: Client
 		if (nodeClock.monotonicMs() > endMs) {
 			throw new DiscoError(
 				"ROUTES_SECRET",
-				"this machine's agent has not fetched the new secret; its log says why. Then run this command again",
+				"this machine's agent has not fetched the new secret; check its log for the cause, then run this command again",
 			);
 		}
 		await pause(pollMs, nodeClock);

@@ -4,7 +4,7 @@ import { replaceGossipKey } from "./replace-gossip-key.ts";
 
 export const rotateGossip = simpleCommand({
 	usage: "[options]",
-	about: `Replace the key that encrypts gossip. The old key is removed when every agent uses the new one. Agents that are off get the new key from a
+	about: `Replace the key that encrypts gossip. The old key is removed when every agent uses the new one. Offline agents get the new key from a
 server when they start again.`,
 	flags: {
 		"by-gossip": { kind: "bool", usage: "Send the key by gossip, for agents that cannot fetch it from a server" },

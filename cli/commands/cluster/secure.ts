@@ -13,19 +13,19 @@ import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 import { writeProfile } from "../profile.ts";
 import { presentRefusals } from "./present-refusals.ts";
 
-/** The command waits this long for agents that follow by themselves. */
+/** How long the command waits for agents that move to the new stage automatically. */
 const movingMsMax = 60_000;
 const pauseMs = 500;
 const pemBytesMax = 1024 * 1024;
 
 const meanings: Readonly<Record<ClusterStage, string>> = {
-	offered: "The cluster has an authority, keys and tokens. Nothing is required yet. The other servers join now.",
+	offered: "The cluster has a CA, keys and tokens. Nothing is required yet. The other servers join now.",
 	joined:
 		"Agents understand TLS and encrypted gossip, and still send everything as before. The client agents join now.",
 	used: "Agents encrypt everything that they send, and still accept what is not encrypted.",
 	required: "Agents accept only what is encrypted.",
 	counted:
-		"Access control is on, but refuses only requests about access control itself. It counts what it would refuse: disco acl suggest prints policies for it.",
+		"Access control is on, but denies only requests about access control itself. It counts what it would deny: disco acl suggest prints policies for it.",
 	enforced: "Access control denies by default. The cluster is secure.",
 };
 
@@ -40,7 +40,7 @@ leader. Later calls print the current stage, and which agents are not ready for 
 		force: {
 			kind: "bool",
 			usage:
-				"Begin the next stage although agents are not ready, programs would be refused, or the counting has just begun",
+				"Begin the next stage even if agents are not ready, requests would be denied, or counting has only just begun",
 		},
 		...formatFlags,
 		...clientFlags,
@@ -55,13 +55,15 @@ leader. Later calls print the current stage, and which agents are not ready for 
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const { next = false, back = false, force = false } = values;
-		if (next && back) throw new DiscoError("ARGUMENT_INVALID", "-next and -back exclude each other");
+		if (next && back) throw new DiscoError("ARGUMENT_INVALID", "-next and -back cannot be combined");
+
 		const report = await withClient(values, io, async (client) => {
 			if (!next && !back) return (await presentStage(client)) ?? begin(client, values, io);
 			if (next && !force) {
 				await untilStill(client);
 				await requireNoRefusals(client);
 			}
+
 			await client.membership.changeStage({ Direction: next ? "next" : "back", Force: force });
 			return untilStill(client);
 		});
@@ -70,7 +72,7 @@ leader. Later calls print the current stage, and which agents are not ready for 
 	},
 });
 
-/** Returns undefined if the cluster has no authority. */
+/** Returns the current stage, or undefined if the cluster has no CA. */
 async function presentStage({ membership }: Client): Promise<ClusterStageReport | undefined> {
 	try {
 		return await membership.stage();
@@ -80,7 +82,7 @@ async function presentStage({ membership }: Client): Promise<ClusterStageReport 
 	}
 }
 
-/** Creates the authority, and keeps the management token for this user's commands. */
+/** Creates the CA, and saves the management token in the user's profile. */
 async function begin(
 	client: Client,
 	given: { readonly "ca-file"?: string; readonly "ca-key-file"?: string; readonly "http-addr"?: string },
@@ -89,24 +91,29 @@ async function begin(
 	const { "ca-file": caFile, "ca-key-file": keyFile } = given;
 	const pem = async (path: string) => (await dataArgument(`@${path}`, io, { maxBytes: pemBytesMax })).toString();
 	if (keyFile !== undefined && caFile === undefined)
-		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file is the key of that authority");
+		throw new DiscoError("ARGUMENT_INVALID", "-ca-file is missing; -ca-key-file is the key of that CA");
+
 	const ca =
 		keyFile === undefined || caFile === undefined
 			? {}
 			: { Authority: await pem(caFile), AuthorityKey: await pem(keyFile) };
+
 	const token = randomUUID();
 	const previous = readProfile(io.env);
-	// This comes first: if the command is killed or gets no answer, the authority may exist, and nobody else knows the token.
+	// Save the token first: if the command is killed or gets no response, the CA may already exist, and there is no other
+	// copy of the token.
 	const path = await writeProfile(io.env, { address: addressOf(given, io), token });
+
 	try {
 		await client.membership.secure({ ManagementToken: token, ...ca });
 	} catch (error) {
-		// Other answers mean that the authority is not stored yet.
+		// Undo the profile only after a clear rejection. After any other error, the CA may still get stored.
 		const isRefused = isHttpStatus(error, 409) || isHttpStatus(error, 400) || isHttpStatus(error, 403);
 		if (isRefused && previous !== undefined) await writeProfile(io.env, previous);
 		else if (isRefused) await rm(path, { force: true });
 		throw error;
 	}
+
 	io.stderr(`The management token is in ${path}.\n`);
 	return client.membership.stage({ token });
 }
@@ -115,20 +122,21 @@ function addressOf(given: { readonly "http-addr"?: string }, { env }: CommandIo)
 	return given["http-addr"] ?? env["CONSUL_HTTP_ADDR"] ?? "127.0.0.1:8500";
 }
 
-/** Fails if access control would refuse what programs do now. */
+/** Fails if access control would deny requests that programs are still making. */
 async function requireNoRefusals({ membership, acl }: Client): Promise<void> {
 	if ((await membership.stage()).Stage !== "counted") return;
 	const lines = presentRefusals(await acl.uses(), (await acl.tokens()).value);
 	if (lines.length === 0) return;
+
 	throw new DiscoError(
 		"STAGE_REFUSED",
-		`access control would refuse what programs still do:
+		`access control would deny requests that programs still make:
   ${lines.join("\n  ")}
-disco acl suggest prints policies for this. The next stage can begin when tokens have them, or when a program has not done it for 6 minutes; -force begins it now`,
+disco acl suggest prints policies for them. The next stage can begin once the tokens have these policies, or after 6 minutes without such a request; -force begins it now`,
 	);
 }
 
-/** Waits for agents that follow by themselves. */
+/** Waits for the agents that are still moving to the current stage. */
 async function untilStill({ membership }: Client): Promise<ClusterStageReport> {
 	const untilMs = nodeClock.monotonicMs() + movingMsMax;
 	for (;;) {
@@ -141,6 +149,7 @@ async function untilStill({ membership }: Client): Promise<ClusterStageReport> {
 function reportText({ Stage: stage, Agents: agents }: ClusterStageReport): string {
 	const head = `Stage ${clusterStages.indexOf(stage) + 1} of ${clusterStages.length}, ${stage}: ${meanings[stage]}\n`;
 	const unready = agents.filter(({ Lacks: lacks }) => lacks !== "");
+
 	if (unready.length > 0) {
 		const rows = unready.map(({ Node: node, Lacks: lacks }) => [node, lacks]);
 		return `${head}\nNot ready for the next stage:\n${columns([["Node", "Reason"], ...rows])}`;

@@ -24,24 +24,28 @@ export const status = simpleCommand({
 				wanMembers: await agent.members({ wan: true }),
 			}),
 		);
+
 		const alive = new Map(
 			members.map(({ Name: name, Status: code }) => [name, code === 1 ? "alive" : "not reachable"]),
 		);
 		const hidesDatacenters = ({ Kind: kind }: AdmittedAgent) => kind === "datacenter" && wanMembers.length === 0;
-		// A datacenter has one entry, and can be reached if one of its servers can.
+		// A datacenter has a single entry, and is reachable if any of its servers is.
 		for (const { Status: code, Tags: tags } of wanMembers) {
 			const entry = `*.${tags["dc"]}`;
 			if (code === 1 || !alive.has(entry)) alive.set(entry, code === 1 ? "alive" : "not reachable");
 		}
-		const stateOf = (each: AdmittedAgent) =>
-			each.Removed
-				? "removed"
-				: (alive.get(each.Node) ?? (hidesDatacenters(each) ? "unknown here" : "not in the pool"));
+
+		const stateOf = (each: AdmittedAgent) => {
+			if (each.Removed) return "removed";
+			return alive.get(each.Node) ?? (hidesDatacenters(each) ? "unknown here" : "not in the pool");
+		};
+
 		if (wantsJson(values.format)) {
 			const Agents = agents.map((each) => ({ ...each, State: stateOf(each) }));
 			io.stdout(jsonText({ Agents, Authority: authority, ...(stage === undefined ? {} : { Stage: stage }) }));
 			return 0;
 		}
+
 		const rows = agents.map((each) => [
 			each.Node,
 			each.Consul ? `${each.Kind} (Consul)` : each.Kind,
@@ -50,6 +54,7 @@ export const status = simpleCommand({
 			each.JoinToken || "-",
 		]);
 		io.stdout(columns([["Node", "Kind", "State", "Certificate until", "Join token"], ...rows]));
+
 		if (stage !== undefined)
 			io.stdout(
 				`\nThis cluster is not secure yet. It is in stage "${stage}"; disco cluster secure shows the next step.\n`,
@@ -60,7 +65,7 @@ export const status = simpleCommand({
 	},
 });
 
-/** Returns the stage of a cluster that was open before; undefined if it is secure. */
+/** Returns the stage of a cluster that is still being secured, or undefined if it is secure. */
 async function unfinishedStage(membership: Client["membership"]): Promise<string | undefined> {
 	try {
 		const { Stage: stage } = await membership.stage();

@@ -10,10 +10,10 @@ const kinds = ["server", "client", "datacenter"] as const;
 export const tokenCreate = simpleCommand({
 	usage: "[options] server|client|datacenter NAME",
 	about: `Create a join token, and print the command for the new machine. A server's token gives control of the cluster, because every server can sign
-certificates. A client's token admits an agent under a free name. A datacenter's token makes the machine the first server of a new datacenter; it gives control
+certificates. A client's token admits an agent under an unused name. A datacenter's token makes the machine the first server of a new datacenter; it gives control
 of the cluster, too, because that datacenter gets copies of all tokens.
 
-Client agents of Consul cannot join with a token. With -consul, the command prints a shell script that writes their complete configuration.`,
+Consul client agents cannot join with a token. With -consul, the command prints a shell script that writes their complete configuration.`,
 	examples: [
 		"disco cluster token create client",
 		"disco cluster token create -ttl=24h -uses=20 client",
@@ -22,13 +22,13 @@ Client agents of Consul cannot join with a token. With -consul, the command prin
 	],
 	flags: {
 		ttl: { kind: "string", usage: "How long the token is valid, up to 720h (default: 1h)", placeholder: "duration" },
-		uses: { kind: "int", usage: "Number of agents that it admits (default: 1)" },
-		node: { kind: "string", usage: "The only node that it admits", placeholder: "name" },
+		uses: { kind: "int", usage: "Number of agents that the token admits (default: 1)" },
+		node: { kind: "string", usage: "Admit only this node", placeholder: "name" },
 		"no-balancer": {
 			kind: "bool",
-			usage: "Withhold the key to the certificates of routes from a client that runs no balancer",
+			usage: "Withhold the key for route certificates from a client that runs no balancer",
 		},
-		consul: { kind: "bool", usage: "Configure a client agent of Consul, with a certificate for a year" },
+		consul: { kind: "bool", usage: "Configure a Consul client agent, with a certificate that is valid for a year" },
 		"auto-encrypt": {
 			kind: "bool",
 			usage: "Let the Consul agent get its certificate from the servers, and renew it itself",
@@ -47,13 +47,15 @@ Client agents of Consul cannot join with a token. With -consul, the command prin
 		const kind = kinds.find((each) => each === given);
 		if (kind === undefined) throw new DiscoError("ARGUMENT_INVALID", `"${given}" is not server, client or datacenter`);
 		if (kind === "datacenter" && name === undefined)
-			throw new DiscoError("ARGUMENT_INVALID", "the name of the new datacenter is missing: datacenter NAME");
+			throw new DiscoError("ARGUMENT_INVALID", "the name of the new datacenter is missing; use datacenter NAME");
 		if (kind !== "datacenter") requireArguments(rest, 1, 1, kind);
+
 		const { ttl, uses, node } = values;
 		if (values.consul === true) return createConsulClient(kind, values, io);
 		for (const option of ["auto-encrypt", "config-dir"] as const)
 			if (values[option] !== undefined)
-				throw new DiscoError("ARGUMENT_INVALID", `option -${option} is only for agents of Consul; add -consul`);
+				throw new DiscoError("ARGUMENT_INVALID", `option -${option} is only for Consul agents; add -consul`);
+
 		const request = {
 			Kind: kind,
 			...(name === undefined ? {} : { NewDatacenter: name.toLowerCase() }),
@@ -62,6 +64,7 @@ Client agents of Consul cannot join with a token. With -consul, the command prin
 			...(node === undefined ? {} : { Node: node }),
 			...(values["no-balancer"] === true ? { NoBalancer: true } : {}),
 		};
+
 		const created = await withClient(values, io, ({ membership }) => membership.createJoinToken(request));
 		io.stdout(wantsJson(values.format) ? jsonText(created) : `disco cluster join ${created.Token}\n`);
 		return 0;
@@ -75,6 +78,7 @@ export const tokenList = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const tokens = await withClient(values, io, ({ membership }) => membership.joinTokens());
+
 		const rows = tokens.map((each) => [
 			each.ID,
 			each.NoBalancer ? `${each.Kind}, no balancer` : each.Kind,
@@ -91,7 +95,7 @@ export const tokenList = simpleCommand({
 
 export const tokenRevoke = simpleCommand({
 	usage: "[options] ID",
-	about: "Revoke a join token. Agents that it has admitted stay.",
+	about: "Revoke a join token. Agents that have already joined with it stay in the cluster.",
 	flags: clientFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "the ID of a join token");

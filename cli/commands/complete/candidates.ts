@@ -1,10 +1,10 @@
 import type { FlagSpecs } from "../../../lib/options/flags.ts";
 import type { Command, CommandEntry } from "../../command.ts";
 
-/** The kinds of names that an agent knows. An `id` belongs to a service of the agent itself. */
+/** The kinds of names that an agent can list. An `id` is the ID of one of the agent's own services. */
 export type NameKind = "service" | "id" | "key";
 
-/** Returns the names of a kind. `options` has the values of the options on the line. */
+/** Returns the names of one kind. `options` contains the values of the options on the command line. */
 export type LookUp = (
 	kind: NameKind,
 	begun: string,
@@ -37,8 +37,8 @@ const nameKinds: Readonly<Record<string, Readonly<Record<string, NameKind>>>> = 
 };
 
 /**
- * Returns the words that the last, unfinished word may become: subcommands, options, or names from `lookUp`. Returns none if something
- * else is expected; the shell then offers files.
+ * Returns the completions of the last, unfinished word: subcommands, options, or names from `lookUp`. Returns none if
+ * something else is expected; the shell then offers files.
  */
 export async function candidates(
 	words: readonly string[],
@@ -51,15 +51,19 @@ export async function candidates(
 	const { path, command, rest } = await findCommand(before, commands);
 	const flags = command.flags ?? {};
 	const { options, argumentCount, waiting, isEnded } = readWords(rest, flags);
+
 	const names = async (place: string, prefix = "") => {
 		const kind = nameKinds[path]?.[place];
 		const found = kind === undefined ? [] : await lookUp(kind, begun.slice(prefix.length), options);
-		// A line break or an escape sequence must not reach the shell, and a name with a dash would become an option.
+		// A line break or an escape sequence must not reach the shell, and a name that starts with a dash would become an
+		// option.
 		const isUsable = (name: string) => !/\p{Cc}/u.test(name) && (isEnded || !name.startsWith("-"));
 		return found.filter(isUsable).map((name) => `${prefix}${name}`);
 	};
+
 	const matching = (all: readonly string[], start = begun) =>
 		[...new Set(all)].filter((each) => each.startsWith(start));
+
 	if (waiting !== undefined) return matching(await names(`-${waiting}`));
 	if (begun.startsWith("-") && !isEnded) {
 		const [prefix, name] = /^--?([^=]+)=/.exec(begun) ?? [];
@@ -69,6 +73,7 @@ export async function candidates(
 			begun.replace(/^--/, "-"),
 		);
 	}
+
 	const subcommands = rest.length === 0 ? shown(command.commands ?? {}) : [];
 	return matching([...subcommands, ...(await names(String(argumentCount)))]);
 }
@@ -77,7 +82,7 @@ function shown(entries: Readonly<Record<string, { readonly hidden?: boolean }>>)
 	return Object.entries(entries).flatMap(([name, { hidden }]) => (hidden === true ? [] : [name]));
 }
 
-/** Follows the subcommands at the beginning of the words. `rest` has the words after them. */
+/** Follows the subcommands at the start of the words. `rest` contains the words after them. */
 async function findCommand(words: readonly string[], commands: Readonly<Record<string, CommandEntry>>) {
 	let command: Pick<Command, "flags" | "commands"> = { commands };
 	let depth = 0;
@@ -91,12 +96,16 @@ async function findCommand(words: readonly string[], commands: Readonly<Record<s
 	return { path: words.slice(0, depth).join(" "), command, rest: words.slice(depth) };
 }
 
-/** Reads an unfinished command line, which `parseFlags` would refuse. `waiting` is the option whose value comes next. */
+/**
+ * Parses an unfinished command line, which `parseFlags` would reject. `waiting` is the option whose value comes next,
+ * and `isEnded` is true after `--`.
+ */
 function readWords(words: readonly string[], flags: FlagSpecs) {
 	const options: Record<string, string> = {};
 	let argumentCount = 0;
 	let waiting: string | undefined;
 	let isEnded = false;
+
 	for (const word of words) {
 		const [, name, value] = /^--?([^-=][^=]*)(?:=(.*))?$/s.exec(word) ?? [];
 		if (waiting !== undefined) {
@@ -108,5 +117,6 @@ function readWords(words: readonly string[], flags: FlagSpecs) {
 		else if (value === undefined) waiting = name;
 		else options[name] = value;
 	}
+
 	return { options, argumentCount, waiting, isEnded };
 }

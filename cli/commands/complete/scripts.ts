@@ -2,8 +2,9 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { requireArguments, simpleCommand } from "../../command.ts";
 
 /**
- * The completion scripts. They run `disco complete` with the words so far. If that prints nothing, the shell offers files. No script
- * evaluates the output, because other people choose the names of services and keys. A word that ends with a slash gets no space.
+ * The completion scripts. They run `disco complete` with the words so far. If that prints nothing, the shell offers
+ * files. No script evaluates the output, because other people choose the names of services and keys. A word that ends
+ * with a slash gets no space.
  */
 const scripts: Readonly<Record<string, string>> = {
 	bash: `_disco() {
@@ -44,7 +45,7 @@ complete -c disco -f -a '(__disco_complete)'
 
 export const completion = simpleCommand({
 	usage: "SHELL",
-	about: `Print the script with which bash, zsh or fish completes disco's commands and options, and the names of services and keys. The Debian package
+	about: `Print a bash, zsh or fish script that completes disco's commands and options, and the names of services and keys. The Debian package
 and install.sh already install it.
 
   disco completion bash > /etc/bash_completion.d/disco

@@ -12,11 +12,11 @@ export interface Target {
 
 /** Spreads connections over the instances of one service. */
 export interface Balancer {
-	/** Replaces the instances. Open connections stay counted. */
+	/** Replaces the instances. The counts of open connections are kept. */
 	update(targets: readonly Target[]): void;
 	/**
-	 * Returns the instance with the fewest connections for its weight, at random among equals, and never one of `tried`. An instance that
-	 * could not be reached recently is chosen only if no other is left.
+	 * Returns the instance with the fewest connections for its weight, excluding those in `tried`. Ties are broken at
+	 * random. An instance that was recently unreachable is chosen only if no other is left.
 	 */
 	choose(tried: ReadonlySet<string>): Target | undefined;
 	opened(id: string): void;
@@ -29,8 +29,8 @@ export interface Balancer {
 const avoidMs = 5_000;
 
 /**
- * Returns the instances that may get connections: those whose checks all pass, or if there are none, those with warnings. Draining and
- * maintenance are critical checks, so such an instance gets no new connection. Pure.
+ * Returns the instances that may receive connections: those whose checks all pass or, if there are none, those with
+ * warnings. Draining and maintenance are critical checks, so such instances get no new connections. Pure.
  */
 export function targetsOf(entries: readonly ServiceEntry[]): readonly Target[] {
 	const withStatus = (wanted: "passing" | "warning") =>
@@ -38,6 +38,7 @@ export function targetsOf(entries: readonly ServiceEntry[]): readonly Target[] {
 			const statuses = Checks.map(({ Status }) => Status);
 			const worst = statuses.includes("critical") ? "critical" : statuses.includes("warning") ? "warning" : "passing";
 			if (worst !== wanted) return [];
+
 			const weight = wanted === "passing" ? Service.Weights?.Passing : Service.Weights?.Warning;
 			return {
 				id: `${Node.Node}/${Service.ID}`,
@@ -46,6 +47,7 @@ export function targetsOf(entries: readonly ServiceEntry[]): readonly Target[] {
 				weight: Math.max(1, weight ?? 1),
 			};
 		});
+
 	const passing = withStatus("passing");
 	return passing.length > 0 ? passing : withStatus("warning");
 }
@@ -54,27 +56,33 @@ export function createBalancer(nowMs: () => number, random: () => number): Balan
 	let targets: readonly Target[] = [];
 	const open = new Map<string, number>();
 	const avoidedUntilMs = new Map<string, number>();
+
 	return {
 		update(next) {
 			targets = next;
 			const known = new Set(next.map(({ id }) => id));
 			for (const id of avoidedUntilMs.keys()) if (!known.has(id)) avoidedUntilMs.delete(id);
 		},
+
 		choose(tried) {
 			const left = targets.filter(({ id }) => !tried.has(id));
 			const reachable = left.filter(({ id }) => (avoidedUntilMs.get(id) ?? 0) <= nowMs());
 			const candidates = reachable.length > 0 ? reachable : left;
+
 			const loads = candidates.map(({ id, weight }) => ((open.get(id) ?? 0) + 1) / weight);
 			const least = Math.min(...loads);
 			const equals = candidates.filter((_, index) => loads[index] === least);
 			return equals[Math.floor(random() * equals.length)];
 		},
+
 		opened: (id) => void open.set(id, (open.get(id) ?? 0) + 1),
+
 		closed(id) {
 			const rest = (open.get(id) ?? 0) - 1;
 			if (rest > 0) open.set(id, rest);
 			else open.delete(id);
 		},
+
 		failed: (id) => void avoidedUntilMs.set(id, nowMs() + avoidMs),
 	};
 }

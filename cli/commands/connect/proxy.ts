@@ -5,22 +5,22 @@ import type { Balancer, Target } from "./balancer.ts";
 export interface ProxyOptions {
 	readonly listen: { readonly host: string; readonly port: number };
 	readonly balancer: Balancer;
-	/** Further connections are closed immediately. */
+	/** Additional connections are closed immediately. */
 	readonly connectionsMax: number;
-	/** Time limit of one attempt to reach an instance. */
+	/** Timeout for one attempt to connect to an instance. */
 	readonly connectTimeoutMs: number;
-	/** Called with the reason when a connection gets no instance. */
+	/** Called with the reason when a connection cannot be forwarded to any instance. */
 	readonly onRefused: (reason: string) => void;
 }
 
 /** A TCP port that forwards to a service. */
 export interface PortProxy {
 	readonly port: number;
-	/** Open connections. */
+	/** The number of open connections. */
 	readonly count: number;
 	/**
-	 * Stops accepting connections. Open ones may continue for `graceMs` or until `hurry` is aborted, and are then closed. May be called
-	 * several times.
+	 * Stops accepting connections. Open ones may continue for `graceMs` or until `hurry` is aborted, and are then closed.
+	 * May be called several times.
 	 */
 	close(graceMs: number, hurry?: AbortSignal): Promise<void>;
 }
@@ -28,12 +28,12 @@ export interface PortProxy {
 /** Number of instances to try for one connection. */
 const attemptsMax = 3;
 /**
- * Limit of the bytes that wait for a slow reader, per direction. Node's streams stop reading at this limit, and one more chunk of up to
- * 64 KiB may follow. The rest waits in the sender.
+ * Limits the bytes that are buffered for a slow reader, per direction. Node's streams stop reading at this limit, and
+ * one more chunk of up to 64 KiB may follow. The rest waits in the sender.
  */
 const bufferedBytesMax = 64 * 1024;
 
-/** Starts to listen. Fails with `LISTEN_FAILED`. */
+/** Starts listening. Fails with `LISTEN_FAILED`. */
 export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 	const open = new Set<Socket>();
 	const server = createServer(
@@ -46,11 +46,13 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 				options.onRefused(`the limit of ${options.connectionsMax} connections is reached (-max-connections)`);
 				return;
 			}
+
 			open.add(client);
 			client.on("close", () => open.delete(client));
 			void serve(client, options);
 		},
 	);
+
 	const port = await listen(server, options.listen);
 	let closing: Promise<void> | undefined;
 	return {
@@ -58,6 +60,7 @@ export async function startProxy(options: ProxyOptions): Promise<PortProxy> {
 		get count() {
 			return open.size;
 		},
+
 		close(graceMs, hurry) {
 			closing ??= new Promise((resolve) => {
 				const cut = () => {
@@ -80,11 +83,13 @@ async function serve(client: Socket, options: ProxyOptions): Promise<void> {
 	const { balancer, connectTimeoutMs, onRefused } = options;
 	const tried = new Set<string>();
 	let reason = "no instance is healthy";
+
 	while (tried.size < attemptsMax && !client.destroyed) {
 		const target = balancer.choose(tried);
 		if (target === undefined) break;
 		tried.add(target.id);
-		// Count it before connecting, because other connections choose at the same time.
+
+		// Count the connection before it is established, because other connections may choose an instance in the meantime.
 		balancer.opened(target.id);
 		try {
 			const upstream = await reach(target, connectTimeoutMs);
@@ -97,6 +102,7 @@ async function serve(client: Socket, options: ProxyOptions): Promise<void> {
 			reason = `${target.id} (${target.host}:${target.port}) cannot be reached: ${errorMessage(error)}`;
 		}
 	}
+
 	if (client.destroyed) return;
 	client.resetAndDestroy();
 	onRefused(reason);
@@ -105,7 +111,7 @@ async function serve(client: Socket, options: ProxyOptions): Promise<void> {
 function reach({ host, port }: Target, timeoutMs: number): Promise<Socket> {
 	return new Promise((resolve, reject) => {
 		const socket = connect({ host, port, allowHalfOpen: true, noDelay: true, keepAlive: true });
-		const late = setTimeout(() => socket.destroy(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
+		const late = setTimeout(() => socket.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
 		socket.once("connect", () => {
 			clearTimeout(late);
 			socket.off("error", reject);
@@ -130,17 +136,19 @@ function join(client: Socket, upstream: Socket): void {
 			if (!(from.readableEnded && from.writableFinished)) to.destroy();
 		});
 	}
+
 	if (client.destroyed) {
 		upstream.destroy();
 		return;
 	}
+
 	client.pipe(upstream);
 	upstream.pipe(client);
 }
 
 const listenReasons: Readonly<Record<string, string>> = {
-	EADDRINUSE: "another program listens there",
-	EADDRNOTAVAIL: "this machine does not have the address",
+	EADDRINUSE: "another program is listening there",
+	EADDRNOTAVAIL: "this machine does not have that address",
 	EACCES: "only root may use this port",
 };
 

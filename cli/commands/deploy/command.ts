@@ -27,7 +27,7 @@ export const projectFlags = {
 } as const;
 
 export const runFlags = {
-	"allow-new-mounts": { kind: "bool", usage: "Accept that a writable mount gets another directory or volume" },
+	"allow-new-mounts": { kind: "bool", usage: "Allow a writable mount to switch to another directory or volume" },
 	timeout: { kind: "duration", usage: "Time for a new container to listen and pass its checks (default: 1m)" },
 	"dry-run": { kind: "bool", usage: "Print the plan, and change nothing" },
 	...formatFlags,
@@ -44,7 +44,7 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 	const hasAgent = values["http-addr"] !== undefined;
 	const unused = Object.keys(clientFlags).find((name) => name in values && !hasAgent);
 	if (unused !== undefined) throw invalid(`-${unused} needs -http-addr`);
-	if (hasAgent && hosts.length > 1) throw invalid("-http-addr names the agent of one host, so give only one -H");
+	if (hasAgent && hosts.length > 1) throw invalid("-http-addr names the agent of one host, so specify only one -H");
 	if ([...hosts, ...files, values.p].includes("")) throw invalid("-H, -f and -p must not be empty");
 	if (files.includes("-")) throw invalid("-f needs a file, because Compose reads it several times");
 	if (timeout <= 0) throw invalid("-timeout must be positive");
@@ -72,7 +72,7 @@ export async function runTask(task: Task, values: Values, io: CommandIo): Promis
 	);
 }
 
-/** Leaves the token out, because the result is printed. */
+/** Formats the options that select the project and its hosts. The token is omitted, because the result is printed. */
 function formatSelection(values: Values): string {
 	const names = ["f", "p", "env-file", "profile", "H", "http-addr"] as const;
 	return names.flatMap((name) => [values[name] ?? []].flat().map((value) => `-${name} ${shellWord(value)}`)).join(" ");

@@ -5,15 +5,15 @@ import type { Output } from "./output.ts";
 export interface Context {
 	readonly clock: Clock;
 	readonly output: Output;
-	/** Aborted by Ctrl-C. A rollback gets another one. */
+	/** Aborted by Ctrl-C. A rollback uses a separate signal. */
 	readonly signal: AbortSignal;
-	/** How long a container may need to pass the agent's checks and to listen. */
+	/** How long a container may take to listen and to pass the agent's checks. */
 	readonly readyMs: number;
 }
 
 /**
- * Yields the elapsed milliseconds, immediately and after each pause, until the caller leaves the loop or Ctrl-C is pressed.
- * The pauses double up to `maxMs`, because most waits, such as that for the draining, end almost immediately.
+ * Yields the elapsed milliseconds, immediately and after each pause, until the caller leaves the loop or Ctrl-C is
+ * pressed. The pauses double up to `maxMs`, because most waits, such as for draining, end almost immediately.
  */
 export async function* polls({ clock, signal }: Context, maxMs = 200): AsyncGenerator<number, never> {
 	const startMs = clock.monotonicMs();

@@ -18,7 +18,7 @@ export async function deployProject(session: Session): Promise<Report> {
 	const elsewhere = releases.findElsewhere();
 	if (elsewhere.length > 0)
 		output.warn(
-			`the last release also ran as ${elsewhere.join(", ")}; a host that is missing among -H keeps its version`,
+			`the last release also ran as ${elsewhere.join(", ")}; a host that is not listed with -H keeps its version`,
 		);
 
 	if (!choices.isDryRun) {
@@ -33,7 +33,7 @@ export async function deployProject(session: Session): Promise<Report> {
 	return report;
 }
 
-/** The new version serves, whatever happens to its record. */
+/** Turns a failure to record a release into a warning, because the new version is serving either way. */
 export async function orWarn(recording: Promise<void>, { output }: Session): Promise<void> {
 	await recording.catch((error: unknown) => {
 		if (!(error instanceof DiscoError)) throw error;

@@ -21,14 +21,14 @@ const settleMs = 3_000;
 
 const unfinished = "The deployment is unfinished. Fix the cause, and run disco deploy again.";
 
-/** Runs a plan, rolls it back after a failure, and says truthfully how it has ended (docs/internals/deploy.md). */
+/** Runs a plan, rolls it back after a failure, and reports the actual outcome (docs/internals/deploy.md). */
 export class Deployment {
 	readonly #plan: Plan;
 	readonly #sequence: Sequence;
-	/** For the steps that Ctrl-C must not cut short. */
+	/** The context for the steps that Ctrl-C must not cut short. */
 	readonly #run: Run;
 	readonly #recovery: Recovery;
-	/** The options with which another command selects the same project and hosts. */
+	/** The options that make another command select the same project and hosts. */
 	readonly #selection: string;
 
 	constructor(plan: Plan, run: Omit<Run, "checkContainers">, selection: string) {
@@ -39,7 +39,7 @@ export class Deployment {
 		this.#selection = selection;
 	}
 
-	/** Whether the new versions have stayed. */
+	/** Whether the new versions have been kept. */
 	get isCommitted(): boolean {
 		return this.#sequence.isCommitted;
 	}
@@ -64,14 +64,14 @@ export class Deployment {
 		const { outages, doubts, gone } = await routes.findOutages(settleMs, this.#run);
 		for (const route of gone) output.line(`Warning: no container serves ${route} any more`);
 		for (const { route, reason } of doubts)
-			output.warn(`${route} serves its visitors, but ${reason}, as before; name another path with ROUTE_PROBE`);
+			output.warn(`${route} serves its visitors, but ${reason}, as before; specify another path with ROUTE_PROBE`);
 
 		if (ignored !== undefined) {
 			const text = `Deployed, although ${ignored.message}.${outages.length > 0 ? ` ${describeOutages(outages)}` : ""}`;
 			return this.#finish("failed", text, ignored.message);
 		}
 		if (outages.length > 0) {
-			const advice = "Fix it, or name a path that works with ROUTE_PROBE.";
+			const advice = "Fix it, or specify a working path with ROUTE_PROBE.";
 			return this.#finish("failed", `Deployed, but ${describeOutages(outages)} ${advice}`, describeOutages(outages));
 		}
 		return this.#finish("deployed", `Deployed in ${seconds(clock.monotonicMs() - startMs)}.`);
@@ -118,7 +118,7 @@ export class Deployment {
 		return this.#finish("rolled-back", describeRollback(services), cause);
 	}
 
-	/** Ends everything that still keeps the visitors from the containers that run now. */
+	/** Undoes everything that still keeps traffic away from the containers that are running now. */
 	async #restoreRoutes(): Promise<void> {
 		const run = this.#run;
 		if (this.#sequence.hasStoppedOrphans) for (const orphans of this.#plan.orphans) await restartOrphans(orphans);
@@ -131,7 +131,8 @@ export class Deployment {
 	async #findOutages(): Promise<readonly Outage[]> {
 		const { routes, readyMs } = this.#run;
 
-		// The previous version may need as long to start as any other, but one that was not restored will not come back.
+		// A restored version may take as long to start as any other, whereas one that was not restored is not worth waiting
+		// for.
 		const isRestored = [...this.#recovery.fates.values()].some((fate) => fate === "rolled back");
 		const { outages, worse } = await routes.findOutages(settleMs, this.#run, isRestored ? readyMs : settleMs);
 		const found = [...new Map([...worse, ...outages].map((outage) => [outage.route, outage])).values()];
@@ -147,7 +148,7 @@ export class Deployment {
 		return missing;
 	}
 
-	/** Names the command that brings a working version back. */
+	/** Returns advice that names the command which brings back a working version. */
 	#advise(outages: readonly Outage[], isUnfinished: boolean): string {
 		const command = (name: string, ...words: readonly string[]) =>
 			["disco", name, this.#selection, ...words].filter(Boolean).join(" ");
@@ -175,11 +176,11 @@ export class Deployment {
 		const failed = hasHeld ? await this.#run.routes.countFailures() : 0;
 		if (failed > 0)
 			this.#run.output.warn(
-				`failed requests during this deployment: ${failed}; if they waited too long for a start, raise ROUTE_HOLD`,
+				`failed requests during this deployment: ${failed}; if they waited too long for a container to start, raise ROUTE_HOLD`,
 			);
 	}
 
-	/** Prints a failure instead of passing it on, because the remaining steps are still needed. */
+	/** Runs a step and prints its error instead of throwing it, because the remaining steps are still needed. */
 	async #attempt<Result>(step: () => Promise<Result>): Promise<Result | undefined> {
 		try {
 			return await step();
@@ -207,7 +208,7 @@ export class Deployment {
 
 		const services: ServiceReport[] = [];
 		for (const target of targets) {
-			// The report says so if a host does not respond.
+			// If a host does not respond, the report says so.
 			const report = reportService(target, await readContainers(target).catch(() => undefined));
 			services.push(report);
 			if (!needsOverview || target.action === "none") continue;

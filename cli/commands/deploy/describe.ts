@@ -7,7 +7,10 @@ import type { Target } from "./steps/target.ts";
 
 const namesMax = 8;
 
-/** Returns the lines that announce an update: what changes, whether the versions overlap, and where a failure leads. */
+/**
+ * Returns the lines that announce an update: what changes, whether the versions overlap, and what happens after a
+ * failure.
+ */
 export function describeTarget(target: Target, all: readonly Target[]): readonly string[] {
 	const title = ({ service, where }: Target) => service.name + where;
 	const width = Math.max(...all.map((each) => title(each).length));
@@ -17,7 +20,7 @@ export function describeTarget(target: Target, all: readonly Target[]): readonly
 	const { changes, reason, obsolete, service } = target;
 	const previousNames = [...new Set(obsolete.map(serviceName))].filter((name) => name !== service.name);
 	const details = [
-		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which the file no longer has`,
+		previousNames.length > 0 && `takes over from ${previousNames.join(", ")}, which is no longer in the file`,
 		changes.variables.length > 0 && `changed variables: ${listSome(changes.variables)}`,
 		changes.mounts.length > 0 && `changed mounts: ${listSome(changes.mounts)}`,
 		reason === undefined ? "start first, next to the previous version" : `stop first, because ${reason}`,
@@ -60,12 +63,12 @@ function describeVersion({ action, obsolete, service, hasNewImage }: Target): st
 	return `${service.image} with ${hasNewImage ? "a new image" : "new settings"}`;
 }
 
-/** Returns the changes in one line for the cluster's history. */
+/** Summarizes the changes in one line for the cluster's history. */
 export function summarize(targets: readonly Target[]): string {
 	return [...new Set(targets.map((target) => `${target.service.name} ${describeVersion(target)}`))].join(", ");
 }
 
-/** Says what serves after a complete rollback, and that the user's files are still ahead of it. */
+/** Reports which version is serving after a complete rollback, and that the user's files still describe the new one. */
 export function describeRollback(targets: readonly Target[]): string {
 	if (targets.every(({ containers }) => containers.length === 0))
 		return "Rolled back: the new containers are removed. Your files still describe them.";

@@ -1,11 +1,14 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
-/** Something other than the new version has failed: the input, Docker or the cluster. */
+/** Returns the error for a failure that is not caused by the new version, but by the input, Docker or the cluster. */
 export function deployError(message: string): DiscoError {
 	return new DiscoError("DEPLOY_FAILED", message);
 }
 
-/** The new version does not work. The message is stored in the cluster, so text from other programs belongs in `details`. */
+/**
+ * Thrown when the new version does not work. The message is stored in the cluster, so text from other programs belongs
+ * in `details`.
+ */
 export class BadVersion extends DiscoError {
 	readonly service: string;
 	readonly details: readonly string[];
@@ -17,7 +20,7 @@ export class BadVersion extends DiscoError {
 	}
 }
 
-/** Ends the deployment without a rollback, because no further change is safe. */
+/** Stops the deployment without a rollback, because any more changes would be unsafe. */
 export class Halt extends DiscoError {
 	constructor(message: string) {
 		super("DEPLOY_HALTED", message);

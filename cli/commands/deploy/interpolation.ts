@@ -6,7 +6,7 @@ import { isSecretName } from "./redactor.ts";
 
 type Environment = CommandIo["env"];
 
-/** Returns the variables that Compose may fill into the project, and may therefore quote in an error. */
+/** Returns the variables that Compose may interpolate into the project, and may therefore quote in an error. */
 export function interpolatedVariables(
 	env: Environment,
 	composeFiles: readonly string[],

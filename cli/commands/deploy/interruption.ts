@@ -15,15 +15,18 @@ const closedOutput = ["EIO", "EPIPE", "ECONNRESET"];
 const terminals = [0, 1, 2].filter((descriptor) => isatty(descriptor));
 
 export interface Interruption {
-	/** Is aborted by the first Ctrl-C, SIGTERM or SIGHUP. */
+	/** Aborted by the first Ctrl-C, SIGTERM or SIGHUP. */
 	readonly signal: AbortSignal;
 	/** Drops the output after the terminal has closed, so that the rollback continues. */
 	readonly io: CommandIo;
-	/** Lets signals end the process again. */
+	/** Lets signals terminate the process again. */
 	release(): void;
 }
 
-/** Turns signals into a request to roll back. A later second Ctrl-C or SIGTERM ends the process immediately. */
+/**
+ * Turns signals into a request to roll back. A second Ctrl-C or SIGTERM, sent later, terminates the process
+ * immediately.
+ */
 export function watchInterruption(io: CommandIo): Interruption {
 	const controller = new AbortController();
 	const interrupt = () => controller.abort(deployError("the command was interrupted"));
@@ -38,7 +41,8 @@ export function watchInterruption(io: CommandIo): Interruption {
 		process.kill(process.pid, signal);
 	}
 
-	// A closing terminal causes several hangups, so none of them ends the process. Under `nohup`, the deployment continues.
+	// A closing terminal causes several hangups, so none of them terminates the process. Under `nohup`, the deployment
+	// continues.
 	const onHangup = isUnderNohup() ? () => {} : interrupt;
 
 	function release(): void {
@@ -67,12 +71,15 @@ function withClosableOutput(io: CommandIo): CommandIo {
 	return Object.assign(Object.create(io) as CommandIo, { stdout: writeTo("stdout"), stderr: writeTo("stderr") });
 }
 
-/** Node 20 restores the terminal's settings at its exit, and aborts with a core dump if the terminal is gone. */
+/**
+ * Closes the descriptors of terminals that are gone. Node 20 restores a terminal's settings on exit, and aborts with a
+ * core dump if the terminal no longer exists.
+ */
 function closeLostTerminals(): void {
 	for (const descriptor of terminals.filter((each) => !isatty(each))) {
 		closeSync(descriptor);
 
-		// This takes the free number, which libuv must not get for anything else.
+		// This reuses the descriptor number, so that libuv cannot get it for anything else.
 		openSync(devNull, "r+");
 	}
 }

@@ -15,11 +15,11 @@ export interface ServiceReport {
 	readonly Action: string;
 	readonly Reason?: string;
 	readonly Image: string;
-	/** The containers at the end; null if the host could not be asked. */
+	/** The containers at the end of the run, or null if the host could not be queried. */
 	readonly Containers: readonly Readonly<Record<"Name" | "Image" | "State", string>>[] | null;
 }
 
-/** The end of a run, as `-format json` prints it. */
+/** The result of a run, as `-format json` prints it. */
 export interface Report {
 	readonly Outcome: DeploymentResult["Outcome"] | "unchanged" | "planned" | "refused";
 	readonly Text: string;
@@ -48,7 +48,10 @@ export class Output {
 		(this.#isJson ? this.#io.stderr : this.#io.stdout)(`${line}\n`);
 	}
 
-	/** Prints text from another program. The bar keeps CI systems from reading a line as their own command. */
+	/**
+	 * Prints text from another program. The `|` prefix keeps CI systems from interpreting a line as one of their
+	 * commands.
+	 */
 	details(texts: readonly string[]): void {
 		for (const line of texts.flatMap((text) => this.#clean(text))) this.line(`    | ${line.slice(0, detailLengthMax)}`);
 	}
@@ -68,7 +71,7 @@ export class Output {
 		this.#printJson(report);
 	}
 
-	/** Ends a run that has changed nothing. */
+	/** Reports the error of a run that stopped before changing anything. */
 	refuse(reason: string): void {
 		this.#waiting?.end();
 		const text = this.#clean(reason).map(oneLine).join("\n  ");

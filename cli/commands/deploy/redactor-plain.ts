@@ -19,10 +19,10 @@ const systemName = /^(?:TZ|LANG|LANGUAGE|LC_[A-Z]+|TERM)$/;
 const routeHosts = /(?<![^\s,])(?:\w+:\/\/)?[^\s,/?]+/g;
 const traefikHosts = /Host(?:SNI)?\([^)]*\)/g;
 const domains = /(?:[a-z\d-]+\.)+[a-z][a-z\d-]*/gi;
-/** Matches a domain of words, which leaves out one with a random part, such as that of a webhook. */
+/** Matches a domain that consists of words. This excludes domains with a random part, such as a webhook's. */
 const readableDomain = /^(?:[a-z-]+\d{0,2}\.)+[a-z]+$/;
 
-/** Knows the values that are not secret, so that errors and log lines stay readable. */
+/** Recognizes the values that are not secret, so that errors and log lines stay readable. */
 export class PlainValues {
 	readonly #names = new Set<string>();
 	readonly #routeDomains = new Set<string>();

@@ -7,7 +7,7 @@ import { PlainValues } from "./redactor-plain.ts";
 const lengthMin = 8;
 const secretLengthMin = 3;
 
-/** These words contain `key` or `pass`, but name no secret. */
+/** These words contain `key` or `pass`, but do not indicate a secret. */
 const lookalikes = /keycloak|keyboard|passenger|bypass/gi;
 const switchValue = /^(?:true|false|yes|off)$/i;
 
@@ -17,11 +17,14 @@ export const isSecretName = (name: string) =>
 interface Value {
 	readonly name: string;
 	readonly text: string;
-	/** Is true if the value is hidden even though it looks plain. */
+	/** True if the value must be hidden even if it looks harmless. */
 	readonly isSecret: boolean;
 }
 
-/** Replaces the values of variables by their names in text from other programs, except those that are known to be plain. */
+/**
+ * Replaces the values of variables with their names in text from other programs, except values that are known not to be
+ * secret.
+ */
 export class Redactor {
 	readonly #values = new Map<string, Value>();
 	readonly #plain = new PlainValues();
@@ -63,7 +66,10 @@ export class Redactor {
 		this.#values.set(`${value.name}=${value.text}`, value);
 	}
 
-	/** Maps each spelling of a hidden value to its variable. It is computed late, because a route may follow its domain. */
+	/**
+	 * Maps each spelling of a hidden value to its variable. This is computed on demand, because a route that makes a
+	 * domain safe to show may be added after the domain.
+	 */
 	#hiddenSpellings(): ReadonlyMap<string, string> {
 		const names = new Map<string, string>();
 		for (const { name, text, isSecret } of this.#values.values()) {

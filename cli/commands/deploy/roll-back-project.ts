@@ -11,7 +11,10 @@ import { findImageName, Releases } from "./steps/releases.ts";
 import type { Plan } from "./steps/sequence.ts";
 import { planProject, settleRecreations } from "./steps/survey.ts";
 
-/** Deploys the images of the newest release that differs from what runs now, with today's settings and without jobs. */
+/**
+ * Deploys the images of the newest release that differs from what is running now, with the current settings and without
+ * jobs.
+ */
 export async function rollBackProject(session: Session): Promise<Report> {
 	const { project, hosts, journal, choices, output } = session;
 	const releases = await Releases.read(project, hosts, journal);
@@ -25,7 +28,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	if (release === undefined) {
 		const subject = choices.services.join(", ") || project.name;
 		throw deployError(
-			`no recorded release of ${subject} has other images than those that run now; see disco rollback -list`,
+			`no recorded release of ${subject} has different images from those running now; see disco rollback -list`,
 		);
 	}
 
@@ -34,7 +37,7 @@ export async function rollBackProject(session: Session): Promise<Report> {
 		output.warn("the last deployment changed only settings, which a rollback does not restore");
 	const elsewhere = releases.findElsewhere();
 	if (elsewhere.length > 0)
-		output.warn(`${elsewhere.join(", ")} keeps its version, because its host is missing among -H`);
+		output.warn(`${elsewhere.join(", ")} keeps its version, because its host is not listed with -H`);
 
 	const plan = await planRollback(release, present, session);
 	const { report, isCommitted } = await executePlan(plan, session);
@@ -50,7 +53,10 @@ export async function rollBackProject(session: Session): Promise<Report> {
 	return report.Outcome === "deployed" ? { ...report, Text: `${report.Text} ${reminder}` } : report;
 }
 
-/** A database goes back only if the user names it, because its older image may be unable to read its data. */
+/**
+ * Plans the rollback. A database is rolled back only if the user names it, because its older image may be unable to
+ * read its data.
+ */
 async function planRollback(release: Release, present: ReleasedImages, session: Session): Promise<Plan> {
 	const plan = await planImages(release, present, [], session);
 	const databases = plan.targets.filter(
@@ -84,7 +90,7 @@ async function planImages(
 	return planProject({ ...session, hosts: hosts as Session["hosts"] }, (host) => projects.get(host) as Project);
 }
 
-/** Returns the services of a host that go back, and those that must restart with them, each with its image. */
+/** Returns a host's services that are rolled back, and those that must restart with them, each with its image. */
 async function chooseServices(
 	host: Host,
 	release: Release,
@@ -96,7 +102,8 @@ async function chooseServices(
 
 	for (const service of project.services.filter(({ isJob }) => !isJob)) {
 		const key = `${service.name}@${host.node}`;
-		const [now, before] = [present[key], skipped.includes(service.name) ? undefined : release.Images[key]];
+		const now = present[key];
+		const before = skipped.includes(service.name) ? undefined : release.Images[key];
 		const mustRestart = chosen.some(({ name }) => service.definition.depends_on?.[name]?.restart === true);
 		if (now === undefined || (now.Id === (before ?? now).Id && !mustRestart)) continue;
 
