@@ -3,7 +3,7 @@ import { headerBytes, messageBytesMax } from "./message.ts";
 import type { PreparedAnswers, PreparedRecord, PreparedTarget } from "./prepared-answers.ts";
 import { recordType } from "./records.ts";
 
-/** The parts of a question that its answer's bytes depend on. */
+/** The parts of a question that determine the bytes of its answer. */
 export interface FastQuestion {
 	readonly id: number;
 	/** The answer's flags. */
@@ -11,14 +11,18 @@ export interface FastQuestion {
 	/** Name, type and class, as received. */
 	readonly wire: Buffer;
 	/**
-	 * Offset of `<datacenter>.<domain>` in the packet; 0 if the question does not contain it, or spells the datacenter differently.
+	 * Offset of `<datacenter>.<domain>` in the packet; 0 if the question does not contain it, or spells the datacenter
+	 * differently.
 	 */
 	readonly datacenterOffset: number;
 	/** Undefined if the question has no OPT record. */
 	readonly udpSizeBytes: number | undefined;
 }
 
-/** The additional records to send: `all` of them and OPT, or, with a cut answer, one `matching` record for each target. */
+/**
+ * Which additional records to send: `all` of them plus OPT, or, in a truncated answer, one `matching` record per
+ * target.
+ */
 export type Additional = "all" | "matching";
 
 const optBytes = 11;
@@ -28,27 +32,30 @@ const pointerMax = 0x3fff;
 const beforeTargetBytes = 2 + 10 + 6;
 const kindLabels = { node: Buffer.from("\x04node", "latin1"), addr: Buffer.from("\x04addr", "latin1") } as const;
 
-/** Shared buffer, because only one message is written at a time. */
+/** One buffer is enough, because only one message is written at a time. */
 const scratch = Buffer.alloc(messageBytesMax);
+/** Numbers the calls of `chooseRecords`, so that `chosenIn` never has to be cleared. */
 let draws = 0;
 
-/** Chooses up to `countMax` different records at random, in the order in which they are sent. */
+/** Chooses up to `countMax` distinct records at random, and returns them in the order in which to send them. */
 export function chooseRecords(prepared: PreparedAnswers, countMax: number, random: Random): readonly PreparedRecord[] {
 	const chosen: PreparedRecord[] = [];
 	const { chosenIn, recordOf, records } = prepared;
 	draws = (draws + 1) >>> 0;
+
 	prepared.drawer.draw(random, (instance) => {
-		const number = recordOf[instance] as number;
-		if (number >= 0 && chosenIn[number] !== draws) {
-			chosenIn[number] = draws;
-			chosen.push(records[number] as PreparedRecord);
+		const index = recordOf[instance] as number;
+		if (index >= 0 && chosenIn[index] !== draws) {
+			chosenIn[index] = draws;
+			chosen.push(records[index] as PreparedRecord);
 		}
 		return chosen.length >= countMax;
 	});
+
 	return chosen;
 }
 
-/** Returns the answer's length without compression, which is an upper limit for the length in `writeAnswer`. */
+/** Returns the answer's uncompressed length, which is an upper bound on the length that `writeAnswer` produces. */
 export function plainAnswerBytes(
 	{ wire, udpSizeBytes }: FastQuestion,
 	chosen: readonly PreparedRecord[],
@@ -56,6 +63,7 @@ export function plainAnswerBytes(
 ): number {
 	const ownerBytes = wire.length - 4;
 	let bytes = headerBytes + wire.length + (additional === "all" && udpSizeBytes !== undefined ? optBytes + 4 : 0);
+
 	for (const { bytes: answer, srv } of chosen) {
 		bytes += answer.length - pointerBytes + ownerBytes;
 		if (srv === undefined) continue;
@@ -66,8 +74,9 @@ export function plainAnswerBytes(
 }
 
 /**
- * Returns how many of the chosen records fit into `bytesMax` together with one additional record for each target, at least one.
- * Returns undefined if the first name of a kind (`node` or `addr`) is too far from the message's start for a pointer.
+ * Returns how many of the chosen records fit into `bytesMax`, allowing for one additional record per target. The count
+ * is at least 1. Returns undefined if the first name of a kind (`node` or `addr`) is too far into the message for a
+ * pointer to reach.
  */
 export function countFitting(
 	question: FastQuestion,
@@ -79,6 +88,7 @@ export function countFitting(
 	let answersEnd = headerBytes + question.wire.length;
 	let additionalBytes = 0;
 	let count = 0;
+
 	for (const { bytes, srv } of chosen) {
 		if (srv !== undefined && !seen.has(srv.target)) {
 			seen.add(srv.target);
@@ -87,10 +97,12 @@ export function countFitting(
 			else if (!pointable.has(srv.isNode)) return undefined;
 			additionalBytes += srv.address.length + pointerBytes + (canPoint ? 0 : srv.label.length);
 		}
+
 		answersEnd += bytes.length;
 		if (answersEnd + additionalBytes > bytesMax) break;
 		count++;
 	}
+
 	return Math.max(1, count);
 }
 
@@ -98,14 +110,14 @@ export function countFitting(
 interface Known {
 	readonly targets: Map<number, number>;
 	readonly nodes: Map<number, number>;
-	/** Offset of `node.<datacenter>.<domain>`; 0 if it was not written yet. */
+	/** Offset of `node.<datacenter>.<domain>`; 0 until it has been written. */
 	node: number;
-	/** Offset of `addr.<datacenter>.<domain>`; 0 if it was not written yet. */
+	/** Offset of `addr.<datacenter>.<domain>`; 0 until it has been written. */
 	addr: number;
 	datacenter: number;
 }
 
-/** Writes an answer with the same bytes as the general path. Returns undefined if it would exceed 64 KiB. */
+/** Writes an answer that is byte-identical to the general path's. Returns undefined if it would exceed 64 KiB. */
 export function writeAnswer(
 	question: FastQuestion,
 	chosen: readonly PreparedRecord[],
@@ -117,15 +129,18 @@ export function writeAnswer(
 	scratch.writeUInt32BE(0x10000 | chosen.length, 4);
 	scratch.writeUInt16BE(0, 8);
 	scratch.set(wire, headerBytes);
+
 	const writer = new AnswerWriter(headerBytes + wire.length, question.datacenterOffset);
 	for (const record of chosen) if (!writer.answer(record)) return undefined;
 	if (chosen[0]?.srv !== undefined && !writer.additional(chosen, additional)) return undefined;
 	if (additional === "all" && question.udpSizeBytes !== undefined && !writer.opt(question.udpSizeBytes))
 		return undefined;
+
 	scratch.writeUInt16BE(writer.additionalCount, 10);
 	return Buffer.from(scratch.subarray(0, writer.at));
 }
 
+/** Writes records into `scratch`. Its public methods return false if the message would become too large. */
 class AnswerWriter {
 	at: number;
 	additionalCount = 0;
@@ -148,12 +163,14 @@ class AnswerWriter {
 	additional(chosen: readonly PreparedRecord[], which: Additional): boolean {
 		const written = which === "matching" ? new Set<number>() : undefined;
 		const known = this.#names();
+
 		for (const { srv } of chosen) {
 			if (srv === undefined || written?.has(srv.target) === true) continue;
 			written?.add(srv.target);
 			const kind = srv.isNode ? "node" : "addr";
 			if (!this.#record(known.targets, srv.target, srv.label, kind, srv.address)) return false;
 			if (which === "matching") continue;
+
 			for (const text of srv.texts) {
 				const fits = srv.isNode
 					? this.#record(known.targets, srv.target, srv.label, "node", text)
@@ -161,6 +178,7 @@ class AnswerWriter {
 				if (!fits) return false;
 			}
 		}
+
 		return true;
 	}
 
@@ -180,15 +198,17 @@ class AnswerWriter {
 	}
 
 	/**
-	 * Records the offsets of a target and its endings for later pointers, which have 14 bits. The target itself is written in
-	 * full (RFC 2782).
+	 * Remembers the offsets of a target and its suffixes, if they fit into the 14 bits of a pointer, so that later names
+	 * can point to them. The target itself is written in full (RFC 2782).
 	 */
 	#recordTarget({ target, isNode, label }: PreparedTarget, start: number): void {
 		const known = this.#names();
 		if (start <= pointerMax && !known.targets.has(target)) known.targets.set(target, start);
+
 		const kindStart = start + label.length;
 		const kind = isNode ? "node" : "addr";
 		if (known[kind] === 0 && kindStart <= pointerMax) known[kind] = kindStart;
+
 		const datacenterStart = kindStart + kindLabels[kind].length;
 		if (known.datacenter === 0 && datacenterStart <= pointerMax) known.datacenter = datacenterStart;
 	}
@@ -202,6 +222,7 @@ class AnswerWriter {
 	): boolean {
 		const kindLabel = kindLabels[kind];
 		if (this.at + label.length + kindLabel.length + pointerBytes + rest.length > messageBytesMax) return false;
+
 		const known = this.#names();
 		const offset = table.get(number);
 		if (offset !== undefined) {
@@ -217,6 +238,7 @@ class AnswerWriter {
 				this.#pointer(known.datacenter);
 			}
 		}
+
 		this.#append(rest);
 		this.additionalCount++;
 		return true;

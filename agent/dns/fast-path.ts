@@ -20,21 +20,22 @@ import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { answersMaxOf, sizeLimitsOf, stepwiseBytesMax, udpAnswersMax } from "./truncate.ts";
 
 /**
- * Answers A, AAAA and SRV questions for services without decoding them. When a question comes for the second time, its records are
- * prepared as bytes and cached until the service's instances change. An answer is then a selection of them, with the same bytes as
- * from the general path (`lookup.ts`, `answers.ts`, `truncate.ts`); `fast-path.test.ts` compares the two.
+ * Answers A, AAAA and SRV questions for services without decoding them. The second time a question arrives, its records
+ * are encoded and then cached until the service's instances change. Each answer is a selection of these records, and is
+ * byte-identical to what the general path (`lookup.ts`, `answers.ts`, `truncate.ts`) would send; `fast-path.test.ts`
+ * compares the two.
  *
- * Returns undefined for questions that the general path must answer. These include questions for which a server must be asked,
- * because the network then takes most of the time anyway.
+ * Returns undefined for questions that must take the general path. These include questions that need a request to a
+ * server, because the network then accounts for most of the time anyway.
  */
 export type FastPath = (packet: Buffer, transport: Transport, client?: string) => Buffer | undefined;
 
 /** Maximum number of cached questions. Beyond it, the oldest one is evicted. */
 const plansMax = 4096;
-/** Maximum number of records in all cached answers together. */
+/** Maximum number of records across all cached answers. */
 const recordsMax = 200_000;
 
-/** The parsed meaning of a question. */
+/** How to answer one question: its parsed meaning, and its cached records. */
 interface Plan {
 	/** The question's name, type and class, as received. */
 	readonly key: string;
@@ -45,7 +46,7 @@ interface Plan {
 	readonly context: AnswerContext;
 	/** Same as in `FastQuestion`. */
 	readonly datacenterOffset: number;
-	/** The instances from which `prepared` was made. */
+	/** The instances that `prepared` was built from. */
 	instances: readonly InstanceRecord[] | undefined;
 	prepared: PreparedAnswers | undefined;
 	/** The clients that were recorded for this name in the current period. */
@@ -64,19 +65,24 @@ interface ParsedQuestion {
 export function createFastPath(deps: ResponderDependencies): FastPath {
 	const plans = new BoundedMap<string, Plan>({ entriesMax: plansMax, weightMax: recordsMax });
 
+	// Returns the cached plan for a question. On a cache miss, stores a new plan and returns undefined.
 	function planOf(packet: Buffer, { type, end }: ParsedQuestion, options: DnsConfig): Plan | undefined {
 		const token = deps.token?.() ?? "";
 		const cached = plans.peek(packet.toString("latin1", headerBytes, end));
 		if (cached !== undefined && cached.options === options && cached.token === token) return cached;
+
 		const plan = makePlan(packet.subarray(headerBytes, end), type, options, token, deps);
 		if (plan === undefined) return undefined;
 		plans.set(plan.key, plan, 0);
-		// Prepare the answer only when the question is repeated: resolvers that vary the case of names send each spelling once.
+
+		// Prepare the answer only when the question is repeated: resolvers that vary the case of names send each spelling
+		// once.
 		return undefined;
 	}
 
 	function preparedOf(plan: Plan, instances: readonly InstanceRecord[]): PreparedAnswers | undefined {
 		if (plan.instances === instances) return plan.prepared;
+
 		const { onlyPassing } = plan.options;
 		const served = instances.filter((instance) => isServed(instance, onlyPassing));
 		plan.instances = instances;
@@ -88,18 +94,25 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 	const { consumers } = deps;
 	let period: LookupPeriod | undefined;
 
-	/** Records who uses a service. In each period, only the first question of a client costs more than a look-up in a set. */
+	/**
+	 * Records that a client uses a service. After the client's first question in a period, this costs only a set lookup.
+	 */
 	function record(plan: Plan, client: string, log: ConsumerLog): void {
 		if (period !== log.period) beginPeriod(log.period);
+
 		if (client === plan.latestClient) return;
 		const { clients } = plan;
 		plan.latestClient = client;
+
 		if (clients.has(client) || log.period.left <= 0) return;
 		clients.add(client);
 		log.lookedUp({ Kind: "service", Name: plan.service }, plan.context.owner.toLowerCase(), client);
 	}
 
-	/** Removes the clients of all names, also of those that no client asks for any more, so that they do not fill the memory. */
+	/**
+	 * Clears the clients of every name, including names that are no longer queried, so that they do not pile up in
+	 * memory.
+	 */
 	function beginPeriod(next: LookupPeriod): void {
 		period = next;
 		for (const plan of plans.values()) {
@@ -111,14 +124,18 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 	return (packet, transport, client) => {
 		const parsed = parse(packet);
 		if (parsed === undefined) return undefined;
+
 		const options = deps.options();
 		const plan = planOf(packet, parsed, options);
 		if (plan === undefined) return undefined;
+
 		const found = deps.endpoints.health.serviceNow?.(plan.service, plan.read);
 		if (found === undefined) return undefined;
 		const prepared = preparedOf(plan, found.value);
 		if (prepared === undefined) return undefined;
+
 		if (consumers !== undefined && client !== undefined) record(plan, client, consumers);
+
 		const question: FastQuestion = {
 			id: parsed.id,
 			flags: parsed.flags | (options.recursors.length > 0 ? flagRecursionAvailable : 0),
@@ -129,6 +146,7 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		return fittedAnswer(question, plan, prepared, transport);
 	};
 
+	// Chooses the records and writes as many as fit, within the same limits as `fitResponse` in `truncate.ts`.
 	function fittedAnswer(
 		question: FastQuestion,
 		{ options, context }: Plan,
@@ -139,24 +157,29 @@ export function createFastPath(deps: ResponderDependencies): FastPath {
 		const limits = sizeLimitsOf(transport, question.udpSizeBytes);
 		const limit = !isSrv && options.aRecordLimit > 0 ? options.aRecordLimit : Number.POSITIVE_INFINITY;
 		const total = Math.min(prepared.records.length, limit);
+
 		const write = (chosen: ReturnType<typeof chooseRecords>, additional: Additional) => {
 			const cut = chosen.length < total && options.enableTruncate;
 			return writeAnswer(cut ? { ...question, flags: question.flags | flagTruncated } : question, chosen, additional);
 		};
+
 		if (limits.isPlain && total > udpAnswersMax(options.udpAnswerLimit)) {
 			const countMax = udpAnswersMax(options.udpAnswerLimit);
 			if (countMax === 0) return undefined;
 			const chosen = chooseRecords(prepared, countMax, deps.random);
 			return plainAnswerBytes(question, chosen, "matching") <= limits.plainMax ? write(chosen, "matching") : undefined;
 		}
+
 		const countMax = answersMaxOf(transport, isSrv);
-		// Until an answer is cut, its size includes the additional records of answers that were not chosen. Continue only if the
-		// answer is certainly cut.
+		// Before truncation, the size of an answer includes the additional records of answers that were not chosen. So
+		// continue only if the answer is certain to be truncated.
 		if (isSrv && total > countMax && total * smallestAdditionalBytes <= limits.searchMax) return undefined;
+
 		const chosen = chooseRecords(prepared, Math.min(total, countMax), deps.random);
 		const whole = isSrv && total > countMax ? undefined : write(chosen, "all");
 		const bytes = whole?.length ?? Number.POSITIVE_INFINITY;
 		if (bytes <= limits.plainMax || (whole !== undefined && chosen.length <= 1)) return whole;
+
 		const fitting = countFitting(question, chosen, limits.plainMax);
 		if (fitting === undefined) return undefined;
 		const isFar = bytes - limits.searchMax > stepwiseBytesMax;
@@ -168,7 +191,7 @@ const flagResponse = 0x8000;
 const flagAuthoritative = 0x0400;
 const flagTruncated = 0x0200;
 const flagRecursionAvailable = 0x0080;
-/** The answer repeats the question's RD and CD flags. */
+/** The RD and CD flags, which the answer copies from the question. */
 const flagsRepeated = 0x0110;
 /** The response bit and the opcode, which are 0 in an ordinary question. */
 const flagsOfOthers = 0xf800;
@@ -178,26 +201,30 @@ const bareOptBytes = 11;
 const smallestAdditionalBytes = 16;
 
 /**
- * Parses a packet that has one question, at most an OPT record without options, and nothing else. Returns undefined for other
- * packets.
+ * Parses a packet that contains one question, optionally an OPT record without options, and nothing else. Returns
+ * undefined for any other packet.
  */
 function parse(packet: Buffer): ParsedQuestion | undefined {
 	const length = packet.length;
 	if (length < headerBytes + 5) return undefined;
 	const flags = packet.readUInt16BE(2);
 	if ((flags & flagsOfOthers) !== 0) return undefined;
-	// One question, no answer, no authority, at most one additional record.
+	// Require one question, empty answer and authority sections, and at most one additional record.
 	if (packet.readUInt32BE(4) !== 0x10000 || packet[8] !== 0 || packet[9] !== 0 || packet[10] !== 0) return undefined;
+
 	let at = headerBytes;
 	for (let label = packet[at] as number; label !== 0; label = packet[at] as number) {
 		at += 1 + label;
 		if (label > 63 || at + 5 > length || at - headerBytes > 254) return undefined;
 	}
+
 	const end = at + 5;
 	const type = packet.readUInt16BE(at + 1);
 	if (type !== recordType.A && type !== recordType.AAAA && type !== recordType.SRV) return undefined;
+
 	const udpSizeBytes = packet[11] === 0 ? undefined : bareOpt(packet, end);
 	if (length !== end + (packet[11] === 0 ? 0 : bareOptBytes) || udpSizeBytes === null) return undefined;
+
 	return {
 		id: packet.readUInt16BE(0),
 		flags: flagResponse | flagAuthoritative | (flags & flagsRepeated),
@@ -218,9 +245,13 @@ function bareOpt(packet: Buffer, start: number): number | null {
 	return isOpt ? packet.readUInt16BE(start + 3) : null;
 }
 
-/** Names whose text is the same as their bytes: printable ASCII. Names with a dot inside a label are excluded separately. */
+/**
+ * Matches names whose text equals their bytes: printable ASCII. Names with a dot inside a label are excluded
+ * separately.
+ */
 const plainName = /^[\x21-\x7e]*$/;
 
+/** Builds the plan for a question. Returns undefined if the question or the configuration requires the general path. */
 function makePlan(
 	question: Buffer,
 	type: number,
@@ -229,17 +260,20 @@ function makePlan(
 	{ datacenter, onLeftOut }: Pick<ResponderDependencies, "datacenter" | "onLeftOut">,
 ): Plan | undefined {
 	if (options.disableCompression || options.weightedAnswers || options.staleIfErrorMs > 0) return undefined;
+
 	const labels: string[] = [];
 	for (let at = 0; question[at] !== 0; at += 1 + (question[at] as number)) {
 		labels.push(question.toString("latin1", at + 1, at + 1 + (question[at] as number)));
 	}
 	const name = labels.join(".");
 	if (!plainName.test(name) || labels.some((label) => label.includes("."))) return undefined;
+
 	const zone = zoneNameOf(name, [options.domain, options.altDomain]);
 	if (zone === undefined) return undefined;
 	const query = parseName(zone.labels, type);
 	if (query.kind !== "service" || query.service === "") return undefined;
 	if (query.datacenter !== "" && query.datacenter !== datacenter) return undefined;
+
 	const owner = labels.at(-1 - zone.domain.split(".").length);
 	return {
 		key: question.toString("latin1"),

@@ -7,7 +7,7 @@ import { recordType, responseCode } from "./records.ts";
 import type { Transport } from "./recursor.ts";
 import type { Reply, Responder } from "./responder.ts";
 
-/** Same as `Responder`, with the client's IP address. */
+/** A `Responder` that always receives the client's IP address. */
 export type ClientResponder = (packet: Buffer, transport: Transport, client: string) => Reply | Promise<Reply>;
 
 export interface Guard {
@@ -16,7 +16,7 @@ export interface Guard {
 	readonly droppedCount: () => number;
 }
 
-/** Adds an optional rate limit for each client (`client_rate_limit`) and an optional query log to a responder. */
+/** Wraps a responder with an optional per-client rate limit (`client_rate_limit`) and an optional query log. */
 export function createGuard(
 	respond: Responder,
 	parts: { readonly options: () => DnsConfig; readonly clock: Clock; readonly logger: Logger },
@@ -27,6 +27,7 @@ export function createGuard(
 	async function logged(packet: Buffer, transport: Transport, client: string): Promise<Buffer | undefined> {
 		const startMs = parts.clock.monotonicMs();
 		const reply = await respond(packet, transport, client);
+
 		const decoded = decodeQuery(packet);
 		const question = decoded.kind === "query" ? decoded.query.question : undefined;
 		parts.logger.info("query", {
@@ -39,6 +40,7 @@ export function createGuard(
 				: { reply: codeName(reply.readUInt16BE(2) & 0xf), answers: reply.readUInt16BE(6), sizeBytes: reply.length }),
 			latencyMs: Math.round((parts.clock.monotonicMs() - startMs) * 1000) / 1000,
 		});
+
 		return reply;
 	}
 

@@ -27,18 +27,21 @@ import type { PreparedQueries } from "./prepared-queries.ts";
 import { type DnsRecord, isEncodableName, recordType } from "./records.ts";
 
 /**
- * The result of a lookup. `no-data`: the name exists, but has no records of the type (NOERROR with SOA). `empty`: the same, in
- * cases in which Consul sends no SOA. `no-name`: NXDOMAIN. `failed`: SERVFAIL.
+ * The result of a lookup. The kinds without an answer are:
+ * - `no-data`: the name exists, but has no records of the requested type (NOERROR with SOA)
+ * - `empty`: like `no-data`, for the cases in which Consul sends no SOA
+ * - `no-name`: NXDOMAIN
+ * - `failed`: SERVFAIL
  */
 interface Outcome {
 	readonly kind: "found" | "empty" | "no-data" | "no-name" | "failed";
 	readonly answers: readonly DnsRecord[];
 	readonly additional: readonly DnsRecord[];
-	/** For the log: the reason why there is no answer. */
+	/** Why there is no answer. Used for logging. */
 	readonly reason: string;
 	/** False if the answer is only valid for the client's subnet (RFC 7871). */
 	readonly subnetIsGlobal: boolean;
-	/** Whether this is an old answer, used because the lookup fails (`stale_if_error`). */
+	/** Whether this is a stale answer, served because the lookup is failing (`stale_if_error`). */
 	readonly isStale: boolean;
 }
 
@@ -46,25 +49,27 @@ export interface LookupContext {
 	readonly endpoints: Endpoints;
 	readonly queries: PreparedQueries | undefined;
 	readonly options: DnsConfig;
-	/** In lower case, without dots at the ends. */
+	/** In lower case, without leading or trailing dots. */
 	readonly domains: readonly string[];
 	readonly datacenter: string;
 	readonly token: string;
 	readonly random: Random;
 	/** Resolves a host name outside the zone through the recursors. Returns no records if there are no recursors. */
 	readonly resolveOutside: (name: string) => Promise<readonly DnsRecord[]>;
-	/** Whether the question has an OPT record. Long chains of aliases are then allowed. */
+	/** Whether the question has an OPT record, in which case long alias chains are allowed. */
 	readonly hasEdns: boolean;
-	/** Whether names have only the meanings that they have in Consul 1.14. */
+	/** Whether names are interpreted strictly as in Consul 1.14. */
 	readonly compat: boolean;
 	readonly onLeftOut: ReportLeftOut | undefined;
-	/** Called with each service and node that the client has found. */
+	/** Called for each service or node that the client looked up successfully. */
 	readonly onUse: (use: Use) => void;
 }
 
 /** Maximum length of a chain of aliases inside the zone. A longer one is treated as a loop. */
 const aliasDepthMax = 3;
-/** Maximum number of different host names that are resolved for one question. Further ones are answered without their addresses. */
+/**
+ * Maximum number of distinct host names to resolve for one question. Any others are returned without their addresses.
+ */
 const followedNamesMax = 64;
 /** Maximum number of records for each resolved host name, for clients without EDNS. */
 const followedRecordsMax = 5;
@@ -104,7 +109,7 @@ function outcomeOf(
 		case "query":
 			return runQuery(query, answerContext(name, zone, type, query, context), context, depth);
 		case "address": {
-			// Like Consul, write this owner in lower case up to the domain.
+			// Like Consul, lower-case the owner name, except for the domain.
 			const owner = `${zone.labels.join(".")}.${zone.domain}`;
 			const ttl = ttlSeconds(context.options.nodeTtlMs);
 			return outcome("found", encodedAddressAnswers(query.address, owner, type, ttl));
@@ -125,35 +130,42 @@ async function lookUpService(
 ): Promise<Outcome> {
 	const { options } = context;
 	const { service, value, knownLeader } = await findService(query, zone, partial.type, context);
-	// `_._tag.service`: Consul's lookup fails, so the answer is SERVFAIL and does not say whether the name exists.
+	// Consul's lookup fails for `_._tag.service`, so the answer is SERVFAIL, which does not say whether the name exists.
 	if (query.service === "") return outcome("failed", { reason: "the service's name is empty" });
+
 	const instances = value.filter((instance) => isServed(instance, options.onlyPassing));
 	const isStale = isOld(knownLeader, options);
 	const ttl = ttlOf(serviceTtlSeconds(service, options.serviceTtlMs), isStale);
+
 	const weighted = options.weightedAnswers && partial.type !== recordType.SRV;
 	const shuffled = weighted ? drawWeighted(instances, weightOf, context.random) : drawAll(instances, context.random);
 	const found = await instanceOutcome(shuffled, { ...partial, ttlSeconds: ttl }, context, depth);
+
 	if (value.length > 0 && isOwn(query, context)) context.onUse({ Kind: "service", Name: service });
 	return { ...found, isStale };
 }
 
-/** Returns whether a name belongs to this datacenter. */
+/** Returns whether the query refers to this datacenter. */
 function isOwn(query: { readonly datacenter: string }, { datacenter }: LookupContext): boolean {
 	return query.datacenter === "" || query.datacenter === datacenter;
 }
 
-/** Returns the instance with its port of this name as its only port, or nothing if it has no such port. */
+/** Returns a copy of the instance that uses the named port, or an empty list if the instance has no such port. */
 function atPort(instance: InstanceRecord, name: string): readonly InstanceRecord[] {
 	const { service } = instance;
 	const port = service.ports?.find((one) => one.name.toLowerCase() === name)?.port;
 	if (port === undefined) return [];
+
 	const tagged = Object.entries(service.taggedAddresses ?? {});
 	// The ports of tagged addresses belong to the default port, so clear them.
 	const taggedAddresses = Object.fromEntries(tagged.map(([tag, { address }]) => [tag, { address, port: 0 }]));
 	return [{ ...instance, service: { ...service, port, taggedAddresses } }];
 }
 
-/** Finds the service that the name means. Returns its instances and the name under which it was found. */
+/**
+ * Finds the service that the name refers to, trying other interpretations if the usual one has no instances. Returns
+ * the instances and the service name that matched.
+ */
 async function findService(
 	query: NameQuery & { readonly kind: "service" },
 	zone: ZoneName,
@@ -166,8 +178,10 @@ async function findService(
 		const value = portName === undefined ? answer.value : answer.value.flatMap((one) => atPort(one, portName));
 		return { ...answer, value, service };
 	};
+
 	const usual = await find(query);
 	if (usual.value.length > 0 || context.compat || query.service === "") return usual;
+
 	for (const other of otherServiceNames(zone.labels, type)) {
 		const found = await find(other);
 		if (found.value.length > 0) return found;
@@ -183,12 +197,14 @@ async function runQuery(
 ): Promise<Outcome> {
 	const result = await context.queries?.execute(query.query, readOptions(query.datacenter, context));
 	if (result === undefined) return outcome("no-name", { reason: `prepared query "${query.query}" does not exist` });
+
 	const ttl =
 		result.ttlMs === undefined
 			? serviceTtlSeconds(result.service, context.options.serviceTtlMs)
 			: ttlSeconds(result.ttlMs);
 	const { datacenter } = result;
 	const wan = context.options.translateWanAddrs && datacenter !== context.datacenter;
+
 	const found = await instanceOutcome(
 		result.instances,
 		{ ...partial, datacenter, wan, ttlSeconds: ttl },
@@ -198,7 +214,7 @@ async function runQuery(
 	return { ...found, subnetIsGlobal: found.kind === "no-name" };
 }
 
-/** Maximum TTL of an old answer during failures. Clients then soon ask again and see changes a second after the failure ends. */
+/** Maximum TTL of a stale answer. Clients then retry soon, and see changes within a second of the end of the outage. */
 const staleTtlSecondsMax = 1;
 
 function isOld(knownLeader: boolean, { staleIfErrorMs }: DnsConfig): boolean {
@@ -232,11 +248,13 @@ async function lookUpNode(
 	depth: number,
 ): Promise<Outcome> {
 	if (!nodeTypes.has(context.type)) return outcome("empty", {});
+
 	const read = readOptions(query.datacenter, lookup);
 	const usual = await lookup.endpoints.catalog.node(query.node, read);
 	const other = usual.value === undefined && !lookup.compat ? unicodeName(query.node) : undefined;
 	const { value, knownLeader } = other === undefined ? usual : await lookup.endpoints.catalog.node(other, read);
 	if (value === undefined) return outcome("no-name", { reason: `node "${query.node}" does not exist` });
+
 	if (isOwn(query, lookup)) lookup.onUse({ Kind: "node", Name: value.node.node });
 	const isStale = isOld(knownLeader, lookup.options);
 	const aged = { ...context, ttlSeconds: ttlOf(context.ttlSeconds, isStale) };
@@ -255,19 +273,21 @@ export interface Nameservers {
 	readonly glue: readonly DnsRecord[];
 }
 
-/** Returns at most three random servers of this datacenter as NS records of the domain, spelled as in the question. */
+/** Returns NS records for up to three random servers of this datacenter. The domain is spelled as in the question. */
 export async function lookUpNameservers(zone: ZoneName, context: LookupContext): Promise<Nameservers> {
 	const { value } = await context.endpoints.health.service(serverService, readOptions("", context));
 	const served = value.filter((instance) => isServed(instance, context.options.onlyPassing));
 	const servers = nameserverNames(drawAll(served, context.random), zone.domain);
 	const ttl = ttlSeconds(context.options.nodeTtlMs);
+
 	const glue = await Promise.all(
 		servers.map(({ node, name }) => {
 			const asked = answerContext(name, zone, recordType.ANY, { datacenter: "" }, context);
-			// Remove the metadata, because the additional section of NS answers has only addresses.
+			// Drop the metadata, because the additional section of an NS answer contains only addresses.
 			return answersOfNode({ ...node, meta: null }, asked, context, aliasDepthMax);
 		}),
 	);
+
 	return {
 		records: servers.map(({ name }) => ({
 			owner: zone.domain,
@@ -278,17 +298,19 @@ export async function lookUpNameservers(zone: ZoneName, context: LookupContext):
 	};
 }
 
-/** First node of each address, for each list of nodes. The list stays the same object while nothing changes. */
+/** Maps each address to its first node. Cached per node list, which stays the same object until something changes. */
 const nodesByAddress = new WeakMap<readonly NodeRecord[], ReadonlyMap<string, NodeRecord>>();
 
-/** Returns the name for an address: that of the node with this address, else that of a service registered with it. */
+/** Returns the name of the node that has this address or, failing that, the name of a service registered with it. */
 export async function lookUpReverse(address: string, context: LookupContext): Promise<string | undefined> {
 	const domain = context.domains[0] ?? "";
 	const options = readOptions("", context);
+
 	const nodes = await context.endpoints.catalog.nodes(options);
 	const node = indexByAddress(nodes.value).get(address);
 	const nodeName = `${node?.node ?? ""}.node.${context.datacenter}.${domain}`;
 	if (node !== undefined && isEncodableName(nodeName)) return nodeName;
+
 	const instances = await context.endpoints.health.byAddress?.(address, options);
 	const instance = instances?.value
 		.filter(({ service }) => addressKey(service.address) === address)
@@ -296,13 +318,14 @@ export async function lookUpReverse(address: string, context: LookupContext): Pr
 			(first, each) => (first !== undefined && order(first) <= order(each) ? first : each),
 			undefined,
 		);
+
 	const serviceName = `${instance?.service.service ?? ""}.service.${context.datacenter}.${domain}`;
 	return instance !== undefined && isEncodableName(serviceName) ? serviceName : undefined;
 }
 
 /**
- * Returns the sort key, which is the node and then the service id. If several services have the same address, Consul answers with
- * the first.
+ * Returns the key that orders instances by node, then service ID. If several services share an address, Consul answers
+ * with the first.
  */
 function order({ service }: InstanceRecord): string {
 	return `${service.node.toLowerCase()}\0${service.id.toLowerCase()}`;
@@ -311,11 +334,13 @@ function order({ service }: InstanceRecord): string {
 function indexByAddress(nodes: readonly NodeRecord[]): ReadonlyMap<string, NodeRecord> {
 	const cached = nodesByAddress.get(nodes);
 	if (cached !== undefined) return cached;
+
 	const index = new Map<string, NodeRecord>();
 	for (const node of nodes) {
 		const key = addressKey(node.address);
 		if (key !== undefined && !index.has(key)) index.set(key, node);
 	}
+
 	nodesByAddress.set(nodes, index);
 	return index;
 }
@@ -330,8 +355,8 @@ async function followNames(names: readonly string[], context: LookupContext, dep
 }
 
 /**
- * Returns the records for a host name. Inside the zone these are the answers to an ANY question; other names are resolved by the
- * recursors.
+ * Returns the records for a host name. Inside the zone these are the answers to an ANY question; other names are
+ * resolved by the recursors.
  */
 async function followName(name: string, context: LookupContext, depth: number): Promise<readonly DnsRecord[]> {
 	const zone = zoneNameOf(name, context.domains);

@@ -14,27 +14,27 @@ const flagRecursionDesired = 0x0100;
 const flagRecursionAvailable = 0x0080;
 const flagCheckingDisabled = 0x0010;
 const flagAuthenticData = 0x0020;
-/** The flags that the reply to a refused question repeats. */
+/** The flags that a refusal copies from the question. */
 const refusedFlagsKept =
 	flagTruncated | flagRecursionDesired | flagRecursionAvailable | flagAuthenticData | flagCheckingDisabled;
 const optionClientSubnet = 8;
 
 export interface Question {
 	/**
-	 * The name with dots but without the last one, spelled as received. Bytes that are not valid UTF-8 are replaced: only `wire` is
-	 * exact.
+	 * The dotted name without a trailing dot, spelled as received. Bytes that are not valid UTF-8 are replaced, so only
+	 * `wire` is exact.
 	 */
 	readonly name: string;
 	/** The name's labels. Unlike `name`, they distinguish a dot inside a label from one between two labels. */
 	readonly labels: readonly string[];
 	readonly type: number;
-	/** Name, type and class as received. The answer repeats them. */
+	/** Name, type and class as received. The answer echoes them. */
 	readonly wire: Uint8Array;
 }
 
 export interface Edns {
 	readonly udpSizeBytes: number;
-	/** The content of the option in RFC 7871: family, source and scope prefix length, address. */
+	/** The content of the client subnet option (RFC 7871): family, source and scope prefix lengths, and address. */
 	readonly clientSubnet?: Uint8Array;
 }
 
@@ -48,22 +48,25 @@ export interface QueryMessage {
 }
 
 /**
- * How to handle a packet: answer the question, send `reply` (FORMERR or NOTIMP), or ignore it. Packets are ignored if they are too
- * short or are answers themselves, because answering an answer could cause an endless loop.
+ * How to handle a packet: answer the question, send `reply` (FORMERR or NOTIMP), or ignore it. Packets are ignored if
+ * they are too short or are answers themselves, because answering an answer could cause an endless loop.
  */
 type Decoded =
 	| { readonly kind: "query"; readonly query: QueryMessage }
 	| { readonly kind: "refuse"; readonly reply: Uint8Array }
 	| { readonly kind: "ignore" };
 
-/** Decodes a question. Never throws; the work is limited by the packet's length. */
+/** Decodes a question. Never throws, and the work is bounded by the packet's length. */
 export function decodeQuery(packet: Buffer): Decoded {
 	if (packet.length < headerBytes) return { kind: "ignore" };
 	const flags = packet.readUInt16BE(2);
 	if ((flags & flagResponse) !== 0) return { kind: "ignore" };
+
 	const opcode = (flags >> 11) & 0xf;
 	if (opcode !== opcodeQuery && opcode !== opcodeNotify) return refuse(packet, opcode, responseCode.NOTIMP);
-	// Accept one question. NOTIFY may have a SOA record as answer, and IXFR one in authority (RFC 1996, RFC 1995).
+
+	// Accept exactly one question. NOTIFY may have a SOA record in the answer section, and IXFR may have one in the
+	// authority section (RFC 1996, RFC 1995).
 	const plausible =
 		packet.readUInt16BE(4) === 1 &&
 		packet.readUInt16BE(6) <= 1 &&
@@ -71,8 +74,10 @@ export function decodeQuery(packet: Buffer): Decoded {
 		packet.readUInt16BE(10) <= 2;
 	const question = plausible ? readQuestion(packet) : undefined;
 	if (question === undefined) return refuse(packet, opcodeQuery, responseCode.FORMERR);
+
 	const edns = readEdns(packet, headerBytes + question.wire.length);
 	if (edns === "malformed") return refuse(packet, opcodeQuery, responseCode.FORMERR, question);
+
 	const query = {
 		id: packet.readUInt16BE(0),
 		opcode,
@@ -87,7 +92,7 @@ export function decodeQuery(packet: Buffer): Decoded {
 function refuse(packet: Buffer, opcode: number, code: number, question?: Question): Decoded {
 	const header = Buffer.alloc(headerBytes);
 	header.writeUInt16BE(packet.readUInt16BE(0), 0);
-	// Consul sends the packet's own header back: all flags but AA and the reserved bit stay as received.
+	// Consul echoes the packet's header: all flags except AA and the reserved bit stay as received.
 	const kept = packet.readUInt16BE(2) & refusedFlagsKept;
 	header.writeUInt16BE(flagResponse | (opcode << 11) | kept | code, 2);
 	header.writeUInt16BE(question === undefined ? 0 : 1, 4);
@@ -95,7 +100,7 @@ function refuse(packet: Buffer, opcode: number, code: number, question?: Questio
 }
 
 /**
- * Reads the question at the start of the body. Refuses compressed names, because no earlier name exists that they could point to.
+ * Reads the question that follows the header. Rejects compressed names, because there is no earlier name to point to.
  */
 function readQuestion(packet: Buffer): Question | undefined {
 	const labels: string[] = [];
@@ -108,6 +113,7 @@ function readQuestion(packet: Buffer): Question | undefined {
 		labels.push(packet.toString("utf8", at, at + length));
 		at += length;
 	}
+
 	const end = at + 4;
 	if (end > packet.length) return undefined;
 	return { name: labels.join("."), labels, type: packet.readUInt16BE(at), wire: packet.subarray(headerBytes, end) };
@@ -119,13 +125,15 @@ function readEdns(packet: Buffer, start: number): Edns | undefined | "malformed"
 	const count = others + packet.readUInt16BE(10);
 	let edns: Edns | undefined;
 	let at = start;
-	// Like Consul, accept a message that ends before all announced records.
+
+	// Like Consul, accept a message that contains fewer records than its header announces.
 	for (let index = 0; index < count && at < packet.length; index++) {
 		const fixed = skipName(packet, at);
 		if (fixed === undefined || fixed + 10 > packet.length) return "malformed";
 		const dataStart = fixed + 10;
 		const dataEnd = dataStart + packet.readUInt16BE(fixed + 8);
 		if (dataEnd > packet.length) return "malformed";
+
 		if (index >= others && packet.readUInt16BE(fixed) === recordType.OPT) {
 			const clientSubnet = readClientSubnet(packet.subarray(dataStart, dataEnd));
 			if (clientSubnet === "malformed") return "malformed";
@@ -134,10 +142,11 @@ function readEdns(packet: Buffer, start: number): Edns | undefined | "malformed"
 		}
 		at = dataEnd;
 	}
+
 	return edns;
 }
 
-/** Returns the end of a name. Pointers are not followed, so their targets do not matter. */
+/** Returns the offset just past a name. Pointers are not followed, so their targets do not matter. */
 export function skipName(packet: Buffer, start: number): number | undefined {
 	let at = start;
 	for (;;) {
@@ -156,6 +165,7 @@ function readClientSubnet(options: Buffer): Uint8Array | undefined | "malformed"
 		if (at + 4 > options.length) return "malformed";
 		const end = at + 4 + options.readUInt16BE(at + 2);
 		if (end > options.length) return "malformed";
+
 		if (options.readUInt16BE(at) === optionClientSubnet) {
 			const content = options.subarray(at + 4, end);
 			if (!isClientSubnet(content)) return "malformed";
@@ -163,12 +173,13 @@ function readClientSubnet(options: Buffer): Uint8Array | undefined | "malformed"
 		}
 		at = end;
 	}
+
 	return subnet;
 }
 
 /**
- * Checks a client subnet (RFC 7871 section 6): the family is 1 (IPv4) or 2 (IPv6), and prefix lengths and address are within the
- * family's size.
+ * Checks a client subnet (RFC 7871 section 6): the family must be 1 (IPv4) or 2 (IPv6), and the prefix lengths and the
+ * address must fit that family.
  */
 function isClientSubnet(content: Buffer): boolean {
 	if (content.length < 4) return false;
@@ -181,7 +192,7 @@ function isClientSubnet(content: Buffer): boolean {
 
 interface ResponseEdns extends Edns {
 	readonly subnetIsGlobal: boolean;
-	/** Whether this is an old answer, used because the lookup fails. */
+	/** Whether this is a stale answer, served because the lookup is failing. */
 	readonly isStale?: boolean;
 }
 
@@ -191,13 +202,15 @@ export interface ResponseMessage extends Sections {
 	readonly authoritative: boolean;
 	readonly truncated: boolean;
 	readonly recursionAvailable: boolean;
-	/** If present, an OPT record is sent. If `subnetIsGlobal` is false, the answer is only valid for the client's subnet. */
+	/**
+	 * If present, an OPT record is sent. If `subnetIsGlobal` is false, the answer is only valid for the client's subnet.
+	 */
 	readonly edns?: ResponseEdns;
 }
 
 /**
- * Shared buffer, because encoding is synchronous and only one message is written at a time. It is larger than a message, so that a
- * record can be written before its size is checked.
+ * One buffer is enough, because encoding is synchronous and only one message is written at a time. It is larger than a
+ * message, so that a record can be written before its size is checked.
  */
 const scratch = Buffer.alloc(messageBytesMax + 4096);
 
@@ -222,7 +235,7 @@ function write(response: ResponseMessage, compress: boolean): number | undefined
 	return writer.at;
 }
 
-/** Maximum size of a record: owner and one uncompressed name with the fixed fields of SOA. TXT data is added separately. */
+/** Maximum size of a record: three uncompressed names and the fixed fields of SOA. TXT data is counted separately. */
 const recordBytesMax = 2 * 256 + 256 + 40;
 /** An extended error (RFC 8914, option 15) with the code 3, "stale answer". */
 const staleOption = Uint8Array.of(0, 15, 0, 2, 0, 3);
@@ -232,8 +245,8 @@ const pointerMax = 0x3fff;
 class MessageWriter {
 	at = 0;
 	/**
-	 * Offsets of the names written so far, and of their endings. The keys are case-sensitive, so that each owner keeps its
-	 * spelling.
+	 * Offsets of the names written so far, and of their suffixes. The keys are case-sensitive, so that each owner keeps
+	 * its spelling.
 	 */
 	readonly #offsets = new Map<string, number>();
 	#questionIsKnown = false;
@@ -259,10 +272,12 @@ class MessageWriter {
 				response.code,
 			2,
 		);
+
 		scratch.writeUInt16BE(1, 4);
 		scratch.writeUInt16BE(response.answers.length, 6);
 		scratch.writeUInt16BE(response.authority.length, 8);
 		scratch.writeUInt16BE(response.additional.length + (response.edns === undefined ? 0 : 1), 10);
+
 		scratch.set(this.#question.wire, headerBytes);
 		this.at = headerBytes + this.#question.wire.length;
 	}
@@ -270,12 +285,14 @@ class MessageWriter {
 	/** Writes a record. Returns false if it does not fit. */
 	record(record: DnsRecord): boolean {
 		if (this.at + recordBytesMax + textBytes(record) > scratch.length && !this.#fits(record)) return false;
+
 		const { data } = record;
 		this.#name(record.owner, true);
 		scratch.writeUInt16BE(recordType[data.kind], this.at);
 		scratch.writeUInt16BE(1, this.at + 2);
 		scratch.writeUInt32BE(record.ttlSeconds, this.at + 4);
 		this.at += 10;
+
 		const dataStart = this.at;
 		switch (data.kind) {
 			case "A":
@@ -318,8 +335,9 @@ class MessageWriter {
 				}
 				break;
 		}
+
 		scratch.writeUInt16BE(this.at - dataStart, dataStart - 2);
-		// The record may exceed the limit, because the size of its compressed names is only known now.
+		// Check the limit afterwards, because the size of the compressed names is not known until they are written.
 		return this.at <= messageBytesMax;
 	}
 
@@ -329,12 +347,14 @@ class MessageWriter {
 		const staleBytes = edns.isStale === true ? staleOption.length : 0;
 		const optionBytes = (subnet === undefined ? 0 : 4 + subnet.length) + staleBytes;
 		if (this.at + 11 + optionBytes > messageBytesMax) return false;
+
 		scratch[this.at] = 0;
 		scratch.writeUInt16BE(recordType.OPT, this.at + 1);
 		scratch.writeUInt16BE(edns.udpSizeBytes, this.at + 3);
 		scratch.writeUInt32BE(0, this.at + 5);
 		scratch.writeUInt16BE(optionBytes, this.at + 9);
 		this.at += 11;
+
 		if (subnet !== undefined) {
 			scratch.writeUInt16BE(optionClientSubnet, this.at);
 			scratch.writeUInt16BE(subnet.length, this.at + 2);
@@ -343,6 +363,7 @@ class MessageWriter {
 			scratch[this.at + 7] = edns.subnetIsGlobal ? 0 : (subnet[2] ?? 0);
 			this.at += 4 + subnet.length;
 		}
+
 		if (staleBytes > 0) scratch.set(staleOption, this.at);
 		this.at += staleBytes;
 		return true;
@@ -359,6 +380,7 @@ class MessageWriter {
 			else this.#questionName();
 			return;
 		}
+
 		if (this.#compress && !this.#questionIsKnown) this.#recordQuestion();
 		for (let rest = name; rest !== ""; ) {
 			const known = this.#compress ? this.#offsets.get(rest) : undefined;
@@ -367,6 +389,7 @@ class MessageWriter {
 				return;
 			}
 			if (known === undefined && this.#compress && this.at <= pointerMax) this.#offsets.set(rest, this.at);
+
 			const dot = rest.indexOf(".");
 			const label = dot < 0 ? rest : rest.slice(0, dot);
 			const length = scratch.write(label, this.at + 1);
@@ -374,6 +397,7 @@ class MessageWriter {
 			this.at += 1 + length;
 			rest = dot < 0 ? "" : rest.slice(dot + 1);
 		}
+
 		scratch[this.at++] = 0;
 	}
 
@@ -390,8 +414,8 @@ class MessageWriter {
 	}
 
 	/**
-	 * Records the offsets of the question's name. Called when the first other name is written, because most answers have no other
-	 * name.
+	 * Remembers the offsets of the question's name and its suffixes. This is deferred until a different name is written,
+	 * because most answers contain none.
 	 */
 	#recordQuestion(): void {
 		this.#questionIsKnown = true;
@@ -404,7 +428,7 @@ class MessageWriter {
 	}
 }
 
-/** Returns the message's length without compression. It is an upper limit that costs less than `encodedBytes`. */
+/** Returns the message's uncompressed length. This upper bound is cheaper to compute than `encodedBytes`. */
 export function plainBytes({ query, answers, authority, additional, edns }: ResponseMessage): number {
 	let bytes = headerBytes + query.question.wire.length;
 	for (const section of [answers, authority, additional]) for (const record of section) bytes += recordBytes(record);

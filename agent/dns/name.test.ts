@@ -72,9 +72,9 @@ describe("parseName", () => {
 	});
 
 	it.each<[string, number, string]>([
-		["", A, "the name has none of the parts"],
-		["foo.bar", A, "the name has none of the parts"],
-		["_web._tcp", A, "the name has none of the parts"],
+		["", A, "the name does not contain .service, .node, .query or .addr"],
+		["foo.bar", A, "the name does not contain .service, .node, .query or .addr"],
+		["_web._tcp", A, "the name does not contain .service, .node, .query or .addr"],
 		["service", A, "the name has nothing before .service"],
 		["web.service.a.b", A, '"a.b" is not a datacenter'],
 		["web.service.a.b.c", A, '"a.b.c" is not a datacenter'],
@@ -82,7 +82,7 @@ describe("parseName", () => {
 		["zzzzzzzz.addr", A, '"zzzzzzzz" is not hexadecimal'],
 		["0a0102030.addr", A, "is not hexadecimal"],
 		["é.addr", A, "is not hexadecimal"],
-		["x.0a010203.addr", A, "an address must be one part"],
+		["x.0a010203.addr", A, "an address must be a single label"],
 		["web.connect", A, "service mesh names (.connect)"],
 		["web.ingress", A, "service mesh names (.ingress)"],
 	])("%s: no such name", (name, type, reason) => {

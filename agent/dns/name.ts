@@ -1,7 +1,7 @@
 import type { IpAddress } from "../../lib/net/ip-address.ts";
 import { recordType } from "./records.ts";
 
-/** The meaning of a name inside the zone. Texts are in lower case. `datacenter` is empty for the agent's own. */
+/** The meaning of a name inside the zone. Strings are in lower case. An empty `datacenter` means the agent's own. */
 export type NameQuery =
 	| { readonly kind: "service"; readonly service: string; readonly tag: string; readonly datacenter: string }
 	| { readonly kind: "node"; readonly node: string; readonly datacenter: string }
@@ -22,8 +22,8 @@ export interface ZoneName {
 }
 
 /**
- * Finds the served domain that contains the name. If one domain contains the other, the longest match wins. Returns undefined for
- * names outside the domains. `domains` are in lower case, without dots at the ends.
+ * Finds the served domain that contains the name. If one domain contains the other, the longest match wins. Returns
+ * undefined for names outside the domains. `domains` must be in lower case, without leading or trailing dots.
  */
 export function zoneNameOf(name: string, domains: readonly string[]): ZoneName | undefined {
 	const lower = name.toLowerCase();
@@ -31,6 +31,7 @@ export function zoneNameOf(name: string, domains: readonly string[]): ZoneName |
 		.filter((domain) => domain !== "" && (lower === domain || lower.endsWith(`.${domain}`)))
 		.reduce((longest, domain) => (domain.length > longest.length ? domain : longest), "");
 	if (zone === "") return undefined;
+
 	const left = lower.slice(0, -zone.length - 1);
 	return {
 		labels: lower.length === zone.length ? [] : left.split("."),
@@ -49,7 +50,7 @@ const kindLabels: ReadonlySet<string> = new Set([
 	"addr",
 ] as const);
 
-/** The parts of a name: the label that is a kind, the labels before it, and those after it (the datacenter). */
+/** A name split at its kind label (such as `service` or `node`). The labels to the right are the datacenter. */
 interface SplitName {
 	readonly kind: string;
 	readonly left: readonly string[];
@@ -57,8 +58,8 @@ interface SplitName {
 }
 
 /**
- * Splits a zone name (lower case, without the domain) at the rightmost label that is a kind. For SRV questions,
- * `_name._tag.<domain>` without a kind is a service. Returns undefined if the name has no kind.
+ * Splits a zone name (lower case, without the domain) at its rightmost kind label. In SRV questions,
+ * `_name._tag.<domain>` counts as a service even without a kind label. Returns undefined if the name has no kind.
  */
 export function splitName(labels: readonly string[], type: number): SplitName | undefined {
 	for (let at = labels.length - 1; at >= 0; at--) {
@@ -71,11 +72,11 @@ export function splitName(labels: readonly string[], type: number): SplitName | 
 	return undefined;
 }
 
-/** Returns the meaning of a zone name. With `compat`, names have only the meanings that they have in Consul 1.14. */
+/** Returns the meaning of a zone name. With `compat`, names are interpreted strictly as in Consul 1.14. */
 export function parseName(labels: readonly string[], type: number, compat = false): NameQuery {
 	const split = splitName(labels, type);
 	if (split === undefined) {
-		return { kind: "nothing", reason: "the name has none of the parts service, node, query and addr" };
+		return { kind: "nothing", reason: "the name does not contain .service, .node, .query or .addr" };
 	}
 	return parseKind(split, compat);
 }
@@ -83,8 +84,10 @@ export function parseName(labels: readonly string[], type: number, compat = fals
 function parseKind({ kind, left, right }: SplitName, compat: boolean): NameQuery {
 	if (left.length === 0) return { kind: "nothing", reason: `the name has nothing before .${kind}` };
 	if (kind === "addr") return parseAddress(left);
+
 	const datacenter = parseDatacenter(right, kind);
 	if (datacenter === undefined) return { kind: "nothing", reason: `"${right.join(".")}" is not a datacenter` };
+
 	switch (kind) {
 		case "service":
 			return { kind: "service", ...parseService(left), datacenter };
@@ -93,8 +96,8 @@ function parseKind({ kind, left, right }: SplitName, compat: boolean): NameQuery
 		case "query":
 			return { kind: "query", query: compat ? left.join(".") : parseQuery(left), datacenter };
 		case "virtual":
-			// Names of the service mesh's virtual addresses. In Consul they exist for every service, but without mesh no service
-			// has such an address.
+			// These names resolve to virtual addresses of the service mesh. In Consul they exist for every service, but
+			// without the mesh they have no address.
 			return { kind: "empty" };
 		default:
 			return { kind: "nothing", reason: `service mesh names (.${kind}) are not supported` };
@@ -102,8 +105,8 @@ function parseKind({ kind, left, right }: SplitName, compat: boolean): NameQuery
 }
 
 /**
- * Reads the labels after the kind: none, `<datacenter>`, or `<datacenter>.dc` (the last not for prepared queries). Returns
- * undefined for others.
+ * Parses the labels after the kind: nothing, `<datacenter>`, or (except for prepared queries) `<datacenter>.dc`.
+ * Returns undefined for anything else.
  */
 function parseDatacenter(right: readonly string[], kind: string): string | undefined {
 	if (right.length <= 1) return right[0] ?? "";
@@ -111,8 +114,8 @@ function parseDatacenter(right: readonly string[], kind: string): string | undef
 }
 
 /**
- * Returns a prepared query's name, which may contain dots. RFC 2782's `_name._proto` is accepted as well (like Consul 1.15), and
- * the protocol is ignored.
+ * Returns a prepared query's name, which may contain dots. RFC 2782's `_name._proto` is accepted as well (like Consul
+ * 1.15), and the protocol is ignored.
  */
 function parseQuery(left: readonly string[]): string {
 	const isSrvName = left.length > 1 && left[0]?.startsWith("_") === true && left.at(-1)?.startsWith("_") === true;
@@ -126,8 +129,8 @@ export interface ServiceName {
 }
 
 /**
- * Reads RFC 2782's `_service._proto`, in which a protocol other than tcp is a tag, or `[tag.]service`, in which the tag may contain
- * dots.
+ * Parses RFC 2782's `_service._proto`, where any protocol other than tcp is a tag, or `[tag.]service`, where the tag
+ * may contain dots.
  */
 export function parseService(left: readonly string[]): ServiceName {
 	const [first = "", second = ""] = left;
@@ -139,18 +142,21 @@ export function parseService(left: readonly string[]): ServiceName {
 }
 
 /**
- * Reads the hexadecimal digits of an address. Like Consul, it first halves their number, rounding down. 9 digits therefore count as
- * a malformed IPv4 address (the name does not exist), but 6 digits match neither address family (the name exists without records).
+ * Parses an address written in hexadecimal. Like Consul, it first halves the number of digits, rounding down. So 9
+ * digits count as a malformed IPv4 address (the name does not exist), while 6 digits match neither address family (the
+ * name exists but has no records).
  */
 function parseAddress(left: readonly string[]): NameQuery {
 	const [digits = ""] = left;
 	if (left.length !== 1)
-		return { kind: "nothing", reason: "an address must be one part of 8 or 32 hexadecimal digits" };
-	// Consul counts a byte outside of ASCII as four characters, such as \195.
+		return { kind: "nothing", reason: "an address must be a single label of 8 or 32 hexadecimal digits" };
+
+	// Consul counts a non-ASCII byte as four characters, such as \195.
 	const length = Buffer.from(digits).reduce((sum, byte) => sum + (byte > 126 ? 4 : 1), 0);
 	const bytesCount = Math.floor(length / 2);
 	if (bytesCount !== 4 && bytesCount !== 16) return { kind: "empty" };
 	if (!/^(?:[0-9a-f]{2})+$/.test(digits)) return { kind: "nothing", reason: `"${digits}" is not hexadecimal` };
+
 	// 32 digits are IPv6 even if they spell an IPv4-mapped address, because the length decides the family.
 	return { kind: "address", address: { version: bytesCount === 4 ? 4 : 6, bytes: Buffer.from(digits, "hex") } };
 }

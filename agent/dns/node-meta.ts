@@ -1,13 +1,16 @@
 import type { StringMap } from "../endpoints/index.ts";
 
-/** Metadata keys with this prefix (in any case) are sent as the bare value, for TXT records in another format than `key=value`. */
+/**
+ * For metadata keys with this prefix (case-insensitive), only the value is sent. This allows TXT records in formats
+ * other than `key=value`.
+ */
 const rawPrefix = "rfc1035-";
-/** Maximum size of a character string, whose length has one byte (RFC 1035 section 3.3). */
+/** Maximum size of a character string, whose length field is one byte (RFC 1035 section 3.3). */
 const textBytesMax = 255;
 
 /**
- * Returns a node's metadata as the contents of TXT records, one for each key: `key=value` with RFC 1464 quoting, split into strings
- * of 255 bytes.
+ * Returns a node's metadata as the contents of TXT records, one for each key: `key=value` with RFC 1464 quoting, split
+ * into strings of 255 bytes.
  */
 export function nodeMetaTexts(meta: StringMap): readonly (readonly Uint8Array[])[] {
 	return Object.entries(meta).map(([key, value]) =>
@@ -15,7 +18,10 @@ export function nodeMetaTexts(meta: StringMap): readonly (readonly Uint8Array[])
 	);
 }
 
-/** Quotes a key with backticks (RFC 1464 section 3): `=`, the backtick itself, and blanks at the key's ends. */
+/**
+ * Escapes a key with backticks (RFC 1464 section 3). This affects `=`, the backtick itself, and leading and trailing
+ * whitespace.
+ */
 function quotedKey(key: string): string {
 	const quoted = key.replaceAll("`", "``").replaceAll("=", "`=");
 	return quoted.replace(/^[ \t]+|[ \t]+$/g, (blanks) => blanks.replace(/[ \t]/g, "`$&"));

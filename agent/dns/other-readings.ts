@@ -1,22 +1,21 @@
 import { domainToUnicode } from "node:url";
 import { parseService, type ServiceName, splitName } from "./name.ts";
 
-/**
- * Maximum number of dots in a service name that is found this way. Each dot costs another lookup, and a question can have 126 dots.
- */
+/** Maximum number of dots in a service name. Each dot costs another lookup, and a question can contain 126 dots. */
 const dotsMax = 5;
 
 /** Another possible meaning of a service question. */
 export interface ServiceReading extends ServiceName {
-	/** Selects instances that have a port of this name, and this port. In lower case. */
+	/** Selects the instances that have a port with this name, and uses that port. In lower case. */
 	readonly portName?: string;
 }
 
 /**
- * Returns the other possible meanings of a service question, the most likely first. They are tried if no service and tag match the
- * usual one:
- * - a port of a service that has several (`http.port.orders.service.consul`)
- * - a service with dots in its name (`shop.api.service.consul` is the tag `shop` of `api`, or the service `shop.api`)
+ * Returns the other possible meanings of a service question, most likely first. They are tried if the usual meaning
+ * matches no instance:
+ * - a named port of a service (`http.port.orders.service.consul`)
+ * - a service with dots in its name (`shop.api.service.consul` can mean the service `api` with the tag `shop`, or the
+ *   service `shop.api`)
  * - a name that the client sent as punycode (`xn--...`)
  */
 export function otherServiceNames(labels: readonly string[], type: number): readonly ServiceReading[] {
@@ -31,7 +30,7 @@ export function unicodeName(name: string): string | undefined {
 	return unicodeLabels(name.split("."))?.join(".");
 }
 
-/** Reads `[TAG.]PORT.port.SERVICE`, like Consul 1.22, and then as a port with dots in its name. */
+/** Interprets the labels as `[TAG.]PORT.port.SERVICE`, like Consul 1.22, and also as a port with dots in its name. */
 function portNames(left: readonly string[]): readonly ServiceReading[] {
 	const at = left.lastIndexOf("port");
 	if (at < 1 || at === left.length - 1) return [];
@@ -56,7 +55,7 @@ function unicodeLabels(labels: readonly string[]): readonly string[] | undefined
 		if (!isPunycode(label)) return label;
 		const prefix = label.startsWith("_") ? "_" : "";
 		const text = domainToUnicode(label.slice(prefix.length));
-		// The text is empty if the label only looks like punycode.
+		// `domainToUnicode` returns an empty string if the label only looks like punycode.
 		return text === "" ? label : prefix + text;
 	});
 }

@@ -14,7 +14,7 @@ import { headerBytes } from "./message.ts";
 import { nodeMetaTexts } from "./node-meta.ts";
 import { recordType } from "./records.ts";
 
-/** An answer record as it is sent. Its owner is a pointer to the question's name. */
+/** An answer record in wire format. Its owner is a pointer to the question's name. */
 export interface PreparedRecord {
 	readonly bytes: Buffer;
 	/** Only present for SRV. */
@@ -24,7 +24,7 @@ export interface PreparedRecord {
 export interface PreparedTarget {
 	/** The target's number. Equal names have the same number. */
 	readonly target: number;
-	/** Whether the target is the node's name and not an encoded address. */
+	/** Whether the target is the node's name rather than an encoded address. */
 	readonly isNode: boolean;
 	/** The target's first label, with its length byte. */
 	readonly label: Buffer;
@@ -34,27 +34,31 @@ export interface PreparedTarget {
 	readonly texts: readonly Buffer[];
 	readonly node: number;
 	readonly nodeLabel: Buffer;
-	/** Length of the target and the node's name without compression. */
+	/** Uncompressed length of the target's name. `nodeNameBytes` is the same for the node's name. */
 	readonly targetBytes: number;
 	readonly nodeNameBytes: number;
 }
 
 export interface PreparedAnswers {
 	readonly records: readonly PreparedRecord[];
-	/** Instance -> its record; -1 if the instance has no record of the type. */
+	/** Maps each instance's index to its record's index, or to -1 if the instance has no record of the requested type. */
 	readonly recordOf: Int32Array;
 	readonly drawer: Drawer;
-	/** Record -> number of the last answer that contains it, so that no answer contains a record twice. */
+	/**
+	 * For each record, the number of the last answer that contained it. This keeps a record from appearing twice in one
+	 * answer.
+	 */
 	readonly chosenIn: Uint32Array;
 }
 
-/** Labels whose text is the same as their bytes: printable ASCII without dots and backslashes. */
+/** Matches labels whose text equals their bytes: printable ASCII without dots or backslashes. */
 const plainLabel = /^[\x21-\x2d\x2f-\x5b\x5d-\x7e]{1,63}$/;
 const pointerToQuestion = 0xc000 | headerBytes;
 
 /**
- * Prepares the same answers as the general path (`answers.ts`) as bytes. Returns undefined for cases that only the general path
- * handles: host names as addresses, unusual node names, and no records of the type.
+ * Encodes, ahead of time, the records that the general path (`answers.ts`) would send. Returns undefined for cases that
+ * only the general path handles: host names used as addresses, unusual node names, and services without records of the
+ * requested type.
  */
 export function prepareAnswers(
 	instances: readonly InstanceRecord[],
@@ -68,6 +72,7 @@ function prepareAddresses(instances: readonly InstanceRecord[], context: AnswerC
 	const records: PreparedRecord[] = [];
 	const numbers = new Map<string, number>();
 	const recordOf = new Int32Array(instances.length).fill(-1);
+
 	for (const [index, instance] of instances.entries()) {
 		const place = placeOf(instance, context);
 		if (place.kind === "nowhere") {
@@ -76,6 +81,7 @@ function prepareAddresses(instances: readonly InstanceRecord[], context: AnswerC
 		}
 		if (place.kind !== "address") return undefined;
 		if (!answersType(place.address, context.type)) continue;
+
 		const key = ipAddressHex(place.address);
 		const number = numbers.get(key) ?? records.length;
 		if (number === records.length) {
@@ -84,6 +90,7 @@ function prepareAddresses(instances: readonly InstanceRecord[], context: AnswerC
 		}
 		recordOf[index] = number;
 	}
+
 	return finished(records, recordOf);
 }
 
@@ -93,14 +100,17 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 	const targets = new Map<string, number>();
 	const nodes = new Map<string, { readonly number: number; readonly isTarget: boolean }>();
 	const recordOf = new Int32Array(instances.length);
+
 	for (const [index, instance] of instances.entries()) {
 		const { node } = instance;
 		const place = placeOf(instance, context);
 		if (place.kind === "name" || !plainLabel.test(node.node)) return undefined;
+
 		const key = srvKey(instance, context);
 		const number = numbers.get(key) ?? records.length;
 		recordOf[index] = number;
 		if (number < records.length) continue;
+
 		const nodeName = `${node.node}.node.${context.datacenter}.${context.domain}`;
 		if (nodeName.length > 253) return undefined;
 		const content = srvContent(instance, place, nodeName, context);
@@ -109,13 +119,16 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 			continue;
 		}
 		numbers.set(key, number);
+
 		const name = content.target;
 		const isNode = name === nodeName;
 		const known = nodes.get(node.node) ?? { number: nodes.size, isTarget: isNode };
 		const texts = context.options.additionalNodeMetaTxt ? textRecords(node, context.ttlSeconds) : [];
-		// The general path must handle this case: which of the node's records remain in a cut answer depends on their order.
+		// Leave this case to the general path, because the order of the node's records decides which of them survive
+		// truncation.
 		if (known.isTarget !== isNode && texts.length > 0) return undefined;
 		nodes.set(node.node, known);
+
 		const target = targets.get(name) ?? targets.size;
 		targets.set(name, target);
 		records.push({
@@ -133,6 +146,7 @@ function prepareSrv(instances: readonly InstanceRecord[], context: AnswerContext
 			},
 		});
 	}
+
 	return finished(records, recordOf);
 }
 

@@ -4,9 +4,9 @@ import type { InstanceRecord, ReadOptions } from "../endpoints/index.ts";
 export interface PreparedQueryResult {
 	/** The service whose instances were found. */
 	readonly service: string;
-	/** The datacenter of the instances. After a failover it may be another one. */
+	/** The datacenter that the instances are in. After a failover, it may differ from the one that was queried. */
 	readonly datacenter: string;
-	/** The instances in the order of the answer, filtered by the query's own health rule. */
+	/** The instances in answer order, filtered by the query's own health rule. */
 	readonly instances: readonly InstanceRecord[];
 	/** The query's own TTL; absent if it has none. */
 	readonly ttlMs?: number;

@@ -6,7 +6,7 @@ import { type DnsRecord, type RecordData, recordType } from "./records.ts";
 import type { ResponderDependencies } from "./responder-dependencies.ts";
 import { udpAnswersMax } from "./truncate.ts";
 
-/** Answers a question about a name in the domain, as text. The domain may be missing from the name. */
+/** Answers a question about a name in the domain, in human-readable form. The name may omit the domain. */
 export type ReadableAnswers = (name: string, type: DnsQuestionType, token: string) => Promise<DnsAnswer>;
 
 const codes = {
@@ -17,7 +17,7 @@ const codes = {
 	failed: "SERVFAIL",
 } as const;
 
-/** Returns a function that looks names up as the DNS server does, but with the rights of a given token. */
+/** Returns a function that looks up names as the DNS server does, but with the permissions of a given token. */
 export function readableAnswers(deps: ResponderDependencies): ReadableAnswers {
 	return async (given, type, token) => {
 		const options = deps.options();
@@ -25,8 +25,10 @@ export function readableAnswers(deps: ResponderDependencies): ReadableAnswers {
 		const bare = given.replace(/\.$/, "");
 		const name = zoneNameOf(bare, domains) === undefined ? `${bare}.${options.domain}` : bare;
 		const zone = zoneNameOf(name, domains);
+
 		const question = { Name: name, Type: type, UDPAnswerLimit: udpAnswersMax(options.udpAnswerLimit) };
 		if (zone === undefined) return { ...question, Code: "NXDOMAIN", Answers: [], Additional: [] };
+
 		const context: LookupContext = {
 			endpoints: deps.endpoints,
 			queries: deps.queries,
@@ -35,13 +37,14 @@ export function readableAnswers(deps: ResponderDependencies): ReadableAnswers {
 			datacenter: deps.datacenter,
 			token,
 			random: deps.random,
-			// Callers may ask about the domain only, so the recursors are not used for them.
+			// Callers may only query the served domains, so the recursors are not used.
 			resolveOutside: async () => [],
 			hasEdns: true,
 			compat: deps.compat ?? false,
 			onLeftOut: undefined,
 			onUse: () => {},
 		};
+
 		const { kind, answers, additional } = await lookUp(name, zone, recordType[type], context);
 		return {
 			...question,

@@ -46,8 +46,8 @@ export type RecordData =
 	  };
 
 /**
- * A resource record of class IN. Names are text with dots but without the last one, spelled as they are sent. The root name is
- * empty.
+ * A resource record of class IN. Names are dotted strings without a trailing dot, spelled as they are sent. The root
+ * name is the empty string.
  */
 export interface DnsRecord {
 	readonly owner: string;
@@ -65,9 +65,13 @@ export interface Sections {
 const labelBytesMax = 63;
 const nameBytesMax = 253;
 
-/** Returns whether a message can contain the name: labels of 1 to 63 bytes, together at most 253 bytes (RFC 1035 section 2.3.4). */
+/**
+ * Returns whether the name can be encoded in a message: each label must be 1 to 63 bytes long, and the whole name at
+ * most 253 (RFC 1035 section 2.3.4).
+ */
 export function isEncodableName(name: string): boolean {
 	if (Buffer.byteLength(name) > nameBytesMax) return false;
+
 	for (let start = 0; start <= name.length; ) {
 		const dot = name.indexOf(".", start);
 		const end = dot < 0 ? name.length : dot;
@@ -77,15 +81,16 @@ export function isEncodableName(name: string): boolean {
 		if (length * 3 > labelBytesMax && Buffer.byteLength(name.slice(start, end)) > labelBytesMax) return false;
 		start = end + 1;
 	}
+
 	return true;
 }
 
-/** Blanks, control characters, and punctuation that cannot be in a host name. */
+/** Whitespace, control characters, and punctuation that cannot appear in a host name. */
 const notInHostName = /[\s\p{Cc}"'\\/:;,()<>@[\]{}|`]/u;
-/** Numbers with dots, which were probably meant as an IP address. */
+/** Matches digits and dots, which were probably meant as an IP address. */
 const onlyNumbers = /^[\d.]+\.[\d.]*$/;
 
-/** Returns whether a text can be a host name that an instance has in place of an IP address. */
+/** Returns whether the text is a host name that an instance can use instead of an IP address. */
 export function isHostName(text: string): boolean {
 	return isEncodableName(text) && !notInHostName.test(text) && !onlyNumbers.test(text);
 }

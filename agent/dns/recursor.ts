@@ -13,13 +13,13 @@ export type Transport = "udp" | "tcp";
 
 interface Recursor {
 	/**
-	 * Forwards a client's question over the same transport. Returns the reply as received, but with the client's id; undefined if
-	 * every recursor failed.
+	 * Forwards a client's question over the transport on which it arrived. Returns the reply as received, but with the
+	 * client's ID, or undefined if every recursor failed.
 	 */
 	relay(packet: Buffer, query: QueryMessage, transport: Transport): Promise<Buffer | undefined>;
 	/**
-	 * Returns the A records of a host name and the aliases that lead to them. Returns no records if the name has none or no
-	 * recursor answers.
+	 * Returns the A records of a host name and the aliases that lead to them. Returns no records if the name has none or
+	 * no recursor answers.
 	 */
 	addresses(name: string): Promise<readonly DnsRecord[]>;
 }
@@ -27,12 +27,12 @@ interface Recursor {
 type RecursorOptions = Pick<DnsConfig, "recursors" | "recursorStrategy" | "recursorTimeoutMs">;
 
 /**
- * Maximum number of attempts that wait for a recursor at the same time. Further questions fail immediately, so that the process
- * does not run out of sockets.
+ * Maximum number of concurrent requests to recursors. Beyond it, questions fail immediately, so that the process does
+ * not run out of sockets.
  */
 const attemptsMax = 2048;
 
-/** Asks the recursors in the current `options()`, one after the other. */
+/** Returns a client that tries the recursors in the current `options()`, one after another. */
 export function createRecursor(parts: {
 	readonly options: () => RecursorOptions;
 	readonly clock: Clock;
@@ -44,9 +44,11 @@ export function createRecursor(parts: {
 	async function attempt(server: Address, packet: Buffer, transport: Transport): Promise<Buffer | undefined> {
 		if (attempts >= attemptsMax) return undefined;
 		attempts++;
-		// Use a new id and port for each attempt, because an attacker who forges a reply must guess both (RFC 5452).
+
+		// Use a new ID and port for each attempt, because an attacker who forges a reply must guess both (RFC 5452).
 		const sent = Buffer.from(packet);
 		sent.set(parts.random.bytes(2), 0);
+
 		const exchange = transport === "udp" ? exchangeUdp : exchangeTcp;
 		try {
 			return await exchange(server, sent, parts.options().recursorTimeoutMs, parts.clock);
@@ -76,6 +78,7 @@ export function createRecursor(parts: {
 		},
 		async addresses(name) {
 			if (parts.options().recursors.length === 0) return [];
+
 			const question = addressQuestion(name);
 			const reply = await firstReply(question, "udp");
 			const whole = reply !== undefined && isTruncated(reply) ? await firstReply(question, "tcp") : reply;
@@ -85,8 +88,8 @@ export function createRecursor(parts: {
 }
 
 /**
- * Returns whether the reply says that the name exists or does not exist. Any other code is a failure of this server, and another
- * one may succeed.
+ * Returns whether the reply says that the name exists or does not exist. Any other code is a failure of this server,
+ * and another one may succeed.
  */
 function isFinal(reply: Buffer): boolean {
 	const code = reply.readUInt16BE(2) & 0xf;
@@ -97,22 +100,24 @@ function isTruncated(reply: Buffer): boolean {
 	return (reply.readUInt16BE(2) & 0x0200) !== 0;
 }
 
-/** Returns a question for A records with recursion desired. The id is set for each attempt. */
+/** Builds a question for A records, with recursion desired. The ID is filled in for each attempt. */
 function addressQuestion(name: string): Buffer {
 	const labels = name.split(".").flatMap((label) => [Buffer.from([Buffer.byteLength(label)]), Buffer.from(label)]);
 	const header = Buffer.from([0, 0, 0x01, 0, 0, 1, 0, 0, 0, 0, 0, 0]);
 	return Buffer.concat([header, ...labels, Buffer.from([0, 0, recordType.A, 0, 1])]);
 }
 
-/** Returns a reply's addresses and aliases in their order. Leaves out other records, and names that cannot be sent. */
+/** Returns a reply's addresses and aliases in order. Skips other records, and names that cannot be encoded. */
 function readRecords(reply: Buffer): readonly DnsRecord[] {
 	return (decodeAddresses(reply) ?? []).flatMap((answer): DnsRecord[] => {
 		const owner = withoutRootDot(answer.name);
 		if (!isEncodableName(owner)) return [];
+
 		if (answer.type === "CNAME") {
 			const target = withoutRootDot(answer.data);
 			return isEncodableName(target) ? [{ owner, ttlSeconds: answer.ttl ?? 0, data: { kind: "CNAME", target } }] : [];
 		}
+
 		if (answer.type !== "A" && answer.type !== "AAAA") return [];
 		const address = parseIpAddress(answer.data);
 		if (address === undefined) return [];
@@ -125,10 +130,13 @@ function withoutRootDot(name: string): string {
 	return name.endsWith(".") ? name.slice(0, -1) : name;
 }
 
-/** Returns whether the reply belongs to the question: id and question are the same, and the response bit is set. */
+/**
+ * Returns whether the reply matches the question: it has the same ID and question section, and the response bit is set.
+ */
 function answersQuestion(reply: Buffer, sent: Buffer): boolean {
 	if (reply.length < headerBytes || (reply.readUInt16BE(2) & 0x8000) === 0) return false;
 	if (reply.readUInt16BE(0) !== sent.readUInt16BE(0)) return false;
+
 	const end = questionEnd(sent);
 	// A server that cannot read the question may leave it out of its reply.
 	if (reply.readUInt16BE(4) === 0) return !isFinal(reply);
@@ -147,26 +155,29 @@ function questionEnd(packet: Buffer): number {
 type Exchange = (server: Address, sent: Buffer, timeoutMs: number, clock: Clock) => Promise<Buffer>;
 
 /**
- * Asks over UDP. The socket is connected, so that the kernel drops packets from other addresses. Replies that do not match the
- * question are ignored.
+ * Sends a question over UDP. The socket is connected, so that the kernel drops packets from other addresses. Replies
+ * that do not match the question are ignored.
  */
 const exchangeUdp: Exchange = (server, sent, timeoutMs, clock) =>
 	new Promise((resolve, reject) => {
 		const socket = createSocket(server.host.includes(":") ? "udp6" : "udp4");
+
 		const finish = (error: Error | undefined, reply?: Buffer) => {
 			timer.cancel();
 			socket.removeAllListeners();
 			// Ignore later errors, because the socket is being closed.
 			socket.on("error", () => undefined);
 			socket.close();
-			if (reply === undefined) reject(error ?? new Error("the socket was closed before the answer"));
+			if (reply === undefined) reject(error ?? new Error("the socket was closed before a reply arrived"));
 			else resolve(reply);
 		};
-		const timer = clock.after(timeoutMs, () => finish(new Error(`no answer within ${timeoutMs} ms`)));
+
+		const timer = clock.after(timeoutMs, () => finish(new Error(`no reply within ${timeoutMs} ms`)));
 		socket.on("error", finish);
 		socket.on("message", (packet) => {
 			if (answersQuestion(packet, sent)) finish(undefined, packet);
 		});
+
 		socket.connect(server.port, server.host, () => {
 			socket.send(sent, (error) => {
 				if (error !== null && error !== undefined) finish(error);
@@ -178,25 +189,29 @@ const exchangeTcp: Exchange = (server, sent, timeoutMs, clock) =>
 	new Promise((resolve, reject) => {
 		const socket = connect(server.port, server.host);
 		let received = Buffer.alloc(0);
+
 		const finish = (error: Error | undefined, reply?: Buffer) => {
 			timer.cancel();
 			socket.removeAllListeners();
 			socket.on("error", () => undefined);
 			socket.destroy();
-			if (reply === undefined) reject(error ?? new Error("the connection was closed before the answer"));
+			if (reply === undefined) reject(error ?? new Error("the connection was closed before a reply arrived"));
 			else resolve(reply);
 		};
-		const timer = clock.after(timeoutMs, () => finish(new Error(`no answer within ${timeoutMs} ms`)));
+
+		const timer = clock.after(timeoutMs, () => finish(new Error(`no reply within ${timeoutMs} ms`)));
 		socket.on("error", finish);
 		socket.on("close", () => finish(undefined));
 		socket.on("data", (chunk) => {
 			received = Buffer.concat([received, chunk]);
 			const length = received.length < 2 ? undefined : received.readUInt16BE(0);
 			if (length === undefined || received.length < 2 + length) return;
+
 			const reply = received.subarray(2, 2 + length);
 			if (answersQuestion(reply, sent)) finish(undefined, Buffer.from(reply));
-			else finish(new Error("the answer belongs to another question"));
+			else finish(new Error("the reply does not match the question"));
 		});
+
 		const prefix = Buffer.alloc(2);
 		prefix.writeUInt16BE(sent.length);
 		socket.write(Buffer.concat([prefix, sent]));

@@ -6,7 +6,7 @@ import type { GuardedEndpoints } from "../endpoints/index.ts";
 import type { ReportLeftOut } from "./left-out.ts";
 import type { PreparedQueries } from "./prepared-queries.ts";
 
-/** The parts that are needed to answer questions. `server.ts` adds the sockets. */
+/** The dependencies for answering questions. `server.ts` adds the sockets. */
 export interface ResponderDependencies {
 	readonly endpoints: GuardedEndpoints;
 	/** If absent, prepared queries are not supported and their names do not exist. */
@@ -14,12 +14,12 @@ export interface ResponderDependencies {
 	/** Called for every question, so that a reload takes effect immediately. */
 	readonly options: () => DnsConfig;
 	readonly datacenter: string;
-	/** The token for lookups, which is the agent's default token; empty for the anonymous one. */
+	/** Returns the token for lookups, which is the agent's default token. An empty string means the anonymous token. */
 	readonly token?: () => string;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** Whether names have only the meanings that they have in Consul 1.14 (`-compat`). */
+	/** Whether names are interpreted strictly as in Consul 1.14 (`-compat`). */
 	readonly compat?: boolean;
 	/** Records which clients look up which names. */
 	readonly consumers?: ConsumerLog;

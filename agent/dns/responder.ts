@@ -19,14 +19,18 @@ export type Reply = Buffer | undefined;
 /** Answers a packet, synchronously if possible. Never throws or rejects. `client` is an IP address. */
 export type Responder = (packet: Buffer, transport: Transport, client?: string) => Reply | Promise<Reply>;
 
-/** Minimum time between two log lines about failures of one kind. Failures in between are counted. */
+/** Minimum time between two log lines about the same kind of failure. Failures in between are only counted. */
 const failureLogIntervalMs = 10_000;
 
-/** Returns a responder that uses the fast path if possible, and otherwise the general one. Both give the same answers. */
+/**
+ * Returns a responder that uses the fast path if possible, and the general path otherwise. Both produce the same
+ * answers.
+ */
 export function createResponder(given: ResponderDependencies): Responder {
 	const parts = { onLeftOut: createLeftOutLog(given.logger), ...given };
 	const fastPath = createFastPath(parts);
 	const answer = createGeneralResponder(parts);
+
 	return (packet, transport, client) => {
 		try {
 			const quick = fastPath(packet, transport, client);
@@ -48,21 +52,25 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		const decoded = decodeQuery(packet);
 		if (decoded.kind === "ignore") return undefined;
 		if (decoded.kind === "refuse") return Buffer.from(decoded.reply);
+
 		const { query } = decoded;
 		const options = deps.options();
 		const context = lookupContext(query, options, client);
 		const zone = zoneNameOf(query.question.name, context.domains);
 		if (zone !== undefined) return send(await answerZone(query, zone, context), options, transport);
+
 		if (isReverseName(query.question.name)) {
 			const found = await answerReverse(query, context);
-			// Like Consul, do not check the size of reverse answers: they have only one record.
+			// Like Consul, skip the size check for reverse answers, which have only one record.
 			if (found !== undefined) return encodeResponse(found, !options.disableCompression);
 		} else if (options.recursors.length === 0) {
 			// The name is outside our domains and there are no recursors, so refuse the question. The refusal has no EDNS.
 			return encodeResponse(plain(query, responseCode.REFUSED), !options.disableCompression);
 		}
+
 		const relayed = await recursor.relay(packet, query, transport);
 		if (relayed !== undefined) return options.disableCompression ? relayed : compressNames(relayed);
+
 		const failed = { ...plain(query, responseCode.SERVFAIL), recursionAvailable: true, ...ednsOf(query, true) };
 		return encodeResponse(failed, !options.disableCompression);
 	}
@@ -93,6 +101,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 			authoritative: true,
 			recursionAvailable: hasRecursors(options),
 		};
+
 		switch (query.question.type) {
 			case recordType.SOA: {
 				const { records, glue } = await nameservers(zone, context);
@@ -110,6 +119,7 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 				const found = await lookUp(name, zone, type, context);
 				const { kind, answers, additional } = found;
 				if (kind === "failed") logFailure(name, found.reason);
+
 				const authority = kind === "no-name" || kind === "no-data" ? [soaOf(query, context)] : [];
 				const code = kind === "no-name" ? responseCode.NXDOMAIN : kind === "failed" ? responseCode.SERVFAIL : base.code;
 				return { ...base, code, answers, authority, additional, ...ednsOf(query, found.subnetIsGlobal, found.isStale) };
@@ -128,8 +138,8 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 
 	function soaOf({ question }: QueryMessage, { options, domains }: LookupContext): DnsRecord {
 		const [domain = "", altDomain = ""] = domains;
-		// Like Consul, use the alternative domain's SOA record only for names below that domain, and only if the question spells
-		// the domain in lower case (measured).
+		// Like Consul (measured), use the alternative domain's SOA record only for names below that domain, and only if the
+		// question spells the domain in lower case.
 		const isAlt = altDomain !== "" && question.name.endsWith(`.${altDomain}`);
 		return soaRecord(isAlt ? altDomain : domain, options.soa, deps.clock.nowMs());
 	}
@@ -139,11 +149,13 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		const { name, type } = query.question;
 		const address = addressOfReverseName(name);
 		if (address === undefined) return undefined;
+
 		const target = await lookUpReverse(address, context).catch((error: unknown) => {
 			logFailure(name, errorMessage(error));
 			return undefined;
 		});
 		if (target === undefined) return undefined;
+
 		const soa = soaRecord(context.domains[0] ?? "", context.options.soa, deps.clock.nowMs());
 		return {
 			...plain(query, responseCode.NOERROR),
@@ -165,8 +177,8 @@ export function createGeneralResponder(deps: ResponderDependencies): Responder {
 		try {
 			return await respond(packet, transport, client);
 		} catch (error) {
-			// This is a bug in our code. Answer with SERVFAIL, because no reply at all would close a TCP connection and affect
-			// other questions.
+			// An error here is a bug in disco. Answer with SERVFAIL, because sending no reply would close a TCP connection,
+			// along with its other questions.
 			const decoded = decodeQuery(packet);
 			if (decoded.kind !== "query") return undefined;
 			logMistake(decoded.query.question.name, errorMessage(error));
@@ -188,6 +200,7 @@ function throttledLog(
 			unlogged++;
 			return;
 		}
+
 		logger[level](message, { name, error, ...(unlogged === 0 ? {} : { unlogged }) });
 		nextMs = nowMs + failureLogIntervalMs;
 		unlogged = 0;
@@ -211,7 +224,7 @@ function plain(query: QueryMessage, code: number): ResponseMessage {
 	};
 }
 
-/** Returns the EDNS part of an answer: present only if the question has one, with the same UDP size. */
+/** Returns the EDNS field of an answer. It is present only if the question used EDNS, and has the same UDP size. */
 function ednsOf(query: QueryMessage, subnetIsGlobal: boolean, isStale = false): Pick<ResponseMessage, "edns"> {
 	return query.edns === undefined ? {} : { edns: { ...query.edns, subnetIsGlobal, isStale } };
 }

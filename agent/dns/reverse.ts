@@ -1,21 +1,23 @@
 import { formatIpAddress, ipAddressOf } from "../../lib/net/ip-address.ts";
 
-/** Returns whether the name belongs to reverse lookups: it is `arpa` or below it. */
+/** Returns whether the name is a reverse lookup: `arpa` or a name below it. */
 export function isReverseName(name: string): boolean {
 	return /(?:^|\.)arpa$/i.test(name);
 }
 
 /**
- * Returns the address in a reverse name (RFC 1035 section 3.5, RFC 3596 section 2.5), as written by `formatIpAddress`. Returns
- * undefined if the name does not contain a complete address.
+ * Returns the address in a reverse name (RFC 1035 section 3.5, RFC 3596 section 2.5), as written by `formatIpAddress`.
+ * Returns undefined if the name does not contain a complete address.
  */
 export function addressOfReverseName(name: string): string | undefined {
 	const labels = name.toLowerCase().split(".").reverse();
 	const [, family, ...digits] = labels;
+
 	if (family === "in-addr" && digits.length === 4) {
 		if (!digits.every((part) => /^(?:0|[1-9]\d{0,2})$/.test(part) && Number(part) <= 255)) return undefined;
 		return digits.join(".");
 	}
+
 	if (family !== "ip6" || digits.length !== 32 || !digits.every((digit) => /^[0-9a-f]$/.test(digit))) return undefined;
 	const address = ipAddressOf(Buffer.from(digits.join(""), "hex"));
 	return address === undefined ? undefined : formatIpAddress(address);

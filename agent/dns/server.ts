@@ -16,7 +16,7 @@ import { createUdpSocket } from "./udp.ts";
 export interface DnsServerDependencies extends ResponderDependencies {
 	/** Addresses to listen on, over UDP and TCP; port 0 selects a free port. */
 	readonly listen: readonly Address[];
-	/** Other clients get no response. The default admits all. */
+	/** Decides which clients may query the server; the others get no response. By default, all may. */
 	readonly admits?: (client: string) => boolean;
 	/** Decides when questions over TCP are answered. Without it, they are answered immediately. */
 	readonly queue?: FairQueue;
@@ -24,17 +24,17 @@ export interface DnsServerDependencies extends ResponderDependencies {
 
 export interface DnsServer {
 	/**
-	 * Opens all sockets. Fails with `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE` or `DNS_LISTEN_FAILED`, and then closes those that
-	 * were opened.
+	 * Opens all sockets. On failure, closes the sockets that it already opened and throws `ADDRESS_IN_USE`,
+	 * `ADDRESS_NOT_AVAILABLE` or `DNS_LISTEN_FAILED`.
 	 */
 	start(): Promise<void>;
-	/** Stops without waiting for open questions, because clients ask again. Idempotent. */
+	/** Stops without waiting for pending questions, because clients retry. Idempotent. */
 	close(): Promise<void>;
 	/** The addresses it listens on, with the actual ports; empty before `start`. */
 	readonly addresses: readonly Address[];
-	/** Looks names up for people, see readable-answer.ts. */
+	/** Looks up a name and returns the answer in human-readable form. */
 	readonly lookUp: ReadableAnswers;
-	/** Number of old answers that were sent because the lookup failed (`stale_if_error`). */
+	/** Number of stale answers that were sent because the lookup failed (`stale_if_error`). */
 	readonly staleCount: () => number;
 	/** Number of questions that were dropped because their client exceeded its limit (`client_rate_limit`). */
 	readonly droppedCount: () => number;
@@ -83,14 +83,17 @@ interface Listener {
 	close(): Promise<void>;
 }
 
+/** Listens on the same port for TCP and UDP. For port 0, retries if the port that TCP was assigned is taken for UDP. */
 async function listen(wanted: Address, respond: ClientResponder, deps: DnsServerDependencies): Promise<Listener> {
 	for (let attempt = 1; ; attempt++) {
 		const tcp = createTcpService(respond, deps.clock, deps.queue);
 		const udp = createUdpSocket(wanted.host, respond, deps.admits);
 		if (deps.admits !== undefined) admitClients(tcp.server, deps.admits);
+
 		try {
 			const port = await bindTcp(tcp, wanted);
 			await bindUdp(udp, { host: wanted.host, port });
+
 			const report = (error: Error) => deps.logger.warn("socket failed", { error: errorMessage(error) });
 			tcp.server.on("error", report);
 			udp.on("error", report);
@@ -130,20 +133,23 @@ async function closeBoth(tcp: TcpService, udp: Socket): Promise<void> {
 function listenError(wanted: Address, error: unknown): DiscoError {
 	const where = formatAddress(wanted);
 	const code = errorCode(error);
+
 	if (code === "EADDRINUSE") {
 		const advice = "stop it or choose another port (ports.dns, -dns-port)";
 		return new DiscoError("ADDRESS_IN_USE", `DNS: ${where} is in use by another program; ${advice}`, { cause: error });
 	}
+
 	if (code === "EADDRNOTAVAIL") {
 		return new DiscoError(
 			"ADDRESS_NOT_AVAILABLE",
-			`DNS: ${where} is not an address of this machine; correct addresses.dns, client_addr or -client`,
+			`DNS: ${where} is not an address of this machine; fix addresses.dns, client_addr or -client`,
 			{ cause: error },
 		);
 	}
+
 	const advice =
 		code === "EACCES"
-			? "; ports below 1024 need root, the right cap_net_bind_service, or another port (ports.dns, -dns-port)"
+			? "; ports below 1024 require root or the cap_net_bind_service capability; grant it or choose another port (ports.dns, -dns-port)"
 			: "";
 	const message = `DNS: cannot listen on ${where}: ${errorMessage(error)}${advice}`;
 	return new DiscoError("DNS_LISTEN_FAILED", message, { cause: error });

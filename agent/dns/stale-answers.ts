@@ -5,17 +5,17 @@ import type { GuardedEndpoints, ReadOptions, Result } from "../endpoints/index.t
 
 /** Maximum number of cached answers. The oldest is removed first. */
 const answersMax = 10_000;
-/** Errors that are answers, not failures: the servers were reached. */
+/** Errors that prove that the servers were reached. They are passed on instead of triggering a stale answer. */
 const answers: ReadonlySet<string> = new Set(["DATACENTER_UNKNOWN", "PERMISSION_DENIED", "ACL_NOT_FOUND"]);
-/** How long to wait for a new answer before an old one is sent (RFC 8767, section 5: the client response timer). */
+/** How long to wait for a fresh answer before sending a stale one (RFC 8767, section 5: the client response timer). */
 const patienceMs = 1800;
-/** The same while lookups fail. This is long enough to notice that the servers are back. */
+/** The shorter wait that applies while lookups are failing. It is long enough to notice that the servers are back. */
 const failingPatienceMs = 100;
 
 export interface StaleAnswers {
-	/** The same endpoints, but the lookups that DNS uses return their last answer when they fail. */
+	/** The wrapped endpoints. The lookups that DNS uses fall back to their last answer when they fail. */
 	readonly endpoints: GuardedEndpoints;
-	/** Number of old answers that were returned. */
+	/** Number of stale answers that were returned. */
 	readonly count: () => number;
 }
 
@@ -24,14 +24,15 @@ interface CachedAnswer {
 	readonly foundMs: number;
 	/** Whether the last lookup failed or took too long. */
 	isFailing: boolean;
-	/** The running lookup while lookups fail. All questions share it. */
-	asking: Promise<Result<unknown>> | undefined;
+	/** The lookup in flight while lookups are failing. All questions share it. */
+	pending: Promise<Result<unknown>> | undefined;
 }
 
 /**
- * Keeps names resolving while no server can be reached (RFC 8767). If a lookup fails or takes too long, its last answer is returned
- * with `knownLeader` false, if it is not older than `staleIfErrorMs`. The time limit is needed because clients have time-outs, too.
- * An unknown datacenter and a missing permission are treated as answers, not as failures.
+ * Keeps names resolving while no server can be reached (RFC 8767). If a lookup fails or takes too long, its last answer
+ * is returned with `knownLeader` false, provided that it is no older than `staleIfErrorMs`. Slow lookups count as
+ * failures because clients have timeouts too. An unknown datacenter or a missing permission counts as an answer, not as
+ * a failure.
  */
 export function withStaleAnswers(
 	endpoints: GuardedEndpoints,
@@ -43,29 +44,33 @@ export function withStaleAnswers(
 	async function ask<Value>(key: string, question: () => Promise<Result<Value>>): Promise<Result<Value>> {
 		const maxAgeMs = options.staleIfErrorMs();
 		if (maxAgeMs === 0) return question();
+
 		const cached = cache.peek(key);
 		const nowMs = options.clock.monotonicMs();
 		const fresh = async () => {
 			const answer = await question();
-			cache.set(key, { answer, foundMs: nowMs, isFailing: false, asking: undefined });
+			cache.set(key, { answer, foundMs: nowMs, isFailing: false, pending: undefined });
 			return answer;
 		};
 		if (cached === undefined || nowMs - cached.foundMs > maxAgeMs) return fresh();
-		let asking: Promise<Result<unknown>>;
+
+		let lookup: Promise<Result<unknown>>;
 		if (cached.isFailing) {
-			cached.asking ??= fresh().finally(() => {
-				cached.asking = undefined;
+			cached.pending ??= fresh().finally(() => {
+				cached.pending = undefined;
 			});
-			asking = cached.asking;
-		} else asking = fresh();
+			lookup = cached.pending;
+		} else lookup = fresh();
+
 		try {
-			const answer = await inTime(asking, cached.isFailing ? failingPatienceMs : patienceMs);
+			const answer = await inTime(lookup, cached.isFailing ? failingPatienceMs : patienceMs);
 			// The key contains the kind of lookup, so the answer has the right type.
 			if (answer !== undefined) return answer as Result<Value>;
 		} catch (error) {
 			const code = errorCode(error);
 			if (code !== undefined && answers.has(code)) throw error;
 		}
+
 		cached.isFailing = true;
 		given++;
 		return { ...(cached.answer as Result<Value>), knownLeader: false };
@@ -99,7 +104,8 @@ export function withStaleAnswers(
 							byAddress: (address: string, read: ReadOptions) =>
 								ask(
 									keyOf("address", address, read),
-									() => health.byAddress?.(address, read) ?? Promise.reject(new Error("asked before")),
+									() =>
+										health.byAddress?.(address, read) ?? Promise.reject(new Error("health.byAddress is not available")),
 								),
 						}),
 			},

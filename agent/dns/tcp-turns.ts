@@ -1,27 +1,32 @@
 import type { Clock } from "../../lib/env/index.ts";
 import type { FairQueue, QueuedRequest } from "../util/fair-queue/index.ts";
 
-/** Number of questions on a connection that are answered before other clients have their turn, while the agent is busy. */
+/**
+ * Number of questions that one connection may have answered before other clients get their turn, while the agent is
+ * busy.
+ */
 const questionsPerTurn = 8;
-/** A connection that the queue refuses tries again after this time. Its client notices only that the answers take longer. */
+/**
+ * How long a connection waits before it retries after the queue rejected it. Its client only notices slower answers.
+ */
 const restMs = 500;
 
 /** Decides when the next question on a TCP connection may be answered. */
 export class TcpTurns implements QueuedRequest {
 	readonly client: string;
-	/** The questions that have arrived and wait. Nothing more is read meanwhile. */
+	/** An estimate for the questions that have arrived and are waiting. No more are read in the meantime. */
 	readonly sizeBytes = 4 * 1024;
 	readonly isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
 	readonly #queue: FairQueue | undefined;
 	readonly #clock: Clock;
 	readonly #onTurn: () => void;
-	/** Number of questions that may be answered without a look at the queue. */
+	/** Number of questions that may be answered without consulting the queue. */
 	#allowed = 0;
-	/** Whether the connection waits for its turn. */
+	/** Whether the connection is waiting for its turn. */
 	isWaiting = false;
 
-	/** `onTurn` is called after `next` has returned false, when it is worth another try. */
+	/** After `next` has returned false, `onTurn` is called when it is worth trying again. */
 	constructor(
 		client: string,
 		parts: { readonly queue?: FairQueue | undefined; readonly clock: Clock },
@@ -40,6 +45,7 @@ export class TcpTurns implements QueuedRequest {
 			this.#allowed--;
 			return true;
 		}
+
 		if (this.#queue === undefined || this.#queue.isFree()) return true;
 		this.isWaiting = true;
 		this.#queue.enter(this);

@@ -4,15 +4,18 @@ import type { FairQueue } from "../util/fair-queue/index.ts";
 import type { ClientResponder } from "./guard.ts";
 import { TcpTurns } from "./tcp-turns.ts";
 
-/** Maximum number of open connections; further ones are closed immediately. */
+/** Maximum number of open connections. Additional ones are closed immediately. */
 const connectionsMax = 1024;
-/** Maximum number of unanswered questions on one connection. More are not read until one is answered (RFC 7766 section 6.2.1.1). */
+/**
+ * Maximum number of pending questions on one connection. Reading pauses until one is answered (RFC 7766 section
+ * 6.2.1.1).
+ */
 const pipelinedMax = 64;
-/** Size of unsent answers above which no more questions are read from the connection. */
+/** Reading from a connection pauses while its unsent answers exceed this size. */
 const unsentBytesMax = 256 * 1024;
 /**
- * A connection is closed if no complete question arrived and no answer was sent for this long. This ends idle connections, clients
- * that send a byte now and then, and clients that do not read.
+ * A connection is closed if no complete question has arrived and no answer has been sent for this long. This
+ * disconnects idle clients, clients that trickle bytes, and clients that do not read.
  */
 const stillMs = 8000;
 const lengthBytes = 2;
@@ -24,8 +27,8 @@ export interface TcpService {
 }
 
 /**
- * Returns a server for DNS over TCP, in which the length precedes each message (RFC 1035 section 4.2.2). Answers may be sent in
- * another order than the questions (RFC 7766). While the agent is busy, the clients wait in `queue`.
+ * Returns a server for DNS over TCP, where each message is prefixed with its length (RFC 1035 section 4.2.2). Answers
+ * may be sent out of order (RFC 7766). While the agent is busy, clients wait in `queue`.
  */
 export function createTcpService(respond: ClientResponder, clock: Clock, queue?: FairQueue): TcpService {
 	const sockets = new Set<Socket>();
@@ -35,6 +38,7 @@ export function createTcpService(respond: ClientResponder, clock: Clock, queue?:
 		serve(socket, respond, { clock, queue });
 	});
 	server.maxConnections = connectionsMax;
+
 	return {
 		server,
 		closeConnections() {
@@ -43,6 +47,7 @@ export function createTcpService(respond: ClientResponder, clock: Clock, queue?:
 	};
 }
 
+/** Reads and answers the questions on one connection, with backpressure and an idle timeout. */
 function serve(
 	socket: Socket,
 	respond: ClientResponder,
@@ -60,7 +65,7 @@ function serve(
 	const stir = () => {
 		timer?.cancel();
 		timer = clock.after(stillMs, () => {
-			// The client only waits for our answers, so keep the connection.
+			// Keep the connection if the client is only waiting for our answers.
 			if ((waiting > 0 || turns.isWaiting) && socket.writableLength === 0) stir();
 			else socket.destroy();
 		});
@@ -70,12 +75,14 @@ function serve(
 		waiting++;
 		const reply = await respond(packet, "tcp", client);
 		waiting--;
+
 		if (socket.destroyed) return;
 		if (reply === undefined) {
 			// The packet was not a question, or its client exceeded its limit (`client_rate_limit`): close the connection.
 			socket.destroy();
 			return;
 		}
+
 		socket.write(framed(reply), stir);
 		readOn();
 	};
@@ -89,6 +96,7 @@ function serve(
 			void answer(packet);
 			if (socket.destroyed) return;
 		}
+
 		const mayRead = nextMessage(received) === undefined;
 		if (mayRead) socket.resume();
 		else socket.pause();

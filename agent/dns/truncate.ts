@@ -11,7 +11,7 @@ const plainUdpAnswersMax = 8;
 const datagramBytesMax = 65_467;
 /** TCP messages stay below the maximum by the size of the DNS header. */
 const tcpBytesMax = 65_523;
-/** Maximum number of answers; further ones are dropped before the size is checked. */
+/** Maximum number of answers. The rest are dropped before the size is checked. */
 const answersMax = { udp: 2048, udpSrv: 640, tcp: 4096, tcpSrv: 1024 } as const;
 
 interface FitOptions {
@@ -21,10 +21,12 @@ interface FitOptions {
 }
 
 /**
- * Cuts an answer to the size that the transport and the client accept. Over UDP without EDNS, at most `udpAnswerLimit` answers
- * remain. If the message is too large, the authority section is removed first, then answers from the end; at least one remains. A
- * cut answer keeps only additional records that belong to its answers, and loses EDNS's OPT record (recorded behaviour).
- * `truncated` in the result says whether answers were removed.
+ * Truncates an answer to the size that the transport and the client accept. Over UDP without EDNS, at most
+ * `udpAnswerLimit` answers remain. If the message is too large, the authority section is removed first, then answers
+ * from the end; at least one answer remains.
+ *
+ * A truncated message keeps only the additional records that belong to its answers, and loses its OPT record, as in
+ * recordings of Consul. `truncated` in the result says whether answers were removed.
  */
 export function fitResponse(response: ResponseMessage, options: FitOptions): ResponseMessage {
 	const { transport, compress } = options;
@@ -32,24 +34,30 @@ export function fitResponse(response: ResponseMessage, options: FitOptions): Res
 	const limits = sizeLimitsOf(transport, response.query.edns?.udpSizeBytes);
 	const limit = udpAnswersMax(options.udpAnswerLimit);
 	const isSrv = response.query.question.type === recordType.SRV;
+
 	const counted = keepAnswers(response, answersMaxOf(transport, isSrv), "all");
-	const fitted =
-		limits.isPlain && before > limit
-			? // Here the message must fit without compression, because a forwarder may decompress it for clients without EDNS.
-				fitBytes(keepAnswers(counted, limit, "matching"), limits, false)
-			: fitBytes(counted, limits, compress);
+	const exceedsAnswerLimit = limits.isPlain && before > limit;
+	// If the answer limit applies, the message must fit uncompressed, because a forwarder may decompress it for clients
+	// without EDNS.
+	const fitted = exceedsAnswerLimit
+		? fitBytes(keepAnswers(counted, limit, "matching"), limits, false)
+		: fitBytes(counted, limits, compress);
+
 	return { ...fitted, truncated: fitted.answers.length < before };
 }
 
-/** Size limits. A message up to `plainMax` is not cut. A larger one that is cut by binary search is first cut to `searchMax`. */
+/**
+ * A message of up to `plainMax` bytes is not truncated. When a larger one is truncated by binary search, the search
+ * aims for `searchMax` bytes.
+ */
 interface SizeLimits {
 	readonly plainMax: number;
 	readonly searchMax: number;
-	/** Whether the client uses UDP and accepts at most 512 bytes. The number of answers is then limited, too. */
+	/** Whether the client uses UDP and accepts at most 512 bytes. In that case, the number of answers is limited too. */
 	readonly isPlain: boolean;
 }
 
-/** Returns the size limits. `udpSizeBytes` is the size in EDNS; undefined without EDNS. */
+/** Returns the size limits. `udpSizeBytes` is the size that the client advertised with EDNS, if any. */
 export function sizeLimitsOf(transport: "udp" | "tcp", udpSizeBytes: number | undefined): SizeLimits {
 	if (transport === "tcp") return { plainMax: tcpBytesMax, searchMax: tcpBytesMax, isPlain: false };
 	const bytesMax = Math.min(datagramBytesMax, Math.max(plainUdpBytesMax, udpSizeBytes ?? 0));
@@ -61,24 +69,25 @@ export function udpAnswersMax(udpAnswerLimit: number): number {
 	return Math.min(plainUdpAnswersMax, udpAnswerLimit);
 }
 
-/** Returns the number of answers above which further ones are dropped before the size is checked. */
+/** Returns the maximum number of answers. The rest are dropped before the size is checked. */
 export function answersMaxOf(transport: "udp" | "tcp", isSrv: boolean): number {
 	return answersMax[isSrv ? (`${transport}Srv` as const) : transport];
 }
 
 /**
- * If an answer is too large by more than this, Consul finds the number of records by binary search. Otherwise it removes one at a
- * time.
+ * If a message exceeds the limit by more than this, Consul finds the number of records to keep by binary search.
+ * Otherwise it removes one record at a time.
  */
 export const stepwiseBytesMax = 100;
 
 /**
- * Cuts the message in the same steps as Consul. An answer is removed even if removing unneeded additional records would be enough,
- * because these are only checked after the cut.
+ * Truncates the message in the same steps as Consul. An answer is removed even if dropping unneeded additional records
+ * would be enough, because those are only examined afterwards.
  */
 function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boolean): ResponseMessage {
 	let fitted = response;
 	if (plainBytes(response) <= limits.plainMax) return response;
+
 	while (fitted.answers.length > 1 && encodedBytes(fitted, compress) > limits.plainMax) {
 		const bare = { ...fitted, authority: [] };
 		const isFar = encodedBytes(bare, compress) - limits.searchMax > stepwiseBytesMax;
@@ -89,8 +98,8 @@ function fitBytes(response: ResponseMessage, limits: SizeLimits, compress: boole
 }
 
 /**
- * Returns the largest number of answers that fits, by binary search. This works because a message never gets shorter with more
- * answers.
+ * Finds the largest number of answers that fit, by binary search. This works because adding answers never makes a
+ * message shorter.
  */
 function mostFitting(response: ResponseMessage, bytesMax: number, compress: boolean): number {
 	let low = 1;
@@ -106,7 +115,7 @@ function mostFitting(response: ResponseMessage, bytesMax: number, compress: bool
 /** Size of a record's fixed fields with a pointer as owner. */
 const smallestRecordBytes = 12;
 
-/** Returns a cheap upper limit for the number of answers, so that a huge answer is not encoded many times. */
+/** Returns a cheap upper bound on the number of answers that fit, so that a huge message is not encoded many times. */
 function mostAnswers(response: ResponseMessage, bytesMax: number, compress: boolean): number {
 	if (compress) return Math.max(1, Math.floor(Math.min(bytesMax, messageBytesMax) / smallestRecordBytes));
 	let bytes = 0;
@@ -127,26 +136,29 @@ function keepAnswers(response: ResponseMessage, count: number, additional: "all"
 }
 
 /**
- * Returns the first additional record of each answer's target, and those that its aliases lead to, in the order of the answers and
- * without duplicates.
+ * Returns the first additional record for each answer's target, plus the records that its aliases lead to, in answer
+ * order and without duplicates.
  */
 function matchingAdditional(answers: readonly DnsRecord[], additional: readonly DnsRecord[]): readonly DnsRecord[] {
 	if (additional.length === 0) return additional;
+
 	const byOwner = new Map<string, DnsRecord>();
 	for (const record of additional) {
 		const owner = record.owner.toLowerCase();
 		if (!byOwner.has(owner)) byOwner.set(owner, record);
 	}
+
 	const chosen = new Set<DnsRecord>();
 	for (const { data } of answers) {
 		let target = data.kind === "SRV" || data.kind === "CNAME" ? data.target : undefined;
 		while (target !== undefined) {
 			const record = byOwner.get(target.toLowerCase());
-			// A record that was already chosen ends a loop of aliases.
+			// Stop at a record that was already chosen, in case the aliases form a loop.
 			if (record === undefined || chosen.has(record)) break;
 			chosen.add(record);
 			target = record.data.kind === "CNAME" ? record.data.target : undefined;
 		}
 	}
+
 	return [...chosen];
 }

@@ -3,13 +3,13 @@ import type { ClientResponder } from "./guard.ts";
 import type { Reply } from "./responder.ts";
 
 /**
- * Size of the receive buffer, in which questions wait while the event loop is busy. With the system's default, some were lost in
+ * Size of the receive buffer, where questions wait while the event loop is busy. The system's default is too small for
  * bursts.
  */
 const receiveBufferBytes = 4 * 1024 * 1024;
 /**
- * Maximum number of unanswered UDP questions, which in practice wait for a recursor. Further ones are dropped, because clients ask
- * again.
+ * Maximum number of pending UDP questions, which in practice are waiting for a recursor. Additional ones are dropped,
+ * because clients retry.
  */
 const waitingQuestionsMax = 8192;
 
@@ -19,33 +19,40 @@ export function createUdpSocket(host: string, respond: ClientResponder, admits?:
 	const socket = createSocket({
 		type: isIpv6 ? "udp6" : "udp4",
 		recvBufferSize: receiveBufferBytes,
-		// Answers are sent to IP addresses. Without this function, Node's lookup takes a tenth of the whole answer's time even for
-		// them.
+		// Skip Node's name lookup, because answers always go to IP addresses. Even for those, it takes a tenth of the time
+		// per answer.
 		lookup: (address, _options, callback) => callback(null, address, isIpv6 ? 6 : 4),
 	});
+
 	let waiting = 0;
 	let closed = false;
 	socket.on("close", () => {
 		closed = true;
 	});
+
 	socket.on("message", (packet, from) => {
-		// Ignore packets from port 0, because Node throws if it has to send there.
+		// Ignore packets from port 0, because Node throws when sending to that port.
 		if (waiting >= waitingQuestionsMax || from.port === 0) return;
 		if (admits?.(from.address) === false) return;
+
 		const send = (reply: Reply) => {
-			// Without a callback, Node ignores send errors and saves a tick for each answer. UDP does not guarantee delivery anyway.
+			// Without a callback, Node ignores send errors and saves a tick for each answer. UDP does not guarantee delivery
+			// anyway.
 			if (reply !== undefined && !closed) socket.send(reply, from.port, from.address);
 		};
+
 		const answer = respond(packet, "udp", from.address);
 		if (!(answer instanceof Promise)) {
 			send(answer);
 			return;
 		}
+
 		waiting++;
 		void answer.then((reply) => {
 			waiting--;
 			send(reply);
 		});
 	});
+
 	return socket;
 }

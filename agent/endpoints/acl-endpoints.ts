@@ -13,7 +13,7 @@ import type {
 } from "../state/index.ts";
 import type { ReadOptions, Result, WriteOptions } from "./options.ts";
 
-/** A policy or role that a token or role refers to. The name is looked up when the answer is made. */
+/** A policy or role that a token or role refers to. The name is looked up when the response is built. */
 export interface AclLink {
 	readonly id: string;
 	readonly name: string;
@@ -22,23 +22,26 @@ export interface AclLink {
 /** Refers to a policy or role by its ID or its name. */
 export type AclReference = { readonly id: string } | { readonly name: string };
 
-/** A role as answers show it. Links to deleted policies are left out. */
+/** A role as it appears in responses. Links to deleted policies are left out. */
 export interface AclRole extends Omit<AclRoleRecord, "policies"> {
 	readonly policies: readonly AclLink[];
 }
 
-/** A token as answers show it. `secretId` is `<hidden>` for callers without `acl:write`. Links to deleted policies and roles are left out. */
+/**
+ * A token as it appears in responses. `secretId` is `<hidden>` for callers without `acl:write`. Links to deleted
+ * policies and roles are left out.
+ */
 export interface AclToken extends Omit<AclTokenRecord, "policies" | "roles"> {
 	readonly policies: readonly AclLink[];
 	readonly roles: readonly AclLink[];
 }
 
-/** A token with everything that decides about its rights, for `?expanded`. */
+/** A token with everything that determines its permissions, for `?expanded`. */
 export interface AclExpandedToken {
 	readonly token: AclToken;
 	readonly policies: readonly AclPolicyRecord[];
 	readonly roles: readonly AclRole[];
-	/** The server's settings, which decide about everything that no policy mentions. */
+	/** The server's settings, which apply to everything that no policy mentions. */
 	readonly defaultPolicy: string;
 	readonly downPolicy: string;
 }
@@ -58,18 +61,21 @@ export interface AclTokenInput
 	extends Omit<AclTokenContent, "policies" | "roles" | "authMethod" | "createdMs" | "expiresMs"> {
 	/** Empty to let the server choose an ID. */
 	readonly accessorId: string;
-	/** Empty to let the server choose a secret, or to keep the present one. */
+	/** Empty to let the server choose a secret, or to keep the current one. */
 	readonly secretId: string;
 	readonly policies: readonly AclReference[];
 	readonly roles: readonly AclReference[];
-	/** The token's present method, or absent. Only logins create tokens with one. */
+	/** The token's current auth method, if any. Only logins create tokens that have one. */
 	readonly authMethod?: string;
-	/** Only for new tokens: the time after which it expires, or the moment. Both undefined for a token that does not expire. */
+	/**
+	 * A new token's expiry, as either a duration or (`expiresMs`) a point in time. Both are undefined if it never
+	 * expires.
+	 */
 	readonly expiresAfterMs?: number;
 	readonly expiresMs?: number;
 }
 
-/** Limits a list of tokens. An absent field does not limit it. */
+/** Filters a list of tokens. An absent field matches every token. */
 export interface AclTokenFilter {
 	/** ID of a policy. */
 	readonly policy?: string | undefined;
@@ -96,13 +102,14 @@ export interface AclReplicationStatus {
 }
 
 /**
- * Policies, roles, tokens and logins. Every method fails with `ACL_OFF` while ACLs are off, and with `PERMISSION_DENIED` or `ACL_NOT_FOUND`
- * if the token in the options does not suffice. Invalid input fails with `ACL_INVALID` and the message that Consul sends.
+ * Policies, roles, tokens and logins. Every method fails with `ACL_OFF` while ACLs are off, and with
+ * `PERMISSION_DENIED` or `ACL_NOT_FOUND` if the token in the options lacks the permission or is unknown. Invalid input
+ * fails with `ACL_INVALID` and the message that Consul sends.
  */
 export interface AclEndpoints {
 	/**
-	 * Creates the first management token. `secretId` is empty to let the server choose it. Fails with `ACL_BOOTSTRAP_DONE` if this was done
-	 * before and the data folder has no valid file `acl-bootstrap-reset`.
+	 * Creates the first management token. An empty `secretId` lets the server choose one. Fails with `ACL_BOOTSTRAP_DONE`
+	 * if ACLs were already bootstrapped, unless the data directory contains a valid `acl-bootstrap-reset` file.
 	 */
 	bootstrap(secretId: string, options: WriteOptions): Promise<AclToken>;
 	replication(options: ReadOptions): Promise<AclReplicationStatus>;
@@ -120,14 +127,14 @@ export interface AclEndpoints {
 	deleteRole(id: string, options: WriteOptions): Promise<void>;
 
 	token(accessorId: string, options: ReadOptions): Promise<Result<AclToken | undefined>>;
-	/** Returns the token whose secret is in the options. It needs no permission. */
+	/** Returns the token whose secret is in the options. Requires no permission. */
 	ownToken(options: ReadOptions): Promise<Result<AclToken | undefined>>;
-	/** Returns a token with its policies and roles. Without an accessor ID, it is the caller's own. */
+	/** Returns a token with its policies and roles. Without an accessor ID, returns the caller's own token. */
 	expandedToken(accessorId: string | undefined, options: ReadOptions): Promise<Result<AclExpandedToken | undefined>>;
 	tokens(filter: AclTokenFilter, options: ReadOptions): Promise<Result<readonly AclToken[]>>;
 	/** `isNew` says whether the client asked for a new token; otherwise the accessor ID must exist. */
 	setToken(token: AclTokenInput, isNew: boolean, options: WriteOptions): Promise<AclToken>;
-	/** Creates a token with the same rights. */
+	/** Creates a token with the same permissions. */
 	cloneToken(accessorId: string, description: string, options: WriteOptions): Promise<AclToken>;
 	deleteToken(accessorId: string, options: WriteOptions): Promise<void>;
 
@@ -137,7 +144,7 @@ export interface AclEndpoints {
 	deleteAuthMethod(name: string, options: WriteOptions): Promise<void>;
 
 	bindingRule(id: string, options: ReadOptions): Promise<Result<AclBindingRuleRecord | undefined>>;
-	/** Ordered by ID. `authMethod` limits them to a method. */
+	/** Ordered by ID. `authMethod` selects the rules of one auth method. */
 	bindingRules(
 		filter: { readonly authMethod?: string },
 		options: ReadOptions,
@@ -146,7 +153,10 @@ export interface AclEndpoints {
 	setBindingRule(rule: AclBindingRuleContent, options: WriteOptions): Promise<AclBindingRuleRecord>;
 	deleteBindingRule(id: string, options: WriteOptions): Promise<void>;
 
-	/** Exchanges a credential of another system for a token. It needs no permission. Fails with `PERMISSION_DENIED` if no rule matches. */
+	/**
+	 * Exchanges a credential from another system for a token. Requires no permission. Fails with `PERMISSION_DENIED` if
+	 * no binding rule matches.
+	 */
 	login(
 		login: {
 			readonly authMethod: string;
@@ -155,11 +165,17 @@ export interface AclEndpoints {
 		},
 		options: WriteOptions,
 	): Promise<AclToken>;
-	/** Deletes the caller's own token. It must come from a login. */
+	/** Deletes the caller's own token, which must have been created by a login. */
 	logout(options: WriteOptions): Promise<void>;
 
-	/** Adds what tokens did at another agent although no rule allows it. Only the default policy did. */
+	/**
+	 * Records the operations that tokens performed at another agent and that only the default policy allowed, rather than
+	 * a rule.
+	 */
 	reportUses(uses: readonly TokenUses[], options: WriteOptions): Promise<void>;
-	/** Returns what tokens did in the datacenter without a rule, as far as agents have reported it. */
+	/**
+	 * Returns the operations that only the default policy allowed, across the datacenter, as reported by the agents so
+	 * far.
+	 */
 	uses(options: ReadOptions): Promise<Result<readonly TokenUses[]>>;
 }

@@ -11,18 +11,18 @@ import {
 } from "../structs/index.ts";
 import type { AclLink, AclReference, AclRole, AclRoleInput, AclToken, AclTokenInput } from "./acl-endpoints.ts";
 
-/** Returns a policy as answers and messages between agents have it. */
+/** Converts a policy to the form used in responses and in messages between agents. */
 export function policyMessage(policy: AclPolicyRecord): PolicyMessage {
 	return { ...policy, hash: policyHash(policy) };
 }
 
-/** Works like `policyMessage`. `generated` are further links, which do not change the hash. */
+/** Converts a role, like `policyMessage`. The `generated` links are appended without affecting the hash. */
 export function roleMessage(role: AclRole, generated: readonly AclLink[] = []): RoleMessage {
 	const hash = roleHash({ ...role, policies: idsOf(role.policies) });
 	return { ...role, policies: orNull([...role.policies, ...generated]), hash };
 }
 
-/** Works like `roleMessage`. */
+/** Converts a token, like `roleMessage`. */
 export function tokenMessage(token: AclToken, generated: readonly AclLink[] = []): TokenMessage {
 	const hash = tokenHash({ ...token, policies: idsOf(token.policies), roles: idsOf(token.roles) });
 	return { ...token, policies: orNull([...token.policies, ...generated]), roles: orNull(token.roles), hash };
@@ -33,7 +33,10 @@ export function requestedRole(message: RoleMessage): AclRoleInput {
 	return { ...contentOf(withoutHash(message)), policies: referencesOf(message.policies) };
 }
 
-/** Works like `requestedRole`. An absent `authMethod` stays absent, because it then keeps its value. */
+/**
+ * Returns the token to store, like `requestedRole`. An absent `authMethod` stays absent, so that the stored value is
+ * kept.
+ */
 export function requestedToken(given: Partial<TokenMessage>): AclTokenInput {
 	const { authMethod: _, ...empty } = tokenMsgpack.zero;
 	const { createdMs: __, expiresAfterMs = 0, ...token } = contentOf(withoutHash({ ...empty, ...given }));
@@ -41,7 +44,7 @@ export function requestedToken(given: Partial<TokenMessage>): AclTokenInput {
 	return expiresAfterMs === 0 ? input : { ...input, expiresAfterMs };
 }
 
-/** The ID has priority, because clients send back both after the name has changed. */
+/** Prefers the ID to the name, because clients send both back, even after the name has changed. */
 function referencesOf(links: LinksMessage): readonly AclReference[] {
 	return (links ?? []).map(({ id, name }) => (id === "" ? { name } : { id }));
 }

@@ -1,6 +1,6 @@
 import type { AgentAction } from "./endpoints.ts";
 
-/** Returns the command that does the same on the agent's own machine. */
+/** Returns the shell command that performs the action on the agent's own machine. */
 export function commandFor(program: "consul" | "disco", { kind, serviceId, enable, reason }: AgentAction): string {
 	if (kind === "deregister") return `${program} services deregister ${flag("id", serviceId)}`;
 	return [
@@ -10,7 +10,9 @@ export function commandFor(program: "consul" | "disco", { kind, serviceId, enabl
 	].join(" ");
 }
 
-/** Returns an option that a shell passes on unchanged, because users choose IDs and reasons. */
+/** Formats a flag and quotes its value for the shell if necessary, because IDs and reasons come from users. */
 function flag(name: string, value: string): string {
-	return `-${name}=${/^[\w.:/@%+-]+$/.test(value) ? value : `'${value.replaceAll("'", `'\\''`)}'`}`;
+	const isShellSafe = /^[\w.:/@%+-]+$/.test(value);
+	const quoted = isShellSafe ? value : `'${value.replaceAll("'", `'\\''`)}'`;
+	return `-${name}=${quoted}`;
 }

@@ -1,6 +1,6 @@
 /**
- * Reports once that no caller waits for an answer any more. It has only the part of AbortSignal that we use, because there may be
- * thousands.
+ * Signals, once, that no caller is waiting for the result any more. It implements only the part of AbortSignal that we
+ * use, because there may be thousands of instances.
  */
 export class CallEnd {
 	#listeners: Set<() => void> | undefined;

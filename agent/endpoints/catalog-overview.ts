@@ -13,7 +13,7 @@ export interface HealthCount {
 
 /** Health of the whole catalog. */
 export interface CatalogOverview {
-	/** One count of all nodes, or none if there are no nodes. */
+	/** A single count for all nodes, or empty if there are no nodes. */
 	readonly nodes: readonly HealthCount[];
 	/** One count for each service name. */
 	readonly services: readonly HealthCount[];
@@ -25,9 +25,9 @@ type Status = "passing" | "warning" | "critical";
 type Counts = { -readonly [Key in keyof HealthCount]: HealthCount[Key] };
 
 /**
- * Returns a function that counts as Consul does (measured): only its own checks decide the health of an instance, and only the checks of the
- * node itself decide that of a node. Without checks, both are passing. The function caches the last counts, so it looks only at the nodes
- * and services that have changed since the last call.
+ * Returns a function that counts as Consul does (measured): an instance's health depends only on its own checks, and a
+ * node's health only on its node-level checks. Without checks, both are passing. The function caches its counts, and
+ * examines only the nodes and services that have changed since the last call.
  */
 export function createOverview(): (
 	services: readonly (readonly InstanceRecord[])[],
@@ -61,12 +61,14 @@ export function createOverview(): (
 
 	return (services, nodes) => {
 		if (last?.services === services && counted === nodes) return last.overview;
+
 		update(nodes);
 		const overview = {
 			nodes: nodes.length === 0 ? [] : [{ ...allNodes }],
 			services: services.map(countOf),
 			checks: [...checks.values()].map((each) => ({ ...each })).sort((a, b) => compareUtf8(a.name, b.name)),
 		};
+
 		last = { services, overview };
 		return overview;
 	};
@@ -78,11 +80,13 @@ const countsOfServices = new WeakMap<readonly InstanceRecord[], HealthCount>();
 function countOf(instances: readonly InstanceRecord[]): HealthCount {
 	const known = countsOfServices.get(instances);
 	if (known !== undefined) return known;
+
 	const counts = newCounts(instances[0]?.service.service ?? "");
 	for (const { checks } of instances) {
 		const own = checks.filter(({ serviceId }) => serviceId !== "");
 		count(counts, worstOf(own), 1);
 	}
+
 	countsOfServices.set(instances, counts);
 	return counts;
 }
@@ -100,7 +104,7 @@ function isStatus(status: string): status is Status {
 	return status === "passing" || status === "warning" || status === "critical";
 }
 
-/** Returns the worst status of some checks, or `passing` without checks. */
+/** Returns the worst status among the checks, or `passing` if there are none. */
 function worstOf(checks: readonly Pick<CheckRecord, "status">[]): Status {
 	if (checks.some(({ status }) => status === "critical")) return "critical";
 	return checks.some(({ status }) => status === "warning") ? "warning" : "passing";

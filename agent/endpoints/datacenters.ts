@@ -8,8 +8,8 @@ export interface Datacenters {
 	/** Returns the coordinates of each datacenter's servers, in the order of `names`. */
 	coordinates(): readonly DatacenterCoordinates[];
 	/**
-	 * Returns the instances in another datacenter that match a prepared query and that the token may read. Fails if the datacenter does not
-	 * answer.
+	 * Returns the instances in another datacenter that match a prepared query and that the token may read. Fails if the
+	 * datacenter does not respond.
 	 */
 	instances(
 		datacenter: string,
@@ -18,7 +18,7 @@ export interface Datacenters {
 	): Promise<readonly InstanceRecord[]>;
 }
 
-/** The coordinate of a node before anything was measured; Serf starts with the same values. */
+/** The coordinate of a node before any measurement. Serf starts with the same values. */
 const origin = Object.freeze({ vec: Object.freeze(Array<number>(8).fill(0)), error: 1.5, adjustment: 0, height: 1e-5 });
 
 /** Returns the datacenters for a server that is not in a WAN pool: only its own. */

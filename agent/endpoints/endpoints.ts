@@ -42,18 +42,19 @@ import type { ServiceDigest } from "./summaries/index.ts";
 export type { EndSignal, ReadOptions, Result, WriteOptions };
 
 /**
- * The requests that the edges (`http`, `dns`, `local`) can send to the datacenter. One implementation answers from this server's
- * state; another one (`forward/`) passes requests on to the leader or to another server. All methods fail with a `DiscoError`:
- * `NO_LEADER`, `DATACENTER_UNKNOWN`, `PERMISSION_DENIED`, and the codes named at each method.
+ * The requests that the agent's front ends (`http`, `dns`, `local`) can send to the datacenter. One implementation
+ * serves them from this server's state; another (`forward/`) forwards them to the leader or to another server. Any
+ * method can fail with a `DiscoError` whose code is `NO_LEADER`, `DATACENTER_UNKNOWN`, `PERMISSION_DENIED`, or one that
+ * the method's comment lists.
  */
 export interface Endpoints {
 	readonly catalog: CatalogEndpoints;
 	readonly health: HealthEndpoints;
 	readonly kv: KvEndpoints;
 	readonly status: StatusEndpoints;
-	/** Absent on an agent that knows no server. */
+	/** Absent on an agent that does not know of any server. */
 	readonly session?: SessionEndpoints;
-	/** The families below are also absent on an agent that knows no server. */
+	/** The families below are also absent on an agent that does not know of any server. */
 	readonly txn?: TxnEndpoints;
 	readonly query?: QueryEndpoints;
 	readonly coordinate?: CoordinateEndpoints;
@@ -75,7 +76,7 @@ export interface TimelineOptions extends ReadOptions {
 	readonly mayRead?: (change: ChangeRecord) => boolean;
 }
 
-/** The latest changes, which only disco records. */
+/** The history of recent changes. Only disco servers record it. */
 export interface TimelineEndpoints {
 	changes(question: TimelineQuestion, options: TimelineOptions): Promise<Result<TimelineRecord>>;
 }
@@ -83,14 +84,14 @@ export interface TimelineEndpoints {
 export interface CatalogEndpoints {
 	register(registration: Registration, options: WriteOptions): Promise<void>;
 	deregister(deregistration: Deregistration, options: WriteOptions): Promise<void>;
-	/** Returns the datacenters by distance; those at the same distance by name. */
+	/** Returns the datacenters, ordered by distance, then name. */
 	datacenters(): Promise<readonly string[]>;
 	nodes(options: ReadOptions & { readonly nodeMeta?: StringMap }): Promise<Result<readonly NodeRecord[]>>;
 	/** Returns the services, ordered by name. */
 	services(options: ReadOptions & { readonly nodeMeta?: StringMap }): Promise<Result<readonly TaggedService[]>>;
 	/**
-	 * Returns a service's instances, ordered by node, then service ID. An instance must have all `tags`; case is ignored. In answers
-	 * from another agent, instances have no checks, and their nodes have neither indexes nor a locality.
+	 * Returns a service's instances, ordered by node, then service ID. An instance must have all `tags`, ignoring case.
+	 * In replies from another agent, instances have no checks, and their nodes have neither indexes nor a locality.
 	 */
 	service(
 		name: string,
@@ -111,7 +112,9 @@ export interface HealthEndpoints {
 		service: string,
 		options: ReadOptions & { readonly nodeMeta?: StringMap },
 	): Promise<Result<readonly CheckRecord[]>>;
-	/** Returns a service's instances with their checks. `passing` leaves out instances that have a check in another state. */
+	/**
+	 * Returns a service's instances with their checks. `passing` leaves out instances with any check that is not passing.
+	 */
 	service(
 		name: string,
 		options: ReadOptions & {
@@ -121,8 +124,9 @@ export interface HealthEndpoints {
 		},
 	): Promise<Result<readonly InstanceRecord[]>>;
 	/**
-	 * Returns what `service` with `minIndex` 0 would resolve to, for callers that answer tens of thousands of questions a second.
-	 * Returns undefined if that is not known immediately or if `service` would fail; then call `service`.
+	 * Synchronous form of `service` with `minIndex` 0, for callers that handle tens of thousands of requests per second.
+	 * Returns undefined if the result is not available immediately or if `service` would fail; call `service` in that
+	 * case.
 	 */
 	serviceNow?(
 		name: string,
@@ -132,24 +136,36 @@ export interface HealthEndpoints {
 		status: string,
 		options: ReadOptions & { readonly nodeMeta?: StringMap },
 	): Promise<Result<readonly CheckRecord[]>>;
-	/** Returns the instances that have this IP address or whose node has it, for reverse DNS. They are like those of `catalog.service`. */
+	/**
+	 * Returns the instances that have this IP address, or whose node has it, in the same form as `catalog.service`. Used
+	 * for reverse DNS.
+	 */
 	byAddress?(address: string, options: ReadOptions): Promise<Result<readonly InstanceRecord[]>>;
 }
 
-/** The whole catalog, for status pages. The methods have the names of Consul's. */
+/** Views of the whole catalog, for status pages. The methods are named after Consul's. */
 export interface InternalEndpoints {
 	/**
-	 * Returns the instances of every service, one list for each, ordered by the service's name. On a server, the list of a service that has
-	 * not changed is the same object as before.
+	 * Returns one list of instances per service, ordered by service name. On a server, the list of an unchanged service
+	 * is the same object as before.
 	 */
 	serviceDump(options: ReadOptions): Promise<Result<readonly (readonly InstanceRecord[])[]>>;
-	/** Returns the services that have changed after this index; undefined if the server is Consul's or too old for that. */
+	/**
+	 * Returns the services that have changed since this index, or undefined if the server runs Consul or is too old to
+	 * support this.
+	 */
 	serviceChanges(since: number, options: ReadOptions): Promise<Result<ServiceChanges | undefined>>;
-	/** Returns a summary of each service, ordered by name. The summary of a service that has not changed is the same object as before. */
+	/**
+	 * Returns a summary of each service, ordered by name. The summary of a service that has not changed is the same
+	 * object as before.
+	 */
 	serviceSummaries(options: ReadOptions): Promise<Result<readonly ServiceDigest[]>>;
 	/** Returns a summary of each node, like `serviceSummaries`. */
 	nodeSummaries(options: ReadOptions): Promise<Result<readonly BriefNodeSummary[]>>;
-	/** Returns every node with its services and checks, ordered by name. In answers from another agent, nodes have no indexes. */
+	/**
+	 * Returns every node with its services and checks, ordered by name. In replies from another agent, nodes have no
+	 * indexes.
+	 */
 	nodeDump(options: ReadOptions): Promise<Result<readonly NodeInfoRecord[]>>;
 	/** Returns undefined for an unknown node. */
 	nodeInfo(name: string, options: ReadOptions): Promise<Result<NodeInfoRecord | undefined>>;
@@ -157,26 +173,35 @@ export interface InternalEndpoints {
 }
 
 export interface KvEndpoints {
-	/** Returns false if the condition of the write (cas, lock) did not hold. A lock by an unknown session fails with `SESSION_UNKNOWN`. */
+	/**
+	 * Returns false if the condition of the write (cas, lock) did not hold. A lock by an unknown session fails with
+	 * `SESSION_UNKNOWN`.
+	 */
 	write(write: KvWrite, options: WriteOptions): Promise<boolean>;
 	get(key: string, options: ReadOptions): Promise<Result<KvRecord | undefined>>;
 	/** Returns every key that begins with `prefix`, in byte order. */
 	list(prefix: string, options: ReadOptions): Promise<Result<readonly KvRecord[]>>;
 	/**
-	 * Returns only the names. With a separator, each name is cut after the first separator that follows the prefix, and duplicates
-	 * are left out.
+	 * Returns only the names. With a separator, each name is cut after the first separator that follows the prefix, and
+	 * duplicates are left out.
 	 */
 	keys(prefix: string, separator: string, options: ReadOptions): Promise<Result<readonly string[]>>;
 	/**
-	 * Returns the revisions that are kept of a key, oldest first, or an empty list if no history rule covers the key. Absent on an
-	 * agent that knows no server.
+	 * Returns a key's stored revisions, oldest first, or an empty list if no history rule covers the key. Absent on an
+	 * agent that does not know of any server.
 	 */
 	history?(key: string, options: ReadOptions): Promise<Result<readonly KvRevision[]>>;
-	/** Returns one page of the names below a prefix. Absent on an agent that knows no server, like the next one. */
+	/**
+	 * Returns one page of the names below a prefix. Like `change`, it is absent on an agent that does not know of any
+	 * server.
+	 */
 	page?(question: KvPageQuestion, options: KvPageOptions): Promise<Result<KvPage>>;
-	/** Changes several keys at one index, or none of them. Fails as `changeKeys` does. */
+	/** Changes several keys atomically, at one log index. Fails with the same errors as `changeKeys`. */
 	change?(change: KvChange, options: KvChangeOptions): Promise<KvChanged>;
-	/** Sets the rules that say which keys' history all servers keep from now on. Does nothing if the same rules are already set. */
+	/**
+	 * Sets the rules that select the keys whose history all servers keep from now on. Does nothing if the rules are
+	 * unchanged.
+	 */
 	keepHistory?(rules: readonly KvHistoryRule[], options: WriteOptions): Promise<void>;
 }
 
@@ -187,7 +212,7 @@ export interface StatusEndpoints {
 	peers(datacenter?: string): Promise<readonly string[]>;
 }
 
-/** The request for a session: parsed, but not yet checked against the state. */
+/** A request to create a session. It has been parsed, but not yet checked against the state. */
 export interface SessionRequest {
 	readonly name: string;
 	readonly node: string;
@@ -199,15 +224,17 @@ export interface SessionRequest {
 	/** Undefined binds the session to the node's `serfHealth`. */
 	readonly nodeChecks?: readonly string[];
 	readonly serviceChecks: readonly string[];
-	/** The field `Checks` that old clients send, if it is not empty. The session is bound to these checks as well. */
+	/**
+	 * The legacy `Checks` field that old clients send, unless it is empty. The session is bound to these checks as well.
+	 */
 	readonly oldChecks?: readonly string[];
 }
 
-/** A session with the keys that it holds, for people who look for the holder of a lock. */
+/** A session with the keys that it has locked. Helps operators find the holder of a lock. */
 export interface SessionLocks extends Pick<SessionRecord, "id" | "name" | "node" | "behavior" | "ttl" | "lockDelayMs"> {
 	/** In milliseconds since the Unix epoch; 0 if it is unknown. */
 	readonly createdMs: number;
-	/** The time at which the session ends unless it is renewed; 0 if it has no TTL, or if this server does not know the time. */
+	/** When the session expires unless it is renewed; 0 if it has no TTL, or if this server does not know. */
 	readonly expiresMs: number;
 	/** The first 1,000 keys. */
 	readonly keys: readonly string[];
@@ -229,9 +256,9 @@ export interface SessionEndpoints {
 	nodeChecksOf(session: SessionRecord): readonly string[];
 }
 
-/** The outcome of a transaction, with the fields that the body of a read-only answer has as well. */
+/** The outcome of a transaction, plus the fields that appear in the response to a read-only transaction. */
 export interface TxnResponse extends TxnOutcome {
-	/** True if no operation writes. The answer then has the fields of a read, and the `ReadOptions` apply. */
+	/** True if no operation writes. The response then has the fields of a read, and the `ReadOptions` apply. */
 	readonly readOnly: boolean;
 	readonly knownLeader: boolean;
 	readonly lastContactMs: number;
@@ -241,28 +268,30 @@ export interface TxnResponse extends TxnOutcome {
 
 export interface TxnEndpoints {
 	/**
-	 * Executes all operations or none, as one step. Errors of operations are part of the outcome. An operation is a read if it is a
-	 * `kv` operation with a verb that does not write, or a `get` of another kind.
+	 * Executes the operations atomically. The errors of individual operations are part of the outcome. An operation
+	 * counts as a read if it is a `kv` operation whose verb does not write, or a `get` of any other kind.
 	 */
 	run(
 		operations: readonly TxnOperation[],
 		options: ReadOptions & {
 			/**
-			 * The errors of operations that the caller's token does not allow, by position. Set by the guard, so that they are reported together
-			 * with the operations' other errors.
+			 * Maps the position of each operation that the caller's token does not allow to its error. Set by the guard, so
+			 * that these errors are reported together with the others.
 			 */
 			readonly denied?: ReadonlyMap<number, string>;
 		},
 	): Promise<TxnResponse>;
 }
 
-/** The client that a prepared query's answer is for. */
+/** The client that a prepared query is executed for. */
 export interface QuerySource {
-	/** Node of the agent that received the request; `_agent` stands for it. */
+	/** The node of the agent that received the request. `_agent` refers to it. */
 	readonly agentNode: string;
-	/** `near` of the request: a node name, `_agent` or `_ip`. It takes precedence over the query's own `near`. */
+	/**
+	 * The request's `near` parameter: a node name, `_agent` or `_ip`. It takes precedence over the query's own `near`.
+	 */
 	readonly near?: string;
-	/** Address of the client; `_ip` stands for the node that has this address. */
+	/** The client's address. `_ip` refers to the node that has this address. */
 	readonly sourceIp?: string;
 	/** Limits the number of instances; 0 or absent for all. */
 	readonly limit?: number;
@@ -275,15 +304,16 @@ export interface QueryExecution {
 	readonly instances: readonly InstanceRecord[];
 	/** A Go duration; empty if the query does not set one. */
 	readonly dnsTtl: string;
-	/** The datacenter that the instances are in. Without instances, it is the last one that answered. */
+	/** The datacenter that the instances are in. If there are no instances, it is the last one that replied. */
 	readonly datacenter: string;
 	/** Number of other datacenters that were asked. */
 	readonly failovers: number;
 }
 
 /**
- * Returns the instances that the token of a prepared query may read; if it is empty, those that the caller may read. The guard passes it to
- * the execution, because the limit and the failover apply to what is left.
+ * Returns the instances that the prepared query's token may read or, if that token is empty, those that the caller may
+ * read. The guard passes this function to `execute`, because the limit and the failover apply to the instances that
+ * remain.
  */
 export type ReadableInstances = (
 	instances: readonly InstanceRecord[],
@@ -302,7 +332,8 @@ export interface QueryEndpoints {
 	/** Returns all queries, ordered by ID. */
 	list(options: ReadOptions): Promise<Result<readonly PreparedQueryRecord[]>>;
 	/**
-	 * Executes the query with this ID or name, or the template with the longest matching prefix. Does not wait; the index is always
+	 * Executes the query with this ID or name, or the template with the longest matching prefix. Does not wait; the index
+	 * is always
 	 * 1. Fails with `QUERY_INVALID` if `idOrName` is the ID of a template.
 	 */
 	execute(
@@ -311,8 +342,8 @@ export interface QueryEndpoints {
 		options: ReadOptions & { readonly readable?: ReadableInstances },
 	): Promise<Result<QueryExecution | undefined>>;
 	/**
-	 * Returns the instances in this datacenter that match another datacenter's query, in random order. `limit` 0 returns all. The token in
-	 * the options is the query's own, if it has one.
+	 * Returns the instances in this datacenter that match another datacenter's query, in random order. `limit` 0 returns
+	 * all. The token in the options is the query's own, if it has one.
 	 */
 	instances(
 		service: QueryService,
@@ -323,7 +354,7 @@ export interface QueryEndpoints {
 	explain(idOrName: string, options: ReadOptions): Promise<Result<PreparedQueryRecord | undefined>>;
 }
 
-/** The network coordinates of a datacenter's servers, as far as they were measured. */
+/** The network coordinates that have been measured so far for a datacenter's servers. */
 export interface DatacenterCoordinates {
 	readonly datacenter: string;
 	/** The pool in which the coordinates were measured. */
@@ -333,8 +364,8 @@ export interface DatacenterCoordinates {
 
 export interface CoordinateEndpoints {
 	/**
-	 * Resolves when the update is accepted. It is written together with others about a second later, and dropped then if its node
-	 * does not exist. Fails with `COORDINATE_INVALID`.
+	 * Resolves once the update is accepted. It is written in a batch about a second later, or dropped if its node does
+	 * not exist at that point. Fails with `COORDINATE_INVALID`.
 	 */
 	update(update: CoordinateRecord, options: WriteOptions): Promise<void>;
 	/** Returns all coordinates, ordered by node, then segment. */
@@ -342,13 +373,13 @@ export interface CoordinateEndpoints {
 	/** Returns a node's coordinates, one per segment, or an empty list if the node has none. */
 	node(name: string, options: ReadOptions): Promise<Result<readonly CoordinateRecord[]>>;
 	/**
-	 * Returns the coordinates of all datacenters' servers, nearest datacenter first. They are WAN coordinates and not comparable with
-	 * the nodes' LAN coordinates.
+	 * Returns the coordinates of all datacenters' servers, nearest datacenter first. They are WAN coordinates and not
+	 * comparable with the nodes' LAN coordinates.
 	 */
 	datacenters(): Promise<readonly DatacenterCoordinates[]>;
 	/**
-	 * Sorts the elements by the distance of their nodes from `near` (a node name). Elements without coordinates come last; otherwise
-	 * the order is kept. Returns the same array if `near` has no coordinates.
+	 * Sorts the elements by the distance of their nodes from `near` (a node name). Elements without coordinates come
+	 * last; otherwise the order is kept. Returns the same array if `near` has no coordinates.
 	 */
 	sortNear<Item>(
 		near: string,
@@ -370,7 +401,7 @@ export interface UserEvent {
 	readonly serviceFilter: string;
 	readonly tagFilter: string;
 	readonly version: number;
-	/** Lamport time at which the event was received; 0 in the answer to the client that fired it. */
+	/** Lamport time at which the event was received; 0 in the response to the client that fired it. */
 	readonly lamportTime: number;
 }
 
@@ -381,9 +412,9 @@ export interface EventEndpoints {
 		options: WriteOptions,
 	): Promise<UserEvent>;
 	/**
-	 * Returns the latest events that were received, oldest first. The index is computed from the newest event's ID, so a different
-	 * index means different events, and a higher one does not mean later events. Waits while the index equals `index`; with 0n it
-	 * never waits.
+	 * Returns the most recently received events, oldest first. The index is derived from the newest event's ID, so a
+	 * different index means different events, but a higher index does not mean later ones. Blocks while the index equals
+	 * `wait.index`, unless that is 0n.
 	 */
 	list(
 		query: { readonly name?: string; readonly node?: string; readonly service?: string; readonly tag?: string },
@@ -394,7 +425,7 @@ export interface EventEndpoints {
 			readonly signal?: EndSignal;
 		},
 	): Promise<{ readonly value: readonly UserEvent[]; readonly index: bigint; readonly filteredByAcls?: true }>;
-	/** Handles an event that this agent or another one has fired: remembers it if its filters match this agent. */
+	/** Handles an event fired by this or another agent, and stores it if its filters match this agent. */
 	receive(event: UserEvent): void;
 }
 
@@ -405,7 +436,7 @@ export interface RaftServer {
 	readonly address: string;
 	readonly leader: boolean;
 	readonly voter: boolean;
-	/** Index of the newest entry in its log that the leader knows of; 0 if unknown. */
+	/** Index of the server's newest log entry, as known to the leader; 0 if unknown. */
 	readonly lastIndex?: number;
 }
 
@@ -426,11 +457,14 @@ export interface AutopilotHealth {
 	/** Number of servers that may fail without an outage. */
 	readonly failureTolerance: number;
 	readonly servers: readonly ServerHealth[];
-	/** Servers that autopilot removed, until they return or an operator forgets them; absent if no such server exists. */
+	/**
+	 * Servers that autopilot removed. They stay listed until they return or an operator removes them. Absent if there are
+	 * none.
+	 */
 	readonly lostServers?: readonly LostServer[];
 }
 
-/** The answers of all members of a gossip pool about their keys. Keys are in base64. */
+/** The combined replies of a gossip pool's members about their keys. Keys are in base64. */
 export interface KeyringReport {
 	/** Number of members that were asked. */
 	readonly memberCount: number;
@@ -450,7 +484,7 @@ export interface KeyringQuestion {
 	readonly operation: KeyringOperation;
 	/** Required except for `list-keys`. */
 	readonly key?: Uint8Array;
-	/** Number of other members through which each answer is relayed, as in Serf. */
+	/** Number of other members through which each reply is relayed, as in Serf. */
 	readonly relayFactor: number;
 	/** Asks only the LAN pool of the datacenter that receives the request. */
 	readonly localOnly: boolean;
@@ -458,9 +492,9 @@ export interface KeyringQuestion {
 	readonly isForwarded: boolean;
 }
 
-/** The answer of one gossip pool. */
+/** The result from one gossip pool. */
 export interface KeyringPoolReport {
-	/** True for the WAN pool, which has the servers of all datacenters. */
+	/** True for the WAN pool, which contains the servers of all datacenters. */
 	readonly isWan: boolean;
 	readonly datacenter: string;
 	readonly memberCount: number;
@@ -472,21 +506,25 @@ export interface KeyringPoolReport {
 }
 
 export interface OperatorEndpoints {
-	/** Lists or changes the gossip keys in every pool that can be reached. Absent on endpoints that know only a server's state. */
+	/**
+	 * Lists or changes the gossip keys in every reachable pool. Absent on endpoints that only serve a server's own state.
+	 */
 	keyring?(question: KeyringQuestion, options: WriteOptions): Promise<readonly KeyringPoolReport[]>;
 	/** Returns the servers and the log index at which the configuration last changed (0 if it never changed). */
 	raftConfiguration(options: ReadOptions): Promise<{ readonly servers: readonly RaftServer[]; readonly index: number }>;
-	/** Removes a server from the Raft configuration, and from the lost servers. Fails with `PEER_UNKNOWN` or `PEER_LAST`. */
+	/**
+	 * Removes a server from the Raft configuration, and from the lost servers. Fails with `PEER_UNKNOWN` or `PEER_LAST`.
+	 */
 	removePeer(peer: { readonly id: string } | { readonly address: string }, options: WriteOptions): Promise<void>;
 	/**
-	 * Transfers the leadership to this server or, without an ID, to the most suitable one. Resolves when that server leads. Fails
-	 * with `PEER_UNKNOWN`, `TRANSFER_REFUSED` or `TRANSFER_FAILED`.
+	 * Transfers leadership to the server with this ID or, without an ID, to the most suitable one. Resolves once that
+	 * server is the leader. Fails with `PEER_UNKNOWN`, `TRANSFER_REFUSED` or `TRANSFER_FAILED`.
 	 */
 	transferLeadership(id: string | undefined, options: WriteOptions): Promise<void>;
 	autopilotConfiguration(options: ReadOptions): Promise<Result<AutopilotRecord>>;
 	/**
-	 * Replaces the configuration. Fields that are left out get their default, as in Consul (measured). With `index`, the
-	 * configuration is replaced only if `index` is the record's modifyIndex; otherwise the result is false.
+	 * Replaces the configuration. Omitted fields are reset to their defaults, as in Consul (measured). If `index` is
+	 * given and differs from the record's `modifyIndex`, nothing changes and the result is false.
 	 */
 	setAutopilotConfiguration(
 		content: Partial<AutopilotContent> & WithLostServers,
@@ -497,17 +535,17 @@ export interface OperatorEndpoints {
 	usage(options: ReadOptions): Promise<Result<CatalogUsage>>;
 }
 
-/** The certificate of an authority, in PEM. */
+/** A CA certificate, in PEM. */
 export interface CaRoot extends Indexed {
 	readonly certificate: string;
-	/** The ID of the key that signs for this authority, as in the certificates that it has signed. */
+	/** The ID of the CA's signing key, as it appears in the certificates that the CA has signed. */
 	readonly signingKeyId: string;
 }
 
 export interface CaRoots {
 	/** The host in the URIs of certificates. */
 	readonly trustDomain: string;
-	/** All authorities to trust. The first one signs. */
+	/** All CAs to trust. The first one signs new certificates. */
 	readonly roots: readonly CaRoot[];
 }
 
@@ -518,7 +556,7 @@ export interface SignedCertificate {
 	readonly index: number;
 }
 
-/** The names for which a client agent of Consul wants a certificate. */
+/** The names for which a Consul client agent requests a certificate. */
 export interface AgentCertificateRequest {
 	readonly node: string;
 	/** PEM. */
@@ -528,27 +566,31 @@ export interface AgentCertificateRequest {
 }
 
 /**
- * The datacenter's certificate authority. All methods create it if it does not exist, and fail with `SERVERS_OUTDATED` if a server is
- * too old for that.
+ * The datacenter's certificate authority (CA). Every method creates the CA if it does not exist yet, and fails with
+ * `SERVERS_OUTDATED` if a server is too old for that.
  */
 export interface CaEndpoints {
 	roots(options: ReadOptions): Promise<Result<CaRoots | undefined>>;
-	/** Signs a certificate for a service. The public key and the certificate are in PEM. Fails with `PUBLIC_KEY_INVALID`. */
+	/**
+	 * Signs a certificate for a service. The public key and the certificate are in PEM. Fails with `PUBLIC_KEY_INVALID`.
+	 */
 	signService(
 		request: { readonly service: string; readonly publicKey: string },
 		options: WriteOptions,
 	): Promise<SignedCertificate>;
-	/** Signs a certificate with which an agent connects to servers. Fails with `PUBLIC_KEY_INVALID` or `NAME_REFUSED`. */
+	/**
+	 * Signs the certificate that an agent uses to connect to servers. Fails with `PUBLIC_KEY_INVALID` or `NAME_REFUSED`.
+	 */
 	signAgent(request: AgentCertificateRequest, options: WriteOptions): Promise<SignedCertificate>;
 }
 
-/** An action that another node's agent does as if it had received the request itself. */
+/** An action that another node's agent performs as if it had received the request itself. */
 export interface AgentAction {
-	/** `maintenance` switches the maintenance of a service or of the node, and `deregister` removes a service. */
+	/** `maintenance` turns maintenance mode on or off for a service or the node. `deregister` removes a service. */
 	readonly kind: "maintenance" | "deregister";
 	/** Empty for the node itself. */
 	readonly serviceId: string;
-	/** Whether the maintenance begins or ends. */
+	/** Whether to turn maintenance mode on or off. */
 	readonly enable: boolean;
 	readonly reason: string;
 }
@@ -566,21 +608,22 @@ export interface ActionOutcome {
 	readonly message: string;
 }
 
-/** Actions of one agent for another one. */
+/** Lets one agent have another agent perform an action. */
 export interface AgentsEndpoints {
 	/**
-	 * Resolves when the agent of the node has done the action. On a node without a living agent, it changes the catalog. Fails with the
-	 * agent's error, or with `SERVICE_UNKNOWN`, `AGENT_UNKNOWN`, `AGENT_GONE`, `AGENT_FOREIGN`, `AGENT_SILENT` or `ACTIONS_TOO_MANY`.
+	 * Resolves once the node's agent has performed the action. If the node has no live agent, changes the catalog
+	 * directly. Fails with the agent's error, or with `SERVICE_UNKNOWN`, `AGENT_UNKNOWN`, `AGENT_GONE`, `AGENT_FOREIGN`,
+	 * `AGENT_SILENT` or `ACTIONS_TOO_MANY`.
 	 */
 	act(node: string, action: AgentAction, options: WriteOptions): Promise<void>;
-	/** Returns the actions that wait for a node's agent. Each action is returned once. */
+	/** Returns the actions that are pending for a node's agent. Each action is returned once. */
 	take(node: string, options: WriteOptions): Promise<readonly PendingAction[]>;
-	/** Succeeds if the action is not known any more. */
+	/** Reports an action's outcome. Succeeds even if the action is no longer known. */
 	report(node: string, outcome: ActionOutcome, options: WriteOptions): Promise<void>;
 }
 
 export interface SnapshotEndpoints {
-	/** Returns the state at the moment of the call as an archive (gzip tar, `snapshot-archive.ts`), piece by piece. */
+	/** Streams the state at the time of the call as an archive (gzipped tar; see `snapshot-archive.ts`). */
 	save(options: ReadOptions): Promise<{ readonly archive: AsyncIterable<Uint8Array>; readonly index: number }>;
 	/** Replaces the whole state. Changes nothing if it fails with `SNAPSHOT_INVALID`. */
 	restore(archive: AsyncIterable<Uint8Array>, options: WriteOptions): Promise<void>;

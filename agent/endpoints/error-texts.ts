@@ -1,11 +1,13 @@
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 
-/** Returns the error for a datacenter of which no server is known. */
+/** Returns the error for a datacenter with no known servers. */
 export function datacenterUnknown(datacenter: string): DiscoError {
 	return new DiscoError("DATACENTER_UNKNOWN", `no path to datacenter ${JSON.stringify(datacenter)}`);
 }
 
-/** Returns the text that Consul sends for an error. Clients compare some of these texts, over HTTP and between agents. */
+/**
+ * Returns the text that Consul sends for an error. Clients compare some of these texts, over HTTP and between agents.
+ */
 export function referenceText(error: unknown): string {
 	if (!(error instanceof DiscoError)) return errorMessage(error);
 	switch (error.code) {
@@ -16,7 +18,7 @@ export function referenceText(error: unknown): string {
 		case "SERVERS_UNKNOWN":
 			return "No known Consul servers";
 		case "SERVER_OVERLOADED":
-			// Consul's client agents answer 429 if they find this text.
+			// Consul's client agents respond with 429 when they see this text.
 			return "RPC rate limit exceeded";
 		case "SESSION_UNKNOWN":
 			return `raft apply failed: ${error.message}`;

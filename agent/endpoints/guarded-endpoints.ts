@@ -6,8 +6,9 @@ import type { Explain } from "./explain.ts";
 export const guard: unique symbol = Symbol("guard");
 
 /**
- * Endpoints that programs outside of this process may use: each request is checked with the rights of its token, or ACLs are off. Only the
- * functions in this folder make them, so that HTTP, DNS, RPC and gRPC cannot be given others.
+ * Endpoints that are safe to expose outside this process: either each request is checked against its token's
+ * permissions, or ACLs are off. Only the functions in this directory create them, so that HTTP, DNS, RPC and gRPC
+ * cannot be handed unguarded endpoints.
  */
 export interface GuardedEndpoints extends Endpoints {
 	readonly [guard]: {
@@ -25,7 +26,10 @@ export interface GuardedEvents extends EventEndpoints {
 	readonly [guard]: object;
 }
 
-/** Marks the endpoints of a client agent. The server that answers checks the token. `explain` asks a server about permissions. */
+/**
+ * Marks a client agent's endpoints as guarded, because the server that handles each request checks the token. `explain`
+ * asks a server about permissions.
+ */
 export function checkedByServers<Remote extends Endpoints>(
 	endpoints: Remote,
 	explain: Explain,
@@ -33,31 +37,34 @@ export function checkedByServers<Remote extends Endpoints>(
 	return { ...endpoints, [guard]: { explain } };
 }
 
-/** Marks endpoints that every program may use, because ACLs are off. */
+/** Marks endpoints that any client may use, because ACLs are off. */
 export function openToAll<Own extends Endpoints>(endpoints: Own): Own & GuardedEndpoints {
 	return { ...endpoints, [guard]: {} };
 }
 
 /**
- * Returns endpoints that do everything that a request would do with the given rights, except writing: methods that write fail with `DRY_RUN`
- * after their permissions were checked. The rights can record what is asked. Returns undefined if this agent does not check permissions
- * itself, because ACLs are off or it is a client.
+ * Returns endpoints that handle requests with the given permissions but never write: write methods fail with `DRY_RUN`
+ * after the permission check. `permissions` can record which checks are made. Returns undefined if this agent does not
+ * check permissions itself, because ACLs are off or it is a client agent.
  */
 export function dryRun(endpoints: GuardedEndpoints, permissions: Authorizer): Endpoints | undefined {
 	return endpoints[guard].dryRun?.(permissions);
 }
 
-/** Returns the function with which a client agent asks a server to explain a request. Returns undefined on a server. */
+/** Returns the function that a client agent calls to have a server explain a request. Returns undefined on a server. */
 export function explainAtServer(endpoints: GuardedEndpoints): Explain | undefined {
 	return endpoints[guard].explain;
 }
 
-/** Returns whether access control is off. Its endpoints can exist nevertheless, because it may be turned on while the agent runs. */
+/**
+ * Returns whether ACLs are off. The ACL endpoints may exist even then, because ACLs can be turned on while the agent
+ * runs.
+ */
 export function isAclOff(endpoints: GuardedEndpoints): boolean {
 	return endpoints.acl === undefined || endpoints[guard].isAclOff?.() === true;
 }
 
-/** Returns the endpoints with `isAclOff` that asks this function. */
+/** Returns a copy of the endpoints for which `isAclOff` calls `isOff`. */
 export function withAclSwitch<Given extends GuardedEndpoints>(endpoints: Given, isOff: () => boolean): Given {
 	return { ...endpoints, [guard]: { ...endpoints[guard], isAclOff: isOff } };
 }

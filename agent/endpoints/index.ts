@@ -1,4 +1,6 @@
-/** The contracts of the datacenter's endpoints, which servers implement and other agents forward. */
+/**
+ * The contracts of the datacenter's endpoints. Servers implement them, and other agents forward calls to the servers.
+ */
 
 export {
 	type AclAuthMethodContent,

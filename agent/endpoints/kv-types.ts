@@ -2,14 +2,17 @@ import type { MaybeLater } from "../../lib/async/in-slices.ts";
 import type { KvRecord } from "../state/index.ts";
 import type { ReadOptions, WriteOptions } from "./options.ts";
 
-/** A question for one page of names. */
+/** A request for one page of key names. */
 export interface KvPageQuestion {
 	readonly prefix: string;
-	/** Find keys at any depth that contain all words of this text. Empty: list the keys and folders directly below the prefix. */
+	/**
+	 * Finds keys at any depth that contain every word of this text. If it is empty, lists the keys and folders directly
+	 * below the prefix.
+	 */
 	readonly search: string;
-	/** Search the values, too. */
+	/** Whether to search the values too. */
 	readonly inValues: boolean;
-	/** Continue after this name. */
+	/** The page starts after this name. */
 	readonly after: string;
 	readonly limit: number;
 }
@@ -18,11 +21,13 @@ export interface KvPage {
 	readonly entries: readonly KvPageEntry[];
 	/** The name to continue after. Undefined on the last page. */
 	readonly next?: string;
-	/** Number of keys below the prefix, without its folder mark. */
+	/** Number of keys below the prefix, not counting the key that marks the folder itself. */
 	readonly total: number;
 }
 
-/** A folder has only `name` and `count`, the number of keys below it without its mark. */
+/**
+ * A key or a folder. A folder has only `name` and `count`: the number of keys below it, not counting its marker key.
+ */
 export type KvPageEntry =
 	| { readonly name: string; readonly count: number }
 	| {
@@ -31,7 +36,7 @@ export type KvPageEntry =
 			readonly flags: bigint;
 			readonly session?: string;
 			readonly modifyIndex: number;
-			/** The line of the value that was found. */
+			/** The line of the value that matched the search. */
 			readonly line?: string;
 	  };
 
@@ -46,26 +51,26 @@ export interface KvImported {
 	readonly flags: bigint;
 }
 
-/** A change of several keys, which happens completely or not at all. */
+/** An atomic change to several keys. */
 export type KvChange =
 	| {
 			readonly kind: "copy";
-			/** A key, or with `isPrefix` the beginning of the keys to copy. */
+			/** The key to copy or, with `isPrefix`, the prefix of the keys to copy. */
 			readonly from: string;
 			readonly isPrefix: boolean;
 			/** Replaces `from` in the names. */
 			readonly to: string;
-			/** Delete the keys that were copied. */
+			/** Whether to delete the source keys after copying them. */
 			readonly isMove: boolean;
 			readonly overwrites: boolean;
 	  }
 	| { readonly kind: "import"; readonly entries: readonly KvImported[]; readonly overwrites: boolean }
 	/** A name that ends in `/` includes everything below it. */
 	| { readonly kind: "delete"; readonly names: readonly string[] }
-	/** Restores the keys that were written at this index to their state before. */
+	/** Restores the keys that were written at this index to their previous state. */
 	| { readonly kind: "undo"; readonly index: number };
 
-/** The names of the keys that a change concerns, in byte order. */
+/** The keys that a change affects, in byte order. */
 export interface KvChanged {
 	/** The log index. 0 if nothing was written. */
 	readonly index: number;
@@ -73,12 +78,12 @@ export interface KvChanged {
 	readonly changed: readonly string[];
 	readonly equal: readonly string[];
 	readonly deleted: readonly string[];
-	/** Set if the caller's token may not read some of the keys to copy, which were left out. */
+	/** Set if some of the keys to copy were left out because the caller's token may not read them. */
 	readonly filteredByAcls?: true;
 }
 
 export interface KvChangeOptions extends WriteOptions {
-	/** Only return what the change would do. */
+	/** Whether to only report what the change would do. */
 	readonly isDry: boolean;
 	/** Checks what the caller's token allows. Set by the guard. */
 	readonly permissions?: KvChangePermissions;
@@ -86,7 +91,7 @@ export interface KvChangeOptions extends WriteOptions {
 
 export interface KvChangePermissions {
 	readonly mayRead: (key: string) => boolean;
-	/** These fail with `PERMISSION_DENIED`. */
+	/** This function and the next fail with `PERMISSION_DENIED`. */
 	readonly requireWrite: (key: string) => void;
 	readonly requireTree: (prefix: string) => void;
 }

@@ -1,16 +1,16 @@
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
- * Reports whether this server leads and has applied everything that was committed before it did. Only the leader ends sessions and
- * judges lock-delays. A server without a `Leadership` always leads.
+ * Reports whether this server is the leader and has applied everything that was committed before it was elected. Only
+ * the leader invalidates sessions and enforces lock-delays. A server without a `Leadership` is always the leader.
  */
 export interface Leadership {
 	leads(): boolean;
-	/** Called after each change. */
+	/** Registers a listener that is called after each change. */
 	observe(changed: (leads: boolean) => void): void;
 }
 
-/** Fails with `NO_LEADER` on a server that does not lead. */
+/** Fails with `NO_LEADER` if this server is not the leader. */
 export function requireLeads(leadership: Leadership | undefined): void {
 	if (leadership?.leads() === false)
 		throw new DiscoError("NO_LEADER", "this server is not the leader; ask the leader, or try again in a moment", {

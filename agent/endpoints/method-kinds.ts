@@ -1,17 +1,17 @@
 import type { Endpoints, ReadOptions, WriteOptions } from "./endpoints.ts";
 
 /**
- * Says which agent answers a method, and whether a caller may repeat it.
+ * Says which agent handles a method, and whether a caller may retry it.
  *
- * - `here`: the agent that was asked answers from its own knowledge.
- * - `read`: the leader answers, or any server if the caller accepts stale data. A read may be repeated at any time.
- * - `write`: the leader answers. A write is repeated only if it was certainly not executed.
- * - `write once`: like `write`, but never repeated, because its argument is a stream.
+ * - `here`: the agent that received the call handles it locally.
+ * - `read`: the leader handles it, or any server if the caller accepts stale data. A read may be retried at any time.
+ * - `write`: the leader handles it. A write is retried only if it definitely was not executed.
+ * - `write once`: like `write`, but never retried, because its argument is a stream.
  * - `transaction`: like `read` if no operation writes, otherwise like `write`.
  */
 export type MethodKind = "here" | "read" | "write" | "write once" | "transaction";
 
-/** The last parameter of a method that may ask another agent, and so returns a promise. */
+/** The last parameter of an asynchronous method. Only such methods can call another agent. */
 type LastParameter<Method> = Method extends (...parameters: [...infer _, infer Last]) => Promise<unknown>
 	? Last
 	: undefined;
@@ -24,7 +24,10 @@ type KindOf<Method> =
 			? "write" | "write once" | "here"
 			: "here";
 
-/** Families without datacenter or leader: events travel by gossip, and each server reports its own status. */
+/**
+ * Families that are not routed to a datacenter or leader: events travel by gossip, and each server reports its own
+ * status.
+ */
 type OwnFamily = "event" | "status";
 export type RoutedFamily = Exclude<keyof Endpoints, OwnFamily>;
 
@@ -36,7 +39,7 @@ type Kinds = {
 	};
 };
 
-/** Every method that can be answered by another server. A method that is missing here does not compile. */
+/** The kind of every method that another server can handle. Omitting a method is a compile error. */
 const methodKinds = {
 	catalog: {
 		register: "write",
@@ -163,7 +166,7 @@ const methodKinds = {
 	},
 } as const satisfies Kinds;
 
-/** Returns the kind of a method. Families that are not routed have none. */
+/** Returns the kind of a method, or undefined if its family is not routed. */
 export function kindOf(family: keyof Endpoints, method: string): MethodKind | undefined {
 	const kinds: Readonly<Record<string, Readonly<Record<string, MethodKind>>>> = methodKinds;
 	return kinds[family]?.[method];
@@ -177,12 +180,12 @@ export function methodNames(family: RoutedFamily): readonly string[] {
 /** A method whose parameters are passed on unchanged. */
 export type AnyMethod = (...parameters: unknown[]) => unknown;
 
-/** Returns the method of `endpoints` with this name, if the agent has it. */
+/** Returns one particular method of the given endpoints, if they have it. */
 export type MethodOf = (endpoints: Endpoints) => AnyMethod | undefined;
 
 /**
- * Returns the endpoints with every method wrapped that has a kind other than `here`. `wrap` gets the method, and `find`, which returns
- * the same method of other endpoints.
+ * Returns a copy of the endpoints in which every method whose kind is not `here` is wrapped. `wrap` receives the
+ * method, its kind, and `find`, which looks up the same method in another set of endpoints.
  */
 export function wrapMethods<Given extends Endpoints>(
 	endpoints: Given,
@@ -191,14 +194,18 @@ export function wrapMethods<Given extends Endpoints>(
 	const wrapped = Object.entries(methodKinds).flatMap(([family, kinds]) => {
 		const own = endpoints[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined;
 		if (own === undefined) return [];
+
 		const methods = Object.entries<MethodKind>(kinds).flatMap(([name, kind]) => {
 			const method = own[name];
 			if (method === undefined || kind === "here") return [];
+
 			const find: MethodOf = (others) =>
 				(others[family as RoutedFamily] as Readonly<Record<string, AnyMethod>> | undefined)?.[name];
 			return [[name, wrap(method, kind, find)]];
 		});
+
 		return [[family, { ...own, ...Object.fromEntries(methods) }]];
 	});
+
 	return { ...endpoints, ...Object.fromEntries(wrapped) };
 }

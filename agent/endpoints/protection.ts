@@ -9,14 +9,14 @@ import { type CheckRecord, foldCase, type InstanceRecord, type StateStore } from
 const windowMs = 60_000;
 /** Services with fewer healthy instances are never protected, because one or two failures are normal. */
 const instancesMin = 3;
-/** Number of instances that are looked at in one slice, which takes a few milliseconds. */
+/** Number of instances to examine in one slice, which takes a few milliseconds. */
 const instancesPerSlice = 2_048;
-/** The beginning of the output of checks that are shown as passing. */
+/** The prefix added to the output of checks that are shown as passing. */
 const mark = "shown as passing by protect, because most instances failed within a minute: ";
 
 type Instances = readonly InstanceRecord[];
 
-/** A service whose last healthy instances stay in answers. */
+/** A service whose last healthy instances are being kept in responses. */
 export interface ProtectedService {
 	readonly service: string;
 	readonly instances: number;
@@ -25,16 +25,19 @@ export interface ProtectedService {
 export interface ProtectionOptions {
 	readonly store: Pick<StateStore, "serviceInstances" | "services" | "lastChangedMs" | "onServiceChange" | "observe">;
 	readonly clock: Clock;
-	/** The smallest healthy part of a service's instances; 0 switches protection off. */
+	/** Protection starts when the healthy fraction of a service's instances falls below this; 0 turns protection off. */
 	readonly share: () => number;
 	/** Called when protection begins, and with 0 instances when it ends. */
 	readonly onChange: (change: ProtectedService) => void;
 }
 
 export interface Protection {
-	/** Returns a service's instances as answers show them. The same instances give the same result. */
+	/** Returns a service's instances as responses should show them. The same input yields the same result. */
 	shown(name: string, instances: Instances): Instances;
-	/** Returns false if `shown` changes nothing. Otherwise it has to get the lists in the order of their changes. */
+	/**
+	 * Returns false if `shown` would change nothing. Otherwise, `shown` must receive the lists in the order in which they
+	 * changed.
+	 */
 	isOn(): boolean;
 	services(): readonly ProtectedService[];
 	close(): void;
@@ -49,21 +52,23 @@ export const noProtection: Protection = {
 };
 
 interface Tracked {
-	/** The value of `share` that was used. */
-	least: number;
-	seen: Instances;
-	shown: Instances;
+	/** The value of `share` at the last evaluation. */
+	healthyShareMin: number;
+	/** The instances at the last evaluation, and its result. */
+	input: Instances;
+	output: Instances;
 	/** The instances that were healthy when they were last seen. */
 	healthy: ReadonlySet<string>;
-	/** When an instance stopped being healthy. */
+	/** When each lost instance stopped being healthy. */
 	readonly lostMs: Map<string, number>;
 	isProtected: boolean;
 }
 
 /**
- * Keeps the last healthy instances of a service in answers while most of them have turned unhealthy within a minute, because then the checks
- * or the network are more likely broken than the instances. It ends when enough instances are healthy again, or were deregistered. Each server
- * decides by the changes that it has seen since its start.
+ * Keeps a service's last healthy instances in responses if most of them turn unhealthy within a minute, because the
+ * checks or the network are then more likely to be broken than the instances. Protection ends when enough instances
+ * have recovered or been deregistered. Each server decides on its own, from the changes that it has seen since it
+ * started.
  */
 export function createProtection({ store, clock, share, onChange }: ProtectionOptions): Protection {
 	const tracked = new Map<string, Tracked>();
@@ -71,14 +76,15 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	const isOn = () => share() !== 0 || tracked.size > 0;
 
 	function evaluate(name: string, instances: Instances): Instances {
-		const least = share();
-		const known = tracked.get(name);
-		if (known?.seen === instances && known.least === least) return known.shown;
-		if (instances.length === 0 || least === 0) {
-			if (known?.isProtected === true) onChange({ service: name, instances: 0 });
+		const healthyShareMin = share();
+		const previous = tracked.get(name);
+		if (previous?.input === instances && previous.healthyShareMin === healthyShareMin) return previous.output;
+		if (instances.length === 0 || healthyShareMin === 0) {
+			if (previous?.isProtected === true) onChange({ service: name, instances: 0 });
 			tracked.delete(name);
 			return instances;
 		}
+
 		const nowMs = clock.monotonicMs();
 		const healthy = new Set<string>();
 		const present = new Set<string>();
@@ -89,22 +95,29 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 			present.add(keyOf(instance));
 			if (instance.checks.every(({ status }) => status !== "critical")) healthy.add(keyOf(instance));
 		}
-		const lostMs = known?.lostMs ?? new Map<string, number>();
-		// After its start, a server applies old changes within moments. Failures that were hours apart are not a mass failure.
+
+		// Count only recent changes as losses. A server that has just started applies old changes in quick succession, and
+		// failures that were hours apart are not a mass failure.
+		const lostMs = previous?.lostMs ?? new Map<string, number>();
 		const changedMs = store.lastChangedMs("service", name) ?? clock.nowMs();
 		if (clock.nowMs() - changedMs <= windowMs)
-			for (const key of known?.healthy ?? []) if (!healthy.has(key)) lostMs.set(key, nowMs);
-		const wasProtected = known?.isProtected ?? false;
-		for (const [key, atMs] of lostMs)
-			if (!present.has(key) || healthy.has(key) || (!wasProtected && nowMs - atMs > windowMs)) lostMs.delete(key);
+			for (const key of previous?.healthy ?? []) if (!healthy.has(key)) lostMs.set(key, nowMs);
+
+		const wasProtected = previous?.isProtected ?? false;
+		for (const [key, atMs] of lostMs) {
+			const hasExpired = !wasProtected && nowMs - atMs > windowMs;
+			if (!present.has(key) || healthy.has(key) || hasExpired) lostMs.delete(key);
+		}
+
 		const count = healthy.size + lostMs.size;
-		const isProtected = lostMs.size > 0 && count >= instancesMin && healthy.size < least * count;
-		const shown = isProtected
+		const isProtected = lostMs.size > 0 && count >= instancesMin && healthy.size < healthyShareMin * count;
+		const output = isProtected
 			? Object.freeze(instances.map((each) => (lostMs.has(keyOf(each)) ? asPassing(each) : each)))
 			: instances;
-		tracked.set(name, { least, seen: instances, shown, healthy, lostMs, isProtected });
+
+		tracked.set(name, { healthyShareMin, input: instances, output, healthy, lostMs, isProtected });
 		if (isProtected !== wasProtected) onChange({ service: name, instances: isProtected ? lostMs.size : 0 });
-		return shown;
+		return output;
 	}
 
 	function evaluateSome(): void {
@@ -116,17 +129,18 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 			left -= instances.length + 1;
 			if (left <= 0) break;
 		}
+
 		if (changed.size > 0) clock.after(0, evaluateSome);
 	}
 
-	// Each change has to be seen, also while no client asks, so that the time of each failure is known.
+	// Every change must be evaluated, even while no client is reading, so that the time of each failure is known.
 	function note(name: string): void {
 		if (!isOn()) return;
 		if (changed.size === 0) clock.after(0, evaluateSome);
 		changed.add(name);
 	}
 
-	/** Notes which instances are healthy before any of them fails. */
+	/** Schedules every service for evaluation, to learn which instances are healthy before any of them fails. */
 	async function noteAll(): Promise<void> {
 		for (const name of tracked.keys()) note(name);
 		if (share() === 0) return;
@@ -137,6 +151,7 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	store.onServiceChange(note);
 	store.observe({ restored: () => void noteAll() });
 	void noteAll();
+
 	return {
 		shown: (name, instances) => (isOn() ? evaluate(foldCase(name), instances) : instances),
 		isOn,
@@ -148,9 +163,9 @@ export function createProtection({ store, clock, share, onChange }: ProtectionOp
 	};
 }
 
-/** Returns whether an answer contains instances only because of `protect`. */
+/** Returns whether any of the instances is shown as passing only because of `protect`. */
 export function hasProtected(instances: Instances): boolean {
-	// Loops with an index are several times faster than `some` for frozen arrays.
+	// On frozen arrays, indexed loops are several times faster than `some`.
 	for (let at = 0; at < instances.length; at++) {
 		const { checks } = instances[at] as InstanceRecord;
 		for (let each = 0; each < checks.length; each++) if (checks[each]?.output.startsWith(mark) === true) return true;

@@ -7,8 +7,8 @@ import type { Result } from "./endpoints.ts";
 type Filter<Item> = (expression: string) => (item: Item) => boolean;
 
 /**
- * Filters for the lists that Consul's clients ask the server to filter (`?filter=`). They look at the fields that the API shows. Each
- * fails with `FILTER_INVALID`. Disco's clients filter themselves.
+ * Filters for the lists that Consul's client agents ask the server to filter (`?filter=`); disco's client agents filter
+ * locally. Expressions refer to the fields that the API shows. An invalid one fails with `FILTER_INVALID`.
  */
 export interface ResultFilters {
 	readonly node: Filter<NodeRecord>;
@@ -24,7 +24,7 @@ export interface ResultFilters {
 	readonly listedService: Filter<InstanceRecord>;
 }
 
-/** Returns the answer with only the elements that pass the filter. */
+/** Returns the result with only the elements that pass the filter. */
 export async function filtered<Item>(
 	asked: Promise<Result<readonly Item[]>>,
 	{ Filter: expression }: { readonly Filter: string },

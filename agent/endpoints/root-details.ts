@@ -1,7 +1,7 @@
 import { createPublicKey, X509Certificate } from "node:crypto";
 import { keyId } from "../../lib/x509/index.ts";
 
-/** The details of an authority's certificate that the API shows. */
+/** The details of a CA certificate that the API shows. */
 export interface RootDetails {
 	/** SHA-1 of the certificate. */
 	readonly id: string;
@@ -12,7 +12,7 @@ export interface RootDetails {
 	readonly notAfterMs: number;
 }
 
-/** Reads a certificate (PEM). */
+/** Extracts the details from a PEM certificate. */
 export function rootDetails(certificate: string): RootDetails {
 	const parsed = new X509Certificate(certificate);
 	return {
@@ -23,7 +23,7 @@ export function rootDetails(certificate: string): RootDetails {
 	};
 }
 
-/** Returns the ID of the key in a certificate, as the certificates contain it that were signed with this key. */
+/** Returns the ID of a certificate's key, as it appears in the certificates that this key has signed. */
 export function signingKeyId(certificate: string): string {
 	return [...keyId(createPublicKey(certificate))].map((byte) => byte.toString(16).padStart(2, "0")).join(":");
 }

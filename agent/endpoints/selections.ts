@@ -1,16 +1,20 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 
-/** Limits the selections that are cached for one list. */
+/** Maximum number of cached selections per list. */
 const selectionsMax = 256;
-/** Testing this many elements again costs less than a cache for their list. */
+/** For lists up to this length, testing the elements again is cheaper than caching. */
 const shortListMax = 8;
 
 /**
- * Selects elements of lists from the state store. A selection is cached as long as the store keeps the list: while nothing
- * changes, the same question returns the same array, and everything made from it (serialized answers) is shared, too.
+ * Filters lists from the state store. A selection is cached for as long as the store keeps the list. Until something
+ * changes, the same question returns the same array, so everything derived from it (serialized responses) is shared
+ * too.
  */
 export interface Selections {
-	/** Returns the elements of `list` for which `keep` holds, or `list` itself if that is all of them. `question` identifies `keep`. */
+	/**
+	 * Returns the elements of `list` for which `keep` holds, or `list` itself if that is all of them. `question`
+	 * identifies `keep`.
+	 */
 	select<Item>(list: readonly Item[], question: string, keep: (item: Item) => boolean): readonly Item[];
 }
 
@@ -19,11 +23,13 @@ export function createSelections(): Selections {
 	return {
 		select<Item>(list: readonly Item[], question: string, keep: (item: Item) => boolean): readonly Item[] {
 			if (list.length <= shortListMax && list.every(keep)) return list;
+
 			const byQuestion = cache.get(list) ?? new BoundedMap({ entriesMax: selectionsMax });
 			cache.set(list, byQuestion);
 			const cached = byQuestion.peek(question);
 			// The selections stored for a list were all made from that list, so they have its type.
 			if (cached !== undefined) return cached as readonly Item[];
+
 			const kept = list.filter(keep);
 			const selection = kept.length === list.length ? list : Object.freeze(kept);
 			byQuestion.set(question, selection);

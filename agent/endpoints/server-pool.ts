@@ -3,42 +3,52 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { LogState } from "../raft/index.ts";
 import type { RaftServer, ServerHealth } from "./endpoints.ts";
 
-/** The servers in the Raft configuration, as the code that created the log knows them. */
+/** The servers in the Raft configuration, as reported by the code that created the log. */
 export interface ServerPool {
 	servers(): readonly RaftServer[];
 	/** Returns the log index at which the servers last changed; 0 if they never changed. */
 	changeIndex(): number;
-	/** Returns whether every server can apply the commands that newer versions added; if absent, they can. */
+	/** Returns whether every server can apply the commands that newer versions added. If absent, they all can. */
 	readonly knowNewCommands?: () => boolean;
-	/** Returns the newest data format that all servers know; if absent, it is the present one. */
+	/** Returns the newest data format that all servers support. If absent, that is the current format. */
 	readonly dataFormat?: () => number;
-	/** Returns how many of the healthy voters may fail before nothing can be written; if absent, a majority has to be left. */
+	/**
+	 * Returns how many of the healthy voters may fail before writes become impossible. If absent, a quorum must remain.
+	 */
 	readonly failureTolerance?: (healthyCount: number) => number;
 	/** Returns the health of every server. Only the leader knows it. */
 	health(): readonly ServerHealth[];
 	/**
-	 * Removes a server from the Raft configuration; it must be one of `servers`. Fails with `PEER_LAST`, and as changes of the log's
-	 * configuration do.
+	 * Removes a server from the Raft configuration; it must be one of `servers`. Fails with `PEER_LAST`, or with any
+	 * error of a change to the log's configuration.
 	 */
 	remove(id: string): Promise<void>;
-	/** Resolves when this server or, without an ID, the most suitable one leads. Fails with `TRANSFER_REFUSED` or `TRANSFER_FAILED`. */
+	/**
+	 * Resolves once the server with this ID or, without an ID, the most suitable one is the leader. Fails with
+	 * `TRANSFER_REFUSED` or `TRANSFER_FAILED`.
+	 */
 	transferLeadership(id: string | undefined): Promise<void>;
 }
 
-/** Fails with `SERVERS_OUTDATED` if a server would not understand commands of this data format. `what` is the subject of the error. */
+/**
+ * Fails with `SERVERS_OUTDATED` if any server would not understand commands in this data format. `what` names the
+ * feature in the error message.
+ */
 export function requireDataFormat(pool: ServerPool | undefined, format: number, what: string): void {
 	if ((pool?.dataFormat?.() ?? format) >= format) return;
-	const text = `${what} needs a newer disco on all servers, and all of them in the gossip pool; disco members shows their versions`;
+	const text = `${what} needs a newer disco on all servers, and every server must be in the gossip pool; run disco members to see their versions`;
 	throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
 }
 
 export function lastPeer(id: string): DiscoError {
-	return new DiscoError("PEER_LAST", `server ${JSON.stringify(id)} is the only one that votes; it cannot be removed`);
+	return new DiscoError("PEER_LAST", `server ${JSON.stringify(id)} cannot be removed because it is the only voter`);
 }
 
-/** Returns the pool of a server that stands alone: only itself, healthy while its log accepts writes. */
+/**
+ * Returns the pool of a standalone server. It contains only that server, which is healthy while its log accepts writes.
+ */
 export function createLonelyServerPool(parts: {
-	/** Node id. */
+	/** The node ID. */
 	readonly id: string;
 	readonly node: string;
 	/** `host:port` of its server port. */
@@ -59,7 +69,7 @@ export function createLonelyServerPool(parts: {
 		changeIndex: () => 0,
 		remove: () => Promise.reject(lastPeer(id)),
 		transferLeadership: () =>
-			Promise.reject(new DiscoError("TRANSFER_REFUSED", "there is no other server that could lead")),
+			Promise.reject(new DiscoError("TRANSFER_REFUSED", "there is no other server to transfer leadership to")),
 		health: () => {
 			const { role, term, lastIndex } = log.state();
 			return [

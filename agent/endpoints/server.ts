@@ -6,13 +6,13 @@ import type { ReadOptions, Result, WriteOptions } from "./endpoints.ts";
 import type { Protection } from "./protection.ts";
 import type { Selections } from "./selections.ts";
 
-/** The base of all families of endpoints: reads and writes that apply the rules that all of them share. */
+/** The base that all endpoint families build on. Its reads and writes apply the rules that the families share. */
 export interface Server {
 	readonly store: StateStore;
 	readonly clock: Clock;
 	readonly selections: Selections;
 	readonly protection: Protection;
-	/** Checks the datacenter, the leader and the consistency mode, then reads and waits as `options` say. */
+	/** Checks the datacenter, the leader and the consistency mode, then reads, blocking if `options` ask for it. */
 	read<Value>(
 		options: ReadOptions,
 		query: (watchSet: WatchSet | undefined) => MaybeLater<QueryResult<Value>>,
@@ -22,7 +22,9 @@ export interface Server {
 		options: ReadOptions,
 		query: (watchSet: undefined) => MaybeLater<QueryResult<Value>>,
 	): Result<Value> | undefined;
-	/** Resolves when the command is durable and applied. Fails with the state machine's error if it refuses the command. */
+	/**
+	 * Resolves when the command is durable and applied. If the state machine rejects the command, fails with its error.
+	 */
 	write(options: WriteOptions, command: Command): Promise<boolean>;
 	/** Like `write`, but returns the command's full result and its log index. */
 	apply(options: WriteOptions, command: Command): Promise<Applied>;

@@ -15,14 +15,14 @@ import { hex, type Keys } from "./layout.ts";
 import type { Outcomes, Replica } from "./replica.ts";
 import { writeBatch } from "./write-batch.ts";
 
-/** Limits of a batch. etcd refuses requests above 1.5 MiB. */
+/** The limits of a batch. etcd rejects requests larger than 1.5 MiB. */
 const batchEntriesMax = 512;
 const batchBytesMax = 1024 * 1024;
 
-/** Pause before a failed read is repeated. */
+/** How long to wait before retrying a failed read. */
 const retryMs = 200;
 
-/** A caller gets an answer after this time, also if the outcome is still unknown. */
+/** A caller's proposal is rejected after this long, even if its outcome is still unknown. */
 const replyMsMax = 10_000;
 
 interface Proposal<Result> {
@@ -40,25 +40,30 @@ interface AppenderOptions<Result> {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly replica: Replica<Result>;
-	/** Called when another server leads, or when the log in etcd is not the one that this leader has written. */
+	/**
+	 * Called when another server has become the leader, or when the log in etcd is not the one that this leader wrote.
+	 */
 	readonly onOutdated: () => void;
 }
 
 /**
- * Writes the leader's proposals in batches, one after the other. A batch whose outcome is unknown is repeated, and nothing else is written
- * before it is certain.
+ * Writes the leader's proposals in batches, one batch at a time. If a batch's outcome is unknown, it is retried, and
+ * nothing else is written until the outcome is known.
  */
 export class Appender<Result> {
 	readonly #options: AppenderOptions<Result>;
 	#queue: Proposal<Result>[] = [];
 	#queueBytes = 0;
-	/** The callers of the batches that were sent and not applied yet, by ID. They are answered when this server applies the batch. */
+	/**
+	 * The proposals of each batch that has been sent but not yet applied, by batch ID. They settle when this server
+	 * applies the batch.
+	 */
 	readonly #sent = new Map<string, readonly Proposal<Result>[]>();
 	/** ID of the batch whose outcome is unknown. */
 	#unknown: string | undefined;
-	/** The newest proposal. Those before it are applied first. */
+	/** The newest proposal. All earlier ones are applied before it. */
 	#last: Promise<unknown> | undefined;
-	/** Creation revision of the key `leader` while this server may write, otherwise 0. */
+	/** The creation revision of the `leader` key while this server may write, otherwise 0. */
 	#leaderRevision = 0;
 	#pumping: Promise<void> | undefined;
 	#isClosed = false;
@@ -73,12 +78,12 @@ export class Appender<Result> {
 		return count;
 	}
 
-	/** Accepts proposals from now on. This server has applied everything that is in the log. */
+	/** Starts accepting proposals. This server must already have applied everything in the log. */
 	begin(leaderRevision: number): void {
 		this.#leaderRevision = leaderRevision;
 	}
 
-	/** Refuses proposals from now on. Those that were not sent fail with `error`. */
+	/** Stops accepting proposals. Those that have not been sent yet fail with `error`. */
 	end(error = noLeader()): void {
 		this.#leaderRevision = 0;
 		this.#queueBytes = 0;
@@ -94,26 +99,29 @@ export class Appender<Result> {
 		if (this.#leaderRevision === 0) throw noLeader();
 		if (this.#queue.length >= pendingProposalsMax || this.#queueBytes + entry.data.length > pendingBytesMax)
 			throw logBusy(this.#queue.length);
+
 		const committed = new Promise<Committed<Result>>((resolve, reject) => {
 			const sinceMs = this.#options.clock.monotonicMs();
 			this.#queue.push({ entry, newestIndex, sinceMs, resolve, reject });
 			this.#queueBytes += entry.data.length;
 			this.#pumping ??= this.#pump();
 		});
+
 		this.#last = committed;
 		return committed;
 	}
 
-	/** Resolves when everything that was proposed before the call is applied or has failed. */
+	/** Resolves when everything proposed before this call has been applied or has failed. */
 	async settled(): Promise<void> {
 		await this.#last?.catch(() => undefined);
 	}
 
-	/** Called when the state machine has applied a batch. Answers its callers if it is one of this server's. */
+	/** Called when the state machine has applied a batch. If this server wrote the batch, settles its proposals. */
 	applied({ id }: Batch, outcomes: Outcomes<Result>): void {
 		const proposals = this.#sent.get(id);
 		if (proposals === undefined) return;
 		this.#sent.delete(id);
+
 		for (const [at, { resolve, reject }] of proposals.entries()) {
 			const outcome = outcomes[at];
 			if (outcome === undefined || !("index" in outcome)) reject(outcome ?? leadershipLost());
@@ -121,24 +129,26 @@ export class Appender<Result> {
 		}
 	}
 
-	/** Called when a snapshot has replaced the state. The results of the batches that it contains are not known. */
+	/** Called when a snapshot has replaced the state. The results of the batches that the snapshot covers are unknown. */
 	reloaded(): void {
 		for (const id of [...this.#sent.keys()]) if (id !== this.#unknown) this.#reject(id, leadershipLost());
 	}
 
-	/** Answers the callers that have waited too long. Must be called regularly. */
+	/** Rejects the proposals that have waited too long. Must be called regularly. */
 	answerLate(): void {
-		const sinceMs = this.#options.clock.monotonicMs() - replyMsMax;
+		const cutoffMs = this.#options.clock.monotonicMs() - replyMsMax;
+
 		const unknown = this.#unknown;
 		const [oldest] = this.#sent.get(unknown ?? "") ?? [];
-		if (unknown !== undefined && oldest !== undefined && oldest.sinceMs < sinceMs) {
+		if (unknown !== undefined && oldest !== undefined && oldest.sinceMs < cutoffMs) {
 			this.#reject(unknown, leadershipLost());
 			this.#sent.set(unknown, []);
 		}
-		while ((this.#queue[0]?.sinceMs ?? Number.POSITIVE_INFINITY) < sinceMs) {
+
+		while ((this.#queue[0]?.sinceMs ?? Number.POSITIVE_INFINITY) < cutoffMs) {
 			const late = this.#queue.shift();
 			this.#queueBytes -= late?.entry.data.length ?? 0;
-			late?.reject(logUnavailable("failed to write: etcd did not answer in time; try again in a moment"));
+			late?.reject(logUnavailable("failed to write: etcd did not respond in time; try again in a moment"));
 		}
 	}
 
@@ -154,7 +164,7 @@ export class Appender<Result> {
 		for (const { reject } of proposals) reject(error);
 	}
 
-	/** Writes batches until no proposal waits. Never throws. */
+	/** Writes batches until the queue is empty. Never throws. */
 	async #pump(): Promise<void> {
 		// Include everything that is proposed in the same turn of the event loop.
 		await undefined;
@@ -174,30 +184,38 @@ export class Appender<Result> {
 			lastIndex: newestIndex === undefined ? after.index + proposals.length : Math.max(after.index, newestIndex) + 1,
 			entries: proposals.map(({ entry }) => entry),
 		};
+
 		this.#sent.set(batch.id, proposals);
 		this.#unknown = batch.id;
 		const isClosed = () => this.#isClosed;
 		const error = await writeBatch(this.#options, batch, { after, leaderRevision, isClosed });
 		this.#unknown = undefined;
+
 		if (error === undefined) {
 			await replica.deliver(batch);
-			// The position alone does not show it: a later batch or an older state from a backup may have followed.
+			// Wait for this very batch. The position alone is not proof, because a later batch or an older state from a
+			// backup may have followed.
 			while (this.#sent.has(batch.id) && this.#leaderRevision === leaderRevision) await this.#catchUp();
-			// If the callers still wait, a snapshot that contains the batch has replaced the state, so the results are not known.
+			// If the callers are still waiting, a snapshot that contains the batch has replaced the state, so their results
+			// are unknown.
 			if (replica.position.index >= batch.lastIndex) this.#reject(batch.id, leadershipLost());
 			return;
 		}
+
 		this.#reject(batch.id, error);
 		if (error.code !== "LOG_UNAVAILABLE" && this.#leaderRevision === leaderRevision) onOutdated();
 	}
 
-	/** Reads a batch that could not be applied, for example because the parts of a restored snapshot were not readable. */
+	/**
+	 * Catches up on a batch that could not be applied, for example because the parts of a restored snapshot could not be
+	 * read.
+	 */
 	async #catchUp(): Promise<void> {
 		const { replica, clock } = this.#options;
 		await replica.catchUp().catch(() => pause(retryMs, clock));
 	}
 
-	/** Takes the proposals of the next batch. A restored snapshot has a batch of its own. */
+	/** Removes the proposals for the next batch from the queue. A restored snapshot gets a batch of its own. */
 	#take(): Proposal<Result>[] {
 		let sizeBytes = 0;
 		let count = 0;
@@ -208,6 +226,7 @@ export class Appender<Result> {
 			count++;
 			if (entry.type === "restore") break;
 		}
+
 		this.#queueBytes -= sizeBytes;
 		return this.#queue.splice(0, count);
 	}

@@ -1,13 +1,13 @@
 import { assert } from "../../lib/errors.ts";
 
-/** Several entries that are written at once. Its key contains the index of the first one. */
+/** A group of entries that are written in one transaction. The batch's key contains the index of its first entry. */
 export interface Batch {
 	/** Random, so that a leader recognises its own batch after a retry. */
 	readonly id: string;
 	/** ID of the batch before this one, so that readers notice missing and replaced batches. */
 	readonly previous: string;
 	readonly firstIndex: number;
-	/** A restored snapshot can skip indexes. */
+	/** Stored explicitly, because a restored snapshot can skip indexes. */
 	readonly lastIndex: number;
 	readonly entries: readonly BatchEntry[];
 }
@@ -19,9 +19,9 @@ export interface BatchEntry {
 }
 
 const idBytes = 8;
-/** Both IDs and the last index. */
+/** A batch's header holds both IDs and the last index. */
 const headBytes = 2 * idBytes + 8;
-/** Type and length. */
+/** An entry's header holds its type and length. */
 const entryHeadBytes = 5;
 
 export const batchIdBytes = idBytes;
@@ -30,9 +30,11 @@ export function encodeBatch({ id, previous, lastIndex, entries }: Omit<Batch, "f
 	const size = entries.reduce((sum, { data }) => sum + entryHeadBytes + data.length, headBytes);
 	const encoded = new Uint8Array(size);
 	const view = new DataView(encoded.buffer);
+
 	view.setBigUint64(0, BigInt(`0x${id}`));
 	view.setBigUint64(idBytes, BigInt(`0x${previous}`));
 	view.setBigUint64(2 * idBytes, BigInt(lastIndex));
+
 	let at = headBytes;
 	for (const { type, data } of entries) {
 		encoded[at] = type === "command" ? 0 : 1;
@@ -40,10 +42,11 @@ export function encodeBatch({ id, previous, lastIndex, entries }: Omit<Batch, "f
 		encoded.set(data, at + entryHeadBytes);
 		at += entryHeadBytes + data.length;
 	}
+
 	return encoded;
 }
 
-/** `key` ends with the index of the first entry. */
+/** Decodes a batch. `key` must end with the index of the first entry. */
 export function decodeBatch(key: string, encoded: Uint8Array): Batch {
 	const view = new DataView(encoded.buffer, encoded.byteOffset, encoded.byteLength);
 	const idAt = (at: number) =>
@@ -51,6 +54,7 @@ export function decodeBatch(key: string, encoded: Uint8Array): Batch {
 			.getBigUint64(at)
 			.toString(16)
 			.padStart(2 * idBytes, "0");
+
 	const entries: BatchEntry[] = [];
 	for (let at = headBytes; at < encoded.length; ) {
 		const length = view.getUint32(at + 1);
@@ -59,6 +63,7 @@ export function decodeBatch(key: string, encoded: Uint8Array): Batch {
 		entries.push({ type: encoded[at] === 0 ? "command" : "restore", data });
 		at += entryHeadBytes + length;
 	}
+
 	return {
 		id: idAt(0),
 		previous: idAt(idBytes),

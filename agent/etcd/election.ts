@@ -5,23 +5,27 @@ import type { Peer } from "../raft/index.ts";
 import type { EtcdClient } from "./client/index.ts";
 import { encodeRecord, type Keys } from "./layout.ts";
 
-/**
- * The leader trusts its lease for this share of the time that etcd granted, because clocks do not run at exactly the same speed, and ends this much
- * earlier, as a margin for answers that were read but not sent yet.
- */
+/** The leader trusts its lease for only this fraction of the time that etcd granted, because clocks drift. */
 const trustedShare = 0.99;
+/**
+ * The leader also stops trusting its lease this much earlier, to allow for responses that have been read but not yet
+ * sent.
+ */
 const marginMs = 250;
-/** Pause before a failed renewal or election is repeated. */
+/** How long to wait before retrying a failed renewal or election. */
 const retryMs = 200;
-/** Limits how long a server that ends waits for its attempt to lead. */
+/** Limits how long a server that is shutting down waits for its election attempt to finish. */
 const closeMsMax = 1_000;
-/** The servers that are not the successor of a leader that gave up wait this long before they try to lead. */
+/**
+ * After a leader has resigned in favour of a successor, the other servers wait this long before they try to become
+ * leader.
+ */
 export const successorMs = 2_000;
 
-/** One leadership of this server. */
+/** One period of this server's leadership. */
 export interface Term {
 	readonly lease: number;
-	/** Creation revision of the key `leader`. Every write compares it. */
+	/** The creation revision of the `leader` key. Every write is conditional on it. */
 	readonly revision: number;
 }
 
@@ -33,23 +37,26 @@ interface ElectionOptions {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** Resolves when this server can take part: no earlier batch has an unknown outcome. */
+	/** Resolves when this server can take part in the election, which is once no earlier batch has an unknown outcome. */
 	readonly ready: () => Promise<void>;
 	readonly onWon: (term: Term) => void;
 	readonly onLost: () => void;
 }
 
-/** Elects this server if the key `leader` does not exist, and renews the lease to which the key belongs. */
+/**
+ * Makes this server the leader if the `leader` key does not exist, and keeps renewing the lease that the key is
+ * attached to.
+ */
 export class Election {
 	readonly #options: ElectionOptions;
 	#term: Term | undefined;
-	/** End of the lease by this server's clock, counted from the moment when the last successful renewal was sent. */
+	/** When the lease expires by this server's clock, measured from when the last successful renewal was sent. */
 	#validUntilMs = 0;
 	#renewal: Timer | undefined;
 	#expiry: Timer | undefined;
-	/** The last leadership, if this server could not renew its lease in time. */
+	/** The previous term, if it ended because this server could not renew its lease in time. */
 	#previous: Term | undefined;
-	/** The running attempt to lead. */
+	/** The election attempt in progress. */
 	#trying: Promise<void> | undefined;
 	#isClosed = false;
 	/** The last error that was logged as a warning. */
@@ -60,28 +67,30 @@ export class Election {
 		this.#options = options;
 	}
 
-	/** This server's leadership, or undefined if it does not lead or its lease has ended. */
+	/** This server's current term, or undefined if it is not the leader or its lease has expired. */
 	get term(): Term | undefined {
 		return this.#options.clock.monotonicMs() < this.#validUntilMs ? this.#term : undefined;
 	}
 
-	/** Waits for this long before the next attempt, so that another server can take over. */
+	/** Delays the next attempt by this long, so that another server can take over. */
 	holdBack(ms: number): void {
 		this.#waitUntilMs = this.#options.clock.monotonicMs() + ms;
 	}
 
-	/** Tries to lead. Must be called when the key `leader` does not exist. Never throws. */
+	/** Tries to become the leader. Must be called when the `leader` key does not exist. Never throws. */
 	run(): Promise<void> {
 		return this.#attempt(() => this.#win());
 	}
 
 	/**
-	 * Continues this server's last leadership if the key `leader` still has this creation revision. After an outage, etcd gives old leases their
-	 * whole time again, so other servers would have to wait for it. Never throws.
+	 * Resumes this server's previous term if the `leader` key still has this creation revision. After an outage, etcd
+	 * resets existing leases to their full TTL, so the other servers would otherwise have to wait for this one to expire.
+	 * Never throws.
 	 */
 	async resume(revision: number): Promise<void> {
 		const previous = this.#previous;
 		if (previous?.revision !== revision) return;
+
 		await this.#attempt(async () => {
 			const sentMs = this.#options.clock.monotonicMs();
 			const seconds = await this.#options.client.renewLease(previous.lease);
@@ -92,12 +101,13 @@ export class Election {
 	async #attempt(act: () => Promise<void>): Promise<void> {
 		const isHeldBack = this.#options.clock.monotonicMs() < this.#waitUntilMs;
 		if (this.#trying !== undefined || this.#isClosed || this.#term !== undefined || isHeldBack) return;
+
 		this.#trying = this.#tryTo(act);
 		await this.#trying;
 		this.#trying = undefined;
 	}
 
-	/** Never throws. */
+	/** Waits until this server is ready, runs the attempt, and logs any failure. Never throws. */
 	async #tryTo(act: () => Promise<void>): Promise<void> {
 		const { ready, logger } = this.#options;
 		try {
@@ -105,8 +115,9 @@ export class Election {
 			await act();
 		} catch (error) {
 			if (this.#isClosed) return;
+
 			const message = errorMessage(error);
-			// Attempts follow each other every second, for example while etcd is out of space.
+			// Warn only once per error, because attempts repeat every second, for example while etcd is out of space.
 			const level = message === this.#reported ? "debug" : "warn";
 			logger[level]("failed to take part in the election; trying again", { error: message });
 			this.#reported = message;
@@ -115,6 +126,7 @@ export class Election {
 
 	#lose(): void {
 		if (this.#term === undefined) return;
+
 		this.#term = undefined;
 		this.#validUntilMs = 0;
 		this.#renewal?.cancel();
@@ -122,11 +134,14 @@ export class Election {
 		this.#options.onLost();
 	}
 
-	/** Names the server that should lead next, so that the others hold back. Fails with the errors of the client. */
+	/**
+	 * Records which server should become the next leader, so that the others hold back. Fails with the client's errors.
+	 */
 	async nameSuccessor(successor: string): Promise<void> {
 		const { self, client, keys } = this.#options;
 		const term = this.#term;
 		if (term === undefined) return;
+
 		const value = encodeRecord({ id: self.id, address: self.address, successor });
 		await client.transact({
 			compare: [{ key: keys.leader, createRevision: term.revision }],
@@ -134,7 +149,7 @@ export class Election {
 		});
 	}
 
-	/** Ends the leadership, and deletes the key `leader` so that another server can lead immediately. */
+	/** Ends this server's term and deletes the `leader` key, so that another server can take over immediately. */
 	async resign(): Promise<void> {
 		const lease = (this.#term ?? this.#previous)?.lease;
 		this.#previous = undefined;
@@ -142,7 +157,10 @@ export class Election {
 		if (lease !== undefined) await this.#options.client.revokeLease(lease);
 	}
 
-	/** Gives up the lease. An attempt that is running could otherwise create the key `leader` for a server that has ended. */
+	/**
+	 * Gives up the lease. First waits for any attempt in progress, which could otherwise create the `leader` key for a
+	 * server that has stopped.
+	 */
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		if (this.#trying !== undefined) await Promise.race([this.#trying, pause(closeMsMax, this.#options.clock)]);
@@ -154,11 +172,13 @@ export class Election {
 		const lease = randomLease(random);
 		const sentMs = clock.monotonicMs();
 		const seconds = await client.grantLease(lease, Math.ceil(leaseMs / 1000), { timeoutMs: leaseMs });
+
 		const revision = this.#isClosed ? undefined : await this.#claim(lease, sentMs + trustedMs(seconds));
 		if (revision === undefined || this.#isClosed) {
 			await client.revokeLease(lease);
 			return;
 		}
+
 		logger.info("won the election", { term: revision });
 		this.#begin({ lease, revision }, sentMs, seconds);
 	}
@@ -171,10 +191,11 @@ export class Election {
 		this.#options.onWon(term);
 	}
 
-	/** Creates the key `leader`. Returns its creation revision, or undefined if another server leads. */
+	/** Creates the `leader` key. Returns its creation revision, or undefined if another server is the leader. */
 	async #claim(lease: number, untilMs: number): Promise<number | undefined> {
 		const { self, client, keys, clock } = this.#options;
 		const value = encodeRecord({ id: self.id, address: self.address });
+
 		while (clock.monotonicMs() < untilMs && !this.#isClosed) {
 			try {
 				const { succeeded, revision, read } = await client.transact({
@@ -183,7 +204,8 @@ export class Election {
 					failure: [{ type: "get", key: keys.leader }],
 				});
 				if (succeeded) return revision;
-				// An earlier attempt may have succeeded without an answer.
+
+				// An earlier attempt may have succeeded even though its reply was lost.
 				const found = read[0]?.[0];
 				return found?.lease === lease ? found.createRevision : undefined;
 			} catch (error) {
@@ -191,19 +213,24 @@ export class Election {
 				await pause(retryMs, clock);
 			}
 		}
+
 		return undefined;
 	}
 
-	/** Trusts the lease for the time that etcd has granted since `sentMs`, and renews it after a third of it. */
+	/**
+	 * Trusts the lease for the granted time, counted from `sentMs`, and schedules a renewal after a third of that time.
+	 */
 	#extend(sentMs: number, seconds: number): void {
 		const { clock, logger } = this.#options;
 		this.#validUntilMs = sentMs + trustedMs(seconds);
+
 		this.#expiry?.cancel();
 		this.#expiry = clock.after(Math.max(0, this.#validUntilMs - clock.monotonicMs()), () => {
-			logger.warn("failed to renew the leader's lease in etcd in time; this server stops leading");
+			logger.warn("failed to renew the leader's lease in etcd in time; stepping down as leader");
 			this.#previous = this.#term;
 			this.#lose();
 		});
+
 		this.#renewLater((seconds * 1000) / 3);
 	}
 
@@ -217,6 +244,7 @@ export class Election {
 		const { client, clock, logger } = this.#options;
 		const term = this.#term;
 		if (term === undefined) return;
+
 		const sentMs = clock.monotonicMs();
 		try {
 			const seconds = await client.renewLease(term.lease);
@@ -225,7 +253,8 @@ export class Election {
 				this.#extend(sentMs, seconds);
 				return;
 			}
-			logger.warn("the leader's lease in etcd has ended; this server stops leading");
+
+			logger.warn("the leader's lease in etcd has expired; stepping down as leader");
 			this.#lose();
 		} catch (error) {
 			if (this.#term !== term) return;
@@ -239,7 +268,7 @@ function trustedMs(seconds: number): number {
 	return seconds * 1000 * trustedShare - marginMs;
 }
 
-/** Returns an ID that a double represents exactly. */
+/** Returns a random lease ID that is small enough for a double to represent exactly. */
 function randomLease(random: Random): number {
 	const bytes = random.bytes(6);
 	return 1 + bytes.reduce((sum, byte) => sum * 256 + byte, 0);

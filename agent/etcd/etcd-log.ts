@@ -29,54 +29,54 @@ import { Space } from "./space.ts";
 /** How often to check whether another server has taken over. */
 const transferPollMs = 20;
 
-/** Largest command. etcd refuses requests above 1.5 MiB. */
+/** Maximum size of a command. etcd rejects requests larger than 1.5 MiB. */
 export const etcdEntryBytesMax = 1024 * 1024;
 
 export interface EtcdLogOptions<Result> {
 	readonly self: Peer;
 	/** Closed together with the log. */
 	readonly client: EtcdClient;
-	/** Beginning of all keys. Ends with a slash. */
+	/** The prefix of all keys. Ends with a slash. */
 	readonly prefix: string;
 	readonly datacenter: string;
-	/** The leader's lease: another server can take over this long after a leader has failed. */
+	/** The TTL of the leader's lease. Another server can take over this long after the leader fails. */
 	readonly leaseMs: number;
-	/** Takes a snapshot after this many entries (default 16,384). */
+	/** Number of entries after which a snapshot is taken (default 16,384). */
 	readonly snapshotAfterEntries?: number | undefined;
-	/** Entries before a snapshot that stay in the log, for servers that are a little behind (default 4,096). */
+	/** Number of entries before a snapshot to keep in the log, for servers that are slightly behind (default 4,096). */
 	readonly trailingEntries?: number;
 	readonly machine: StateMachine<Result>;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
 	/**
-	 * Called with true when this server leads and has applied everything that was written before, and with false when that ends. Only in
-	 * between may other code read the state to decide what to propose.
+	 * Called with true once this server is the leader and has applied all earlier entries, and with false when it stops
+	 * being the leader. Only between these calls may other code read the state to decide what to propose.
 	 */
 	readonly onLeading?: (leading: boolean) => void;
-	/** Called when the log has stopped, because a newer version wrote data that this one cannot read. */
+	/** Called when the log stops because a newer version wrote data that this version cannot read. */
 	readonly onNewerData?: () => void;
 }
 
-/** What `disco status` and the metrics show about etcd. */
+/** The information about etcd that `disco status` and the metrics show. */
 export interface EtcdFigures {
-	/** `host:port` of the member in use, or an empty text. */
+	/** `host:port` of the member in use, or an empty string. */
 	readonly endpoint: string;
-	/** Version of etcd, or an empty text. */
+	/** The version of etcd, or an empty string. */
 	readonly version: string;
-	/** Whether the last read of the log's end succeeded. */
+	/** Whether the last read of the log's head succeeded. */
 	readonly isReachable: boolean;
-	/** Whether it failed because etcd refuses this server: its login, its certificate or the user's role. */
+	/** Whether that read failed because etcd rejected this server's login, its certificate or the user's role. */
 	readonly isRefused: boolean;
 	/** 0 if unknown. */
 	readonly databaseBytes: number;
-	/** Whether etcd is out of space and refuses writes. */
+	/** Whether etcd is out of space and rejects writes. */
 	readonly hasNoSpace: boolean;
 	/** Size of the newest snapshot. */
 	readonly snapshotBytes: number;
 }
 
-/** A log in an etcd cluster. Every confirmed write is durable on a majority of its members. */
+/** A replicated log stored in an etcd cluster. Every acknowledged write is durable on a quorum of etcd's members. */
 export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	readonly #options: EtcdLogOptions<Result>;
 	readonly #keys: Keys;
@@ -88,11 +88,11 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	readonly #space: Space;
 	#role: "new" | "running" | "stopped" | "failed" = "new";
 	#failure: DiscoError | undefined;
-	/** The leadership for which `onLeading(true)` was called. */
+	/** The term for which `onLeading(true)` was called. */
 	#established: Term | undefined;
 	#lateness: Timer | undefined;
 	#closing: Promise<void> | undefined;
-	/** Ends the wait for etcd. */
+	/** Aborts the wait for etcd in `start`. */
 	readonly #end = new AbortController();
 
 	constructor(options: EtcdLogOptions<Result>) {
@@ -100,6 +100,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		this.#options = options;
 		this.#keys = keysOf(options.prefix);
 		const shared = { ...options, keys: this.#keys };
+
 		this.#replica = new Replica<Result>({
 			...shared,
 			onApplied: (batch, outcomes) => {
@@ -116,13 +117,16 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			},
 			onFailed: (error) => this.#fail(error),
 		});
+
 		this.#appender = new Appender<Result>({ ...shared, replica: this.#replica, onOutdated: () => this.#stepDown() });
+
 		this.#election = new Election({
 			...shared,
 			ready: () => this.#appender.idle(),
 			onWon: (term) => void this.#establish(term),
 			onLost: () => this.#lost(),
 		});
+
 		this.#follower = new Follower({
 			...shared,
 			replica: this.#replica,
@@ -134,18 +138,21 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 			},
 			onOutdated: () => this.#stepDown(),
 		});
+
 		this.#snapshots = new Snapshots({
 			...shared,
 			replica: this.#replica,
 			term: () => this.#established,
 			newestIndex: () => this.#follower.snapshot?.index ?? 0,
 		});
+
 		this.#space = new Space({ client, clock, logger });
 	}
 
 	async start(): Promise<void> {
 		const { clock, logger } = this.#options;
 		const backoff = new Backoff({ firstMs: 250, maxMs: 5_000 });
+
 		while (this.#closing === undefined) {
 			try {
 				await prepareLog(this.#options, this.#keys);
@@ -153,10 +160,11 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 				break;
 			} catch (error) {
 				if (!(error instanceof DiscoError && error.retryable)) throw error;
-				logger.warn("waiting for etcd; this server starts when etcd answers", { error: error.message });
+				logger.warn("waiting for etcd; this server will start once etcd responds", { error: error.message });
 				await backoff.wait(clock, this.#end.signal);
 			}
 		}
+
 		if (this.#closing !== undefined) throw logClosed();
 		this.#role = "running";
 		this.#follower.start();
@@ -167,7 +175,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	async propose(command: Uint8Array): Promise<Committed<Result>> {
 		assertEntrySize(command, etcdEntryBytesMax);
 		this.#assertRunning();
-		// The lease ends by the clock, possibly before its timer has stopped the appender.
+		// The lease expires by the clock, possibly before its timer has fired and stopped the appender.
 		if (this.#election.term === undefined) throw noLeader();
 		return this.#appender.propose({ type: "command", data: command });
 	}
@@ -199,19 +207,21 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	/**
-	 * Gives up the lease, so that another server takes over: the one with this ID, or the fastest. Fails with `NO_LEADER` if this server does
-	 * not lead, and with `TRANSFER_FAILED`.
+	 * Gives up the lease, so that another server takes over: the one with this ID or, without an ID, whichever is
+	 * fastest. Fails with `NO_LEADER` if this server is not the leader, or with `TRANSFER_FAILED`.
 	 */
 	async transferLeadership(id?: string): Promise<void> {
 		this.#assertRunning();
 		const { self, clock } = this.#options;
 		if (this.#established === undefined) throw noLeader();
 		if (id === self.id) return;
+
 		if (id !== undefined) await this.#election.nameSuccessor(id);
 		this.#appender.end();
 		await this.#appender.idle();
 		this.#election.holdBack(successorMs);
 		await this.#election.resign();
+
 		const untilMs = clock.monotonicMs() + successorMs;
 		while (clock.monotonicMs() < untilMs) {
 			const leader = this.leader();
@@ -238,6 +248,7 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		const { index } = this.#replica.position;
 		const isLeader = this.#established !== undefined && this.#election.term === this.#established;
 		const role = { new: "stopped", running: isLeader ? "leader" : "follower", stopped: "stopped", failed: "failed" };
+
 		return {
 			role: role[this.#role] as LogState["role"],
 			knownLeader: this.#role === "running" && this.leader() !== undefined,
@@ -262,26 +273,32 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 		this.#follower.close();
 		this.#space.close();
 		this.#appender.close(logClosed());
+
 		try {
 			await this.#election.close();
 		} catch (error) {
 			this.#options.logger.warn(
-				"failed to give up the leader's lease in etcd; the next leader has to wait for its end",
+				"failed to give up the leader's lease in etcd; the next leader must wait for it to expire",
 				{
 					error: errorMessage(error),
 				},
 			);
 		}
+
 		this.#options.client.close();
 	}
 
-	/** Applies what earlier leaders have written, and then accepts proposals. If the log is damaged, another server may lead. Never throws. */
+	/**
+	 * Applies what earlier leaders wrote, then starts accepting proposals. If the log is damaged, steps down so that
+	 * another server can lead. Never throws.
+	 */
 	async #establish(term: Term): Promise<void> {
 		const { clock, logger, onLeading } = this.#options;
 		while (this.#election.term === term) {
 			try {
 				await this.#replica.catchUp();
 				if (this.#election.term !== term) return;
+
 				this.#established = term;
 				this.#appender.begin(term.revision);
 				this.#follower.led(term, this.#options.self);
@@ -289,13 +306,14 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 				return;
 			} catch (error) {
 				if (!(error instanceof DiscoError && error.retryable)) {
-					logger.error("failed to read the log from etcd as the new leader; this server gives up the lease", {
+					logger.error("failed to read the log from etcd as the new leader; stepping down", {
 						error: errorMessage(error),
 					});
 					this.#election.holdBack(successorMs);
 					this.#stepDown();
 					return;
 				}
+
 				logger.warn("failed to read the log from etcd as the new leader; trying again", { error: errorMessage(error) });
 				await pause(200, clock);
 			}
@@ -321,9 +339,11 @@ export class EtcdLog<Result> implements ReplicatedLog<Result> {
 
 	#fail(error: DiscoError): void {
 		if (this.#failure !== undefined) return;
+
 		this.#failure = error;
 		this.#role = "failed";
-		this.#options.logger.error("this server no longer follows the log", { error: error.message });
+		this.#options.logger.error("this server has stopped applying the log", { error: error.message });
+
 		this.#follower.close();
 		this.#appender.close(error);
 		this.#stepDown();

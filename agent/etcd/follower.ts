@@ -9,9 +9,9 @@ import type { Term } from "./election.ts";
 import { decodeHead, decodeRecord, type Keys, type LeaderRecord, type Position, type SnapshotHead } from "./layout.ts";
 import type { Replica } from "./replica.ts";
 
-/** How often to read the end of the log and the leader, which also shows whether etcd answers. */
+/** How often to read the log's head and the `leader` key. This also shows whether etcd is reachable. */
 const lookMs = 1_000;
-/** Pause after a failure. */
+/** How long to wait before retrying after a failure. */
 const retryMs = 200;
 
 interface FollowerOptions {
@@ -21,25 +21,32 @@ interface FollowerOptions {
 	readonly clock: Clock;
 	readonly logger: Logger;
 	readonly replica: Pick<Replica<unknown>, "position" | "deliver" | "catchUp">;
-	/** Returns this server's leadership. */
+	/** Returns this server's current term, if it is the leader. */
 	readonly term: () => Term | undefined;
-	/** Called when no server leads. */
+	/** Called when there is no leader. */
 	readonly onNoLeader: () => void;
-	/** Called with the creation revision of the key `leader` while this server does not lead. */
+	/** Called with the creation revision of the `leader` key, while this server is not the leader. */
 	readonly onLeader: (revision: number) => void;
-	/** Called when the leader has given up in favour of another server, before `onNoLeader`. */
+	/** Called before `onNoLeader` when the leader has resigned in favour of another server. */
 	readonly onSuccessor: (id: string) => void;
-	/** Called on the leader when another server leads, or when the log in etcd is not the one that it has written. */
+	/**
+	 * Called on the leader when another server has taken over, or when the log in etcd is not the one that this leader
+	 * wrote.
+	 */
 	readonly onOutdated: () => void;
 }
 
 /**
- * Observes the log and the leader. A watch reports changes immediately, and a read every second finds what the watch has missed.
+ * Tracks the log and the leader in etcd. A watch reports changes immediately, and a poll every second finds whatever
+ * the watch missed.
  */
 export class Follower {
 	readonly #options: FollowerOptions;
 	#leader: LeaderRecord | undefined;
-	/** Number of changes of the leader that this server knows without a read. A read that began before a change is older. */
+	/**
+	 * Counts the leader changes that this server learned of without polling. A poll that began before such a change is
+	 * stale.
+	 */
 	#leaderChangeCount = 0;
 	#snapshot: SnapshotHead | undefined;
 	#term = 0;
@@ -52,7 +59,7 @@ export class Follower {
 	#cancelWatch: (() => void) | undefined;
 	#timer: Timer | undefined;
 	#isClosed = false;
-	/** The read that has not begun yet, which later callers share. */
+	/** The poll that has not started yet. Later callers share it. */
 	#nextLook: Promise<Found> | undefined;
 	readonly #looks = new InOrder();
 
@@ -61,7 +68,7 @@ export class Follower {
 		this.#contactMs = options.clock.monotonicMs();
 	}
 
-	/** The server that leads, or undefined if this server has not heard of a valid lease recently. */
+	/** The current leader, or undefined if this server has not seen a valid lease recently. */
 	get leader(): LeaderRecord | undefined {
 		return this.lastContactMs < this.#options.leaseMs + lookMs ? this.#leader : undefined;
 	}
@@ -71,7 +78,7 @@ export class Follower {
 		return this.#snapshot;
 	}
 
-	/** Creation revision of the newest known leadership. */
+	/** The creation revision of the `leader` key in the newest known term. */
 	get term(): number {
 		return this.#term;
 	}
@@ -88,7 +95,7 @@ export class Follower {
 		return this.#isReachable;
 	}
 
-	/** Whether etcd refused the last read, because of the login, the certificate or the user's role. */
+	/** Whether etcd rejected the last read because of the login, the certificate or the user's role. */
 	get isRefused(): boolean {
 		return this.#isRefused;
 	}
@@ -97,7 +104,7 @@ export class Follower {
 		void this.#run();
 	}
 
-	/** Called when this server leads. It then knows its own batches without a watch. */
+	/** Called when this server becomes the leader. It stops the watch, because a leader already knows its own batches. */
 	led({ revision }: Term, self: LeaderRecord): void {
 		this.#leaderChangeCount++;
 		this.#leader = self;
@@ -105,13 +112,16 @@ export class Follower {
 		this.#stopWatch();
 	}
 
-	/** Called when this server no longer leads. */
+	/** Called when this server stops being the leader. */
 	follow(): void {
 		this.#timer?.cancel();
 		void this.#run();
 	}
 
-	/** Resolves if `term` was current at some moment after the call, and everything that was written before is applied. */
+	/**
+	 * Resolves once `term` is confirmed to have been current at some point after this call, and all earlier writes are
+	 * applied.
+	 */
 	async verify(term: Term): Promise<void> {
 		const { replica } = this.#options;
 		const { leaderRevision, head } = await this.#look();
@@ -125,16 +135,18 @@ export class Follower {
 		this.#stopWatch();
 	}
 
-	/** Reads the leader and the end of the log, and repeats it later. Never throws. */
+	/** Polls the leader and the log's head, reacts to them, and schedules the next run. Never throws. */
 	async #run(): Promise<void> {
 		const { replica, term, onNoLeader, onLeader, onOutdated } = this.#options;
 		let pauseMs = lookMs;
 		const before = replica.position;
 		const own = term();
+
 		try {
 			const { leaderRevision, head, revision } = await this.#look();
-			// What was read may be older than this server's leadership.
+			// If this server's term has changed in the meantime, the result may be stale.
 			if (this.#isClosed || own !== term()) return this.#runAfter(0);
+
 			const isOutdated = head.index < before.index || (head.index === before.index && head.batch !== before.batch);
 			if (own !== undefined) {
 				if (isOutdated || leaderRevision !== own.revision) onOutdated();
@@ -148,10 +160,11 @@ export class Follower {
 			this.#report(error);
 			pauseMs = retryMs;
 		}
+
 		this.#runAfter(pauseMs);
 	}
 
-	/** Logs an error, once if it needs an operator. */
+	/** Logs an error. One that needs an operator's attention is logged only once. */
 	#report(error: unknown): void {
 		const { logger } = this.#options;
 		const message = errorMessage(error);
@@ -167,7 +180,9 @@ export class Follower {
 		this.#timer = this.#options.clock.after(pauseMs, () => void this.#run());
 	}
 
-	/** Reads the leader and the end of the log at some moment after the call. Calls share reads that have not begun. */
+	/**
+	 * Reads the leader and the log's head at some point after this call. Callers share a poll that has not started yet.
+	 */
 	#look(): Promise<Found> {
 		this.#nextLook ??= this.#looks.run(() => {
 			this.#nextLook = undefined;
@@ -180,6 +195,7 @@ export class Follower {
 		const { client, keys, clock } = this.#options;
 		const sentMs = clock.monotonicMs();
 		const changeCount = this.#leaderChangeCount;
+
 		try {
 			const { read, revision } = await client.transact({
 				success: [
@@ -189,9 +205,11 @@ export class Follower {
 				],
 			});
 			const [[leader] = [], [head] = [], [snapshot] = []] = read;
+
 			this.#reached();
 			this.#contactMs = sentMs;
 			if (changeCount === this.#leaderChangeCount) this.#seen(leader);
+
 			const position = head === undefined ? { index: 0, batch: "" } : decodeHead(head.value);
 			this.#lastIndex = position.index;
 			this.#snapshot = snapshot === undefined ? undefined : decodeRecord<SnapshotHead>(snapshot.value);
@@ -202,18 +220,22 @@ export class Follower {
 		}
 	}
 
-	/** Reports when etcd stops answering, and when it answers again. */
+	/** Logs when etcd becomes unreachable, and when it is reachable again. */
 	#reached(error?: unknown): void {
 		const { logger } = this.#options;
 		const isReachable = error === undefined;
 		this.#isRefused = errorCode(error) === "ETCD_REFUSED";
 		if (isReachable === this.#isReachable || this.#isClosed) return;
+
 		this.#isReachable = isReachable;
-		if (isReachable) logger.info("etcd answers again");
+		if (isReachable) logger.info("etcd is reachable again");
 		else
-			logger.warn("failed to read from etcd; until that succeeds, this server only answers DNS and reads with ?stale", {
-				error: errorMessage(error),
-			});
+			logger.warn(
+				"failed to read from etcd; until that succeeds, this server serves only DNS queries and ?stale reads",
+				{
+					error: errorMessage(error),
+				},
+			);
 	}
 
 	#seen(found: Pick<KeyValue, "value" | "createRevision"> | undefined): void {
@@ -223,12 +245,14 @@ export class Follower {
 			if (successor !== undefined) this.#options.onSuccessor(successor);
 			return;
 		}
+
 		this.#leader = decodeRecord<LeaderRecord>(found.value);
 		this.#term = found.createRevision;
 	}
 
 	#startWatch(fromRevision: number): void {
 		if (this.#cancelWatch !== undefined) return;
+
 		const { client, keys, logger } = this.#options;
 		this.#cancelWatch = client.watch(
 			{ key: keys.leader, rangeEnd: keys.batchesEnd, fromRevision },
@@ -237,12 +261,12 @@ export class Follower {
 					try {
 						for (const change of changes) this.#changed(change);
 					} catch (error) {
-						// Another program has written under our prefix. The next read finds out whether the log is damaged.
+						// Another program has written under our prefix. The next poll determines whether the log is damaged.
 						this.#report(error);
 					}
 				},
 				ended: (error) => {
-					logger.debug("the watch of the log has ended; opening a new one", { error: error.message });
+					logger.debug("the watch on the log has ended; opening a new one", { error: error.message });
 					this.#cancelWatch = undefined;
 					this.#runAfter(retryMs);
 				},
@@ -270,9 +294,9 @@ export class Follower {
 }
 
 interface Found {
-	/** Creation revision of the key `leader`, if it exists. */
+	/** The creation revision of the `leader` key, if it exists. */
 	readonly leaderRevision: number | undefined;
 	readonly head: Position;
-	/** Revision of etcd at the time of the read. */
+	/** etcd's revision at the time of the read. */
 	readonly revision: number;
 }

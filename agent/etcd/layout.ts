@@ -1,23 +1,23 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Peer } from "../raft/index.ts";
 
-/** Version of the layout of the keys and of the batches. */
+/** Version of the key layout and the batch encoding. */
 export const layoutVersion = 1;
 
 const text = new TextDecoder();
 const encoder = new TextEncoder();
 
-/** The keys under a prefix. */
+/** The etcd keys that the log uses under its prefix. */
 export interface Keys {
 	readonly format: string;
 	readonly head: string;
 	readonly leader: string;
 	readonly snapshotHead: string;
-	/** The batch that begins with this index. */
+	/** Returns the key of the batch that starts at this index. */
 	batch(index: number): string;
-	/** First key after all batches. */
+	/** The first key after all batches. */
 	readonly batchesEnd: string;
-	/** Beginning of the keys of a snapshot's parts, or of all snapshots. */
+	/** Returns the key prefix of a snapshot's parts or, without a name, of all snapshots. */
 	parts(name?: string): string;
 	part(name: string, number: number): string;
 }
@@ -37,7 +37,7 @@ export function keysOf(prefix: string): Keys {
 	};
 }
 
-/** Returns the first key after all that begin with `start`, which ends with a slash. */
+/** Returns the end of the range of keys that begin with `start`, which must end with a slash. */
 export function endOf(start: string): string {
 	return `${start.slice(0, -1)}0`;
 }
@@ -59,9 +59,9 @@ export function decodeHead(value: Uint8Array): Position {
 	return { index: Number(index), batch };
 }
 
-/** The value of `leader`. */
+/** The value of the `leader` key. */
 export interface LeaderRecord extends Peer {
-	/** Set when the leader gives up: the server that takes over. The others wait before they try. */
+	/** The server that should take over, set when the leader resigns. The others wait before they try. */
 	readonly successor?: string;
 }
 
@@ -94,23 +94,27 @@ function readFormat(value: Uint8Array): Format | undefined {
 	}
 }
 
-/** Fails with `ENGINE_FOREIGN` if this version and this datacenter cannot use the data. */
+/**
+ * Fails with `ENGINE_FOREIGN` if the data belongs to another program, another datacenter, or a newer version of disco.
+ */
 export function checkFormat(value: Uint8Array, { prefix, datacenter }: { prefix: string; datacenter: string }): void {
 	const found = readFormat(value);
 	if (found === undefined)
 		throw new DiscoError(
 			"ENGINE_FOREIGN",
-			`another program has written ${prefix}format in etcd; add another prefix to the option engine: etcd://HOST:PORT/PREFIX`,
+			`the key ${prefix}format in etcd was written by another program; use a different prefix in the engine option: etcd://HOST:PORT/PREFIX`,
 		);
+
 	if (found.datacenter !== datacenter)
 		throw new DiscoError(
 			"ENGINE_FOREIGN",
-			`the prefix ${prefix} in etcd belongs to the datacenter ${found.datacenter}, not to ${datacenter}; add another prefix to the option engine: etcd://HOST:PORT/PREFIX`,
+			`the prefix ${prefix} in etcd belongs to the datacenter ${found.datacenter}, not to ${datacenter}; use a different prefix in the engine option: etcd://HOST:PORT/PREFIX`,
 		);
+
 	if (found.layout > layoutVersion)
 		throw new DiscoError(
 			"ENGINE_FOREIGN",
-			`a newer version of disco has written the data under ${prefix} in etcd (layout ${found.layout}, this version knows ${layoutVersion}); install that version`,
+			`the data under ${prefix} in etcd was written by a newer version of disco (layout ${found.layout}; this version supports layout ${layoutVersion}); install the newer version`,
 		);
 }
 

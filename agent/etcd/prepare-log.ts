@@ -3,12 +3,12 @@ import type { EtcdClient } from "./client/index.ts";
 import { checkFormat, encodeHead, encodeRecord, type Keys, layoutVersion } from "./layout.ts";
 import { origin } from "./replica.ts";
 
-/** Number of members that may refuse a call. */
+/** Number of etcd members to try when a call is rejected. */
 const attemptsMax = 3;
 
 /**
- * Creates an empty log if the prefix has none, and otherwise checks that this server can use it. Fails with `ENGINE_FOREIGN`,
- * `ENGINE_REFUSED`, and retryable errors of the client.
+ * Creates an empty log if none exists under the prefix, and otherwise checks that this server can use it. Fails with
+ * `ENGINE_FOREIGN`, `ENGINE_REFUSED`, or one of the client's retryable errors.
  */
 export async function prepareLog(
 	{ client, prefix, datacenter }: { readonly client: EtcdClient; readonly prefix: string; readonly datacenter: string },
@@ -19,6 +19,7 @@ export async function prepareLog(
 		read: [[format] = []],
 	} = await refusing(() => client.transact({ success: [get] }));
 	if (format !== undefined) return checkFormat(format.value, { prefix, datacenter });
+
 	const { succeeded, read } = await refusing(() =>
 		client.transact({
 			compare: [
@@ -32,11 +33,12 @@ export async function prepareLog(
 			failure: [get],
 		}),
 	);
+
 	const other = read[0]?.[0];
 	if (!succeeded && other !== undefined) checkFormat(other.value, { prefix, datacenter });
 }
 
-/** Repeats a refused call, because the next member may accept it: one of them can have a wrong certificate. */
+/** Retries a rejected call, because the next member may accept it: a single member may have the wrong certificate. */
 async function refusing<Value>(call: () => Promise<Value>): Promise<Value> {
 	for (let attempt = 1; ; attempt++)
 		try {
@@ -46,7 +48,7 @@ async function refusing<Value>(call: () => Promise<Value>): Promise<Value> {
 			if (attempt < attemptsMax) continue;
 			throw new DiscoError(
 				"ENGINE_REFUSED",
-				`failed to use etcd: ${errorMessage(error)}; check the options engine_tls, engine_user and engine_password_file, and the user's role in etcd`,
+				`failed to use etcd: ${errorMessage(error)}; check the engine_tls, engine_user and engine_password_file options, and the user's role in etcd`,
 				{ cause: error },
 			);
 		}

@@ -8,17 +8,19 @@ import { decodeHead, decodeRecord, type Keys, type Position, type SnapshotHead }
 import { decodeRestore } from "./restore-entry.ts";
 import { readParts } from "./snapshot-parts.ts";
 
-/** Number of batches that are read with one call. */
+/** Number of batches to read per call. */
 const batchesPerCall = 8;
 /** Deadline for reading batches. */
 const readTimeoutMs = 5_000;
-/** Limits the batches that wait to be applied. Further ones are read again later. */
+/** Maximum number of batches waiting to be applied. Additional ones are dropped and read again later. */
 const waitingBatchesMax = 64;
 
-/** The position of an empty log. Index 1 is taken, as in Raft, whose log begins with an entry of its own. */
+/** The position of an empty log. Index 1 is reserved to match Raft, whose log starts with an internal entry. */
 export const origin: Position = { index: 1, batch: "0000000000000000" };
 
-/** The results of a batch, in the order of its entries. A restored snapshot that the state machine refused has an error. */
+/**
+ * The results of a batch, in entry order. If the state machine rejected a restored snapshot, its result is an error.
+ */
 export type Outcomes<Result> = readonly (Committed<Result> | DiscoError)[];
 
 interface ReplicaOptions<Result> {
@@ -29,27 +31,27 @@ interface ReplicaOptions<Result> {
 	/** Called after each batch that was applied. */
 	readonly onApplied: (batch: Batch, outcomes: Outcomes<Result>) => void;
 	/**
-	 * Called when the state is replaced by a snapshot, because the log does not continue at this server's position. `isOlder` means that etcd
-	 * was restored from a backup.
+	 * Called when a snapshot replaces the state because the log does not continue from this server's position. `isOlder`
+	 * means that etcd was restored from a backup.
 	 */
 	readonly onReload: (position: Position, isOlder: boolean) => void;
-	/** Called when the state machine cannot apply an entry. The state then no longer follows the log. */
+	/** Called when the state machine cannot apply an entry. From then on, the state no longer follows the log. */
 	readonly onFailed: (error: DiscoError) => void;
 }
 
 /**
- * Applies the log in etcd to this server's state. Batches may be delivered twice, in any order, or not at all: each one names its
- * predecessor, and `catchUp` reads missing ones from etcd.
+ * Applies the log in etcd to this server's state. Batches may be delivered twice, out of order, or not at all: each one
+ * refers to its predecessor, and `catchUp` reads the missing ones from etcd.
  */
 export class Replica<Result> {
 	readonly #options: ReplicaOptions<Result>;
-	/** The empty state, to which an older log without a snapshot leads. */
+	/** A snapshot of the empty state. It is restored if etcd reverts to an older log that has no snapshot. */
 	readonly #empty: readonly Uint8Array[];
 	#position = origin;
-	/** Key of the last batch that was applied. Undefined if a snapshot was loaded since. */
+	/** Key of the last batch that was applied, or undefined if a snapshot has been loaded since. */
 	#lastKey: string | undefined;
 	#lastRestoreIndex = 0;
-	/** The running and waiting tasks, one after the other. */
+	/** Runs the tasks that use the state, one at a time. */
 	readonly #tasks = new InOrder();
 	#waitingCount = 0;
 
@@ -68,7 +70,10 @@ export class Replica<Result> {
 		return this.#lastRestoreIndex;
 	}
 
-	/** Applies a batch if it is the next one and can be applied. Otherwise a later `catchUp` does. Never throws. */
+	/**
+	 * Applies a batch if it is next in the log. If it is not, or if that fails, a later `catchUp` applies it. Never
+	 * throws.
+	 */
 	async deliver(batch: Batch): Promise<void> {
 		if (this.#waitingCount >= waitingBatchesMax) return;
 		this.#waitingCount++;
@@ -80,7 +85,7 @@ export class Replica<Result> {
 			.catch(() => undefined);
 	}
 
-	/** Applies everything that is in the log. Fails with the errors of the client, `LOG_MISSING` and `LOG_FAILED`. */
+	/** Applies everything in the log. Fails with `LOG_MISSING`, `LOG_FAILED`, or one of the client's errors. */
 	catchUp(): Promise<void> {
 		return this.#tasks.run(async () => {
 			while (!(await this.#readNext()));
@@ -105,6 +110,7 @@ export class Replica<Result> {
 		const { client, keys, clock } = this.#options;
 		const { index, batch: id } = this.#position;
 		const log = { key: keys.batch(index + 1), rangeEnd: keys.batchesEnd, limit: batchesPerCall };
+
 		const {
 			read: [[found] = [], batches = []],
 		} = await client.transact(
@@ -116,23 +122,28 @@ export class Replica<Result> {
 			},
 			{ timeoutMs: readTimeoutMs },
 		);
+
 		if (found === undefined)
 			throw new DiscoError("LOG_MISSING", `the key ${keys.head} was deleted from etcd; restore a backup of etcd`);
 		const head = decodeHead(found.value);
 		if (head.index === index && head.batch === id) return true;
+
 		const next = batches.map(({ key, value }) => decodeBatch(key, value));
 		if (next[0] === undefined || !this.#follows(next[0])) await this.#reload();
 		else
 			for (const batch of next) {
-				// A batch in between is missing. The next call finds out why.
+				// A batch is missing in between. The next call finds out why.
 				if (!this.#follows(batch)) break;
 				await this.#apply(batch);
 				await pause(0, clock);
 			}
+
 		return false;
 	}
 
-	/** Replaces the state with the newest snapshot in etcd, because the log does not continue at this server's position. */
+	/**
+	 * Replaces the state with the newest snapshot in etcd, because the log does not continue from this server's position.
+	 */
 	async #reload(): Promise<void> {
 		const { client, keys, onReload } = this.#options;
 		const previous = this.#position;
@@ -143,20 +154,25 @@ export class Replica<Result> {
 			],
 		});
 		const [[found] = [], [last] = []] = read;
+
 		const snapshot = found === undefined ? undefined : decodeRecord<SnapshotHead>(found.value);
 		const { index, batch } = snapshot ?? origin;
-		// If etcd was restored from a backup, it does not have this server's last batch any more.
+
+		// If etcd was restored from a backup, it no longer has this server's last batch.
 		const isInLog = this.#lastKey !== undefined && last && decodeBatch(last.key, last.value).id === previous.batch;
-		if ((index === previous.index && batch === previous.batch) || (isInLog === true && index <= previous.index))
+		const isSnapshotCurrent = index === previous.index && batch === previous.batch;
+		if (isSnapshotCurrent || (isInLog === true && index <= previous.index))
 			throw new DiscoError(
 				"LOG_CORRUPT",
 				`the log in etcd is incomplete: no batch follows entry ${previous.index}; restore a backup of etcd`,
 			);
+
 		onReload(previous, index <= previous.index);
 		const refusal = await this.#restore(
 			snapshot === undefined ? this.#empty : readParts({ client, keys }, snapshot, revision),
 		);
 		if (refusal !== undefined) throw refusal;
+
 		this.#position = { index, batch };
 		this.#lastKey = undefined;
 		this.#lastRestoreIndex = 0;
@@ -167,6 +183,7 @@ export class Replica<Result> {
 		const outcomes: (Committed<Result> | DiscoError)[] = [];
 		let { index } = this.#position;
 		let completed: Promise<void> | undefined;
+
 		for (const { type, data } of batch.entries) {
 			index++;
 			if (completed !== undefined) await completed;
@@ -174,6 +191,7 @@ export class Replica<Result> {
 			else outcomes.push({ index, result: this.#applyCommand(index, data) });
 			completed = machine.complete?.();
 		}
+
 		this.#position = { index: batch.lastIndex, batch: batch.id };
 		this.#lastKey = this.#options.keys.batch(batch.firstIndex);
 		onApplied(batch, outcomes);
@@ -205,14 +223,15 @@ export class Replica<Result> {
 	}
 
 	/**
-	 * Restores the state machine. Returns its error if it refuses the snapshot, as it then does on every server. Fails with the errors of the
-	 * client, and then the state is unchanged.
+	 * Restores the state machine. If it rejects the snapshot, as it then does on every server, returns its error. Fails
+	 * with the client's errors, in which case the state is unchanged.
 	 */
 	async #restore(
 		parts: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
 		options?: Uint8Array,
 	): Promise<DiscoError | undefined> {
 		let isLost = false;
+
 		async function* pieces(): AsyncGenerator<Uint8Array, void, undefined> {
 			try {
 				yield* parts;
@@ -221,11 +240,12 @@ export class Replica<Result> {
 				throw error;
 			}
 		}
+
 		try {
 			await this.#options.machine.restore(pieces(), options);
 			return undefined;
 		} catch (error) {
-			// Newer servers have read it, so this one must not continue with another state than theirs.
+			// Newer servers have accepted this snapshot, so this server must not continue with a different state.
 			if (errorCode(error) === "DATA_NEWER") this.#options.onFailed(error as DiscoError);
 			else if (!isLost && error instanceof DiscoError) return error;
 			throw error;

@@ -1,13 +1,16 @@
-/** An entry at which every server replaces its state with a snapshot, whose parts were written to etcd before. */
+/**
+ * A log entry that makes every server replace its state with a snapshot. The snapshot's parts are written to etcd
+ * first.
+ */
 export interface RestoreEntry {
-	/** Name of the parts. */
+	/** The name under which the parts are stored. */
 	readonly name: string;
 	readonly partCount: number;
 	/** Passed to `StateMachine.restore`. */
 	readonly options?: Uint8Array | undefined;
 }
 
-/** The length of the description, which the options follow. */
+/** Size of the length field. An entry consists of this field, a JSON description, and the options. */
 const lengthBytes = 4;
 
 export function encodeRestore({ options = new Uint8Array(), ...snapshot }: RestoreEntry): Uint8Array {

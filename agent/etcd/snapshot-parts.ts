@@ -2,17 +2,18 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { EtcdClient } from "./client/index.ts";
 import { endOf, type Keys } from "./layout.ts";
 
-/** Maximum size of a part. etcd refuses requests above 1.5 MiB. */
+/** Maximum size of a part. etcd rejects requests larger than 1.5 MiB. */
 const partBytesMax = 1024 * 1024;
-/** Deadline for a part. A slow disk may need several seconds for a large value. */
+/** Timeout for reading or writing parts. A slow disk may need several seconds for a large value. */
 export const partTimeoutMs = 15_000;
-/** Number of parts that are read with one call. */
+/** Number of parts to read per call. */
 const partsPerCall = 4;
 
-/** Combines pieces of any size into parts of nearly `partBytesMax`. */
+/** Repacks pieces of any size into parts of `partBytesMax` bytes. The last part may be shorter. */
 export function* partsOf(pieces: Iterable<Uint8Array>): Generator<Uint8Array, void, undefined> {
 	let part = new Uint8Array(partBytesMax);
 	let length = 0;
+
 	for (const piece of pieces)
 		for (let at = 0; at < piece.length; ) {
 			const taken = piece.subarray(at, at + partBytesMax - length);
@@ -20,21 +21,25 @@ export function* partsOf(pieces: Iterable<Uint8Array>): Generator<Uint8Array, vo
 			length += taken.length;
 			at += taken.length;
 			if (length < partBytesMax) continue;
+
 			yield part;
 			part = new Uint8Array(partBytesMax);
 			length = 0;
 		}
+
 	if (length > 0) yield part.subarray(0, length);
 }
 
-/** The parts are no longer there, because the leader has replaced them with a newer snapshot. */
+/** Returns the error for parts that are gone because the leader replaced them with a newer snapshot. */
 function partsMissing(name: string): DiscoError {
-	return new DiscoError("SNAPSHOT_REPLACED", `the snapshot ${name} was deleted while it was read`, { retryable: true });
+	return new DiscoError("SNAPSHOT_REPLACED", `the snapshot ${name} was deleted while it was being read`, {
+		retryable: true,
+	});
 }
 
 /**
- * Reads a snapshot's parts. With `revision`, they are read as they were then, so that a deletion in the meantime does not matter until etcd
- * compacts. Fails with `SNAPSHOT_REPLACED` and with the errors of the client.
+ * Reads a snapshot's parts. With `revision`, reads them as of that revision, so that a later deletion does not matter
+ * until etcd compacts. Fails with `SNAPSHOT_REPLACED` or one of the client's errors.
  */
 export async function* readParts(
 	{ client, keys }: { readonly client: EtcdClient; readonly keys: Keys },
@@ -50,6 +55,7 @@ export async function* readParts(
 			{ success: [{ type: "get", key, rangeEnd, limit: partsPerCall, revision }] },
 			{ timeoutMs: partTimeoutMs },
 		);
+
 		if (parts.length === 0) throw partsMissing(name);
 		for (const part of parts) {
 			if (part.key !== keys.part(name, number)) throw partsMissing(name);

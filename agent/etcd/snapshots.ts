@@ -13,12 +13,16 @@ import { partsOf, partTimeoutMs } from "./snapshot-parts.ts";
 import { refusalOf } from "./write-batch.ts";
 
 const afterEntriesDefault = 16_384;
-/** Takes a snapshot after this many bytes of entries, whatever their number. */
+/** A snapshot is also taken after this many bytes of entries, regardless of their number. */
 const afterBytes = 64 * 1024 * 1024;
-/** Entries before the snapshot that stay in the log, so that a server that is a little behind does not need the snapshot. */
+/**
+ * Number of entries before the snapshot to keep in the log, so that a server that is slightly behind does not need the
+ * snapshot.
+ */
 const trailingEntriesDefault = 4_096;
-/** Pause after a failure. */
+/** How long to wait before retrying a write that did not reach etcd. */
 const retryMs = 200;
+/** How long to wait before taking another snapshot after one has failed. */
 const failedPauseMs = 30_000;
 
 interface SnapshotsOptions {
@@ -30,7 +34,7 @@ interface SnapshotsOptions {
 	readonly replica: Pick<Replica<unknown>, "position" | "capture" | "lastRestoreIndex">;
 	readonly snapshotAfterEntries?: number | undefined;
 	readonly trailingEntries?: number | undefined;
-	/** Returns this server's leadership. */
+	/** Returns this server's current term, if it is the leader. */
 	readonly term: () => Term | undefined;
 	/** Index of the newest snapshot in etcd. */
 	readonly newestIndex: () => number;
@@ -44,7 +48,7 @@ interface Parts extends Pick<RestoreEntry, "name" | "partCount"> {
 export class Snapshots {
 	readonly #options: SnapshotsOptions;
 	#bytes = 0;
-	/** Snapshots and restores. Only one runs at a time, because each snapshot deletes all other parts. */
+	/** Runs snapshots and restores one at a time, because each snapshot deletes all other parts. */
 	readonly #tasks = new InOrder();
 	#isTaking = false;
 	#retryAtMs = Number.NEGATIVE_INFINITY;
@@ -55,18 +59,24 @@ export class Snapshots {
 		this.#options = options;
 	}
 
-	/** Called after each batch. Begins a snapshot if this server leads and enough was written since the last one. */
+	/**
+	 * Called after each batch. Starts a snapshot if this server is the leader and enough has been written since the last
+	 * one.
+	 */
 	applied({ entries }: Batch): void {
 		for (const { data } of entries) this.#bytes += data.length;
+
 		const { replica, term, newestIndex, clock, snapshotAfterEntries = afterEntriesDefault } = this.#options;
 		const leadership = term();
 		if (leadership === undefined || this.#isTaking) return;
+
 		const lastIndex = Math.max(this.#takenIndex, newestIndex());
 		const isDue =
 			replica.position.index - lastIndex >= snapshotAfterEntries ||
 			this.#bytes >= afterBytes ||
 			replica.lastRestoreIndex > lastIndex;
 		if (!isDue || clock.monotonicMs() < this.#retryAtMs) return;
+
 		this.#isTaking = true;
 		void this.#tasks
 			.run(() => this.#take(leadership))
@@ -75,30 +85,36 @@ export class Snapshots {
 			});
 	}
 
-	/** Called when a snapshot has replaced the state, which may be older after etcd was restored from a backup. */
+	/** Called when a snapshot has replaced the state. The new state may be older, if etcd was restored from a backup. */
 	reloaded(): void {
 		this.#takenIndex = 0;
 	}
 
-	/** Uploads a foreign snapshot, and passes the entry that names it to `append`. No snapshot is taken in the meantime. */
+	/**
+	 * Uploads a foreign snapshot, and passes the entry that refers to it to `append`. No snapshot is taken in the
+	 * meantime.
+	 */
 	restore<Value>(snapshot: ForeignSnapshot, append: (entry: RestoreEntry) => Promise<Value>): Promise<Value> {
 		return this.#tasks.run(async () => {
 			const term = this.#options.term();
 			if (term === undefined) throw noLeader();
+
 			const { name, partCount } = await this.#upload(snapshot.pieces, term, snapshot.giveWay).catch(
 				(error: unknown) => {
 					throw errorCode(error)?.startsWith("ETCD_") ? refusalOf(error) : error;
 				},
 			);
+
 			const { options } = snapshot;
 			return append({ name, partCount, options });
 		});
 	}
 
-	/** Never throws. */
+	/** Takes a snapshot and writes it to etcd. Never throws. */
 	async #take(term: Term): Promise<void> {
 		const { replica, logger, clock } = this.#options;
 		const bytes = this.#bytes;
+
 		try {
 			const { position, pieces } = await replica.capture();
 			const parts = await this.#upload(pieces, term);
@@ -117,6 +133,7 @@ export class Snapshots {
 		const name = hex(random.bytes(8));
 		let partCount = 0;
 		let sizeBytes = 0;
+
 		try {
 			for (const value of partsOf(pieces)) {
 				await this.#write([{ type: "put", key: keys.part(name, partCount), value }], term);
@@ -125,21 +142,24 @@ export class Snapshots {
 				await giveWay?.();
 			}
 		} catch (error) {
-			// etcd accepts deletions even if it is out of space. Otherwise the next snapshot deletes the parts.
+			// Delete the uploaded parts, which etcd allows even when it is out of space. If this fails, the next snapshot
+			// deletes them.
 			const key = keys.parts(name);
 			await client.transact({ success: [{ type: "delete", key, rangeEnd: endOf(key) }] }).catch(() => undefined);
 			throw error;
 		}
+
 		return { name, partCount, sizeBytes };
 	}
 
-	/** Replaces the newest snapshot, and deletes all other parts and the log before it. */
+	/** Makes this the newest snapshot, and deletes all other parts and the log before it. */
 	async #commit(head: SnapshotHead, term: Term): Promise<void> {
 		const { keys, replica, trailingEntries = trailingEntriesDefault } = this.#options;
-		// Entries with a restored snapshot need its parts, which are deleted as well.
+		// Keep no trailing entries if one of them restores a snapshot, because it needs parts that are deleted here.
 		const kept = replica.lastRestoreIndex > head.index - trailingEntries ? 0 : trailingEntries;
 		const all = keys.parts();
 		const own = keys.parts(head.name);
+
 		await this.#write(
 			[
 				{ type: "put", key: keys.snapshotHead, value: encodeRecord(head) },
@@ -151,10 +171,14 @@ export class Snapshots {
 		);
 	}
 
-	/** Executes operations that can be repeated. Fails with `NO_LEADER` if `term` has ended, and with the refusals of etcd. */
+	/**
+	 * Executes idempotent operations, retrying while etcd is unreachable. Fails with `NO_LEADER` if the term has ended,
+	 * or with etcd's error if it rejects them.
+	 */
 	async #write(operations: readonly Operation[], { revision }: Term): Promise<void> {
 		const { client, keys, clock, term } = this.#options;
 		const compare = [{ key: keys.leader, createRevision: revision }];
+
 		while (term()?.revision === revision) {
 			try {
 				const { succeeded } = await client.transact({ compare, success: operations }, { timeoutMs: partTimeoutMs });

@@ -4,11 +4,11 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { EtcdClient, EtcdStatus } from "./client/index.ts";
 
 const lookMs = 10_000;
-/** etcd refuses writes when its database reaches the quota, which is 2 GB by default. */
+/** etcd rejects writes when its database reaches the quota, which is 2 GB by default. */
 const warnBytes = 1_500_000_000;
 const unknown: EtcdStatus = { version: "", databaseBytes: 0, hasNoSpace: false };
 
-/** Reads the size of etcd's database regularly, and warns before etcd is out of space. */
+/** Polls the size of etcd's database, and warns before etcd runs out of space. */
 export class Space {
 	readonly #options: { readonly client: EtcdClient; readonly clock: Clock; readonly logger: Logger };
 	#timer: Timer | undefined;
@@ -43,11 +43,14 @@ export class Space {
 		if (!this.#isClosed) this.#timer = clock.after(lookMs, () => void this.#look());
 	}
 
-	/** etcd 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 show their status only to the role `root`. */
+	/**
+	 * Warns once that the status is unavailable: etcd 3.5.28 to 3.5.31 and 3.6.0 to 3.6.11 show it only to the `root`
+	 * role.
+	 */
 	#reportRefusal(): void {
 		if (!this.#isRefused)
 			this.#options.logger.warn(
-				"etcd does not show its status to this user, so its size is unknown and disco cannot warn before it is full; upgrade etcd, or watch its own metrics",
+				"etcd does not allow this user to read its status, so its size is unknown and disco cannot warn before it is full; upgrade etcd, or monitor etcd's own metrics",
 			);
 		this.#isRefused = true;
 		this.status = unknown;
@@ -57,12 +60,14 @@ export class Space {
 		const { logger } = this.#options;
 		const { hasNoSpace: hadNoSpace } = this.status;
 		this.status = status;
+
 		if (status.hasNoSpace && !hadNoSpace)
 			logger.error(
-				'etcd is out of space (alarm NOSPACE) and refuses writes; compact and defragment it, then run "etcdctl alarm disarm"',
+				'etcd is out of space (alarm NOSPACE) and rejects writes; compact and defragment it, then run "etcdctl alarm disarm"',
 				{ bytes: status.databaseBytes },
 			);
-		if (!status.hasNoSpace && hadNoSpace) logger.info("etcd accepts writes again");
+		if (!status.hasNoSpace && hadNoSpace) logger.info("etcd is accepting writes again");
+
 		const isLarge = status.databaseBytes >= warnBytes;
 		if (isLarge && !this.#isLarge)
 			logger.warn(

@@ -5,16 +5,17 @@ import { type Batch, decodeBatch, encodeBatch } from "./batch.ts";
 import type { EtcdClient, Transaction, TransactionResult } from "./client/index.ts";
 import { decodeHead, encodeHead, type Keys, type Position } from "./layout.ts";
 
-/** Deadlines of the attempts. etcd may need seconds on a slow disk. */
+/** Timeouts of successive attempts. etcd may need seconds on a slow disk. */
 const timeoutsMs = [1_000, 2_000, 4_000] as const;
 const pauseMs = 50;
 
-/** Errors after which an attempt may have been executed, or may still be. */
+/** The error code after which an attempt may have been executed, or may still be. */
 const uncertain = "ETCD_UNREACHABLE";
 
 /**
- * Writes a batch with one transaction, and repeats it until the outcome is certain. Returns undefined if the batch is in the log. Otherwise
- * returns the error for its callers: `NO_LEADER` and `LOG_UNAVAILABLE` mean that it is not in the log and never will be.
+ * Writes a batch in one transaction, retrying until the outcome is certain. Returns undefined if the batch is in the
+ * log. Otherwise returns the error for its callers; `NO_LEADER` and `LOG_UNAVAILABLE` mean that it is not in the log
+ * and never will be.
  */
 export async function writeBatch(
 	{ client, keys, clock }: { readonly client: EtcdClient; readonly keys: Keys; readonly clock: Clock },
@@ -27,6 +28,7 @@ export async function writeBatch(
 ): Promise<DiscoError | undefined> {
 	const transaction = appendTransaction(keys, batch, after, leaderRevision);
 	let isUncertain = false;
+
 	for (let attempt = 0; !isClosed(); attempt++) {
 		try {
 			const timeoutMs = timeoutsMs[attempt] ?? timeoutsMs[2];
@@ -39,6 +41,7 @@ export async function writeBatch(
 			await pause(attempt === 0 ? 0 : pauseMs * Math.min(attempt, 10), clock);
 		}
 	}
+
 	return leadershipLost();
 }
 
@@ -61,21 +64,22 @@ function appendTransaction(keys: Keys, batch: Batch, after: Position, leaderRevi
 	};
 }
 
-/** Decides what a failed comparison means. The batch may be in the log, because an earlier attempt has written it. */
+/** Decides what a failed comparison means. The batch may be in the log anyway, if an earlier attempt wrote it. */
 function outcomeOf(
 	batch: Batch,
 	{ leaderRevision, read }: { readonly leaderRevision: number } & Pick<TransactionResult, "read">,
 ): DiscoError | undefined {
 	const [[leader] = [], [head] = [], [found] = []] = read;
 	if (found !== undefined && decodeBatch(found.key, found.value).id === batch.id) return undefined;
+
 	const index = head === undefined ? 0 : decodeHead(head.value).index;
-	// The log was trimmed, or replaced by a backup of etcd.
+	// The log was trimmed, or etcd was restored from a backup.
 	if (found === undefined && index >= batch.firstIndex) return leadershipLost();
-	// No transaction that compares with an ended leadership can succeed, so delayed attempts fail as well.
+	// Once a term has ended, no transaction that is conditional on it can succeed, so delayed attempts fail as well.
 	return leader?.createRevision === leaderRevision ? leadershipLost() : noLeader();
 }
 
-/** Returns the error for the callers of a write that etcd has refused. */
+/** Returns the error for the callers of a write that etcd rejected. */
 export function refusalOf(error: unknown): DiscoError {
 	const advice = advices[errorCode(error) ?? ""] ?? "";
 	const cause = errorCode(error) === "ETCD_NO_SPACE" ? "etcd is out of space (alarm NOSPACE)" : errorMessage(error);

@@ -4,17 +4,23 @@ import { keptCopy } from "./small-values.ts";
 const encoder = new TextEncoder();
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
 
-/** Up to this length, texts of ASCII characters are converted here, because the encoder and the decoder take longer to begin. */
+/**
+ * ASCII strings up to this length are converted by hand, because `TextEncoder` and `TextDecoder` have a higher fixed
+ * cost.
+ */
 const shortTextMax = 48;
-/** Room for the characters of a short text that is being read. */
+/** Reusable arrays for the character codes of a short string that is being read, one for each length. */
 const codesByLength = Array.from({ length: shortTextMax + 1 }, (_, length) => Array.from({ length }, () => 0));
-/** `ByteWriter.take` copies up to this size to shared memory. Allocating memory for each command takes as long as encoding it. */
+/**
+ * `ByteWriter.take` copies results up to this size into a shared block, because allocating memory for each command
+ * takes as long as encoding it.
+ */
 const sharedBytesMax = 1024;
 const blockBytes = 16 * 1024;
 let block = new ArrayBuffer(0);
 let usedBytes = 0;
 
-/** Writes numbers, texts and bytes into one growing buffer. */
+/** Writes numbers, strings and bytes into a growing buffer. */
 export class ByteWriter {
 	#bytes: Uint8Array;
 	#length = 0;
@@ -36,7 +42,10 @@ export class ByteWriter {
 		this.#bytes[this.#length++] = value;
 	}
 
-	/** Writes a whole number from 0 to 2^53-1: 7 bits per byte, lowest first. The top bit of a byte is set if more bytes follow. */
+	/**
+	 * Writes an integer from 0 to 2^53-1 as a varint: 7 bits per byte, lowest first. A byte's top bit is set if more
+	 * bytes follow.
+	 */
 	number(value: number): void {
 		assert(Number.isSafeInteger(value) && value >= 0, () => `${value} is a whole number of at most 53 bits`);
 		let left = value;
@@ -47,31 +56,35 @@ export class ByteWriter {
 		this.byte(left);
 	}
 
-	/** Writes a whole number from 0 to 2^64-1 as 8 bytes, highest first. */
+	/** Writes an integer from 0 to 2^64-1 as 8 bytes, big-endian. */
 	uint64(value: bigint): void {
 		this.#grow(8);
 		const end = this.#length + 8;
-		// Most keys have no flags.
+		// Avoid creating a view for 0, because most keys have no flags.
 		if (value === 0n) for (let at = this.#length; at < end; at++) this.#bytes[at] = 0;
 		else new DataView(this.#bytes.buffer).setBigUint64(this.#length, value);
 		this.#length = end;
 	}
 
-	/** Writes a text as UTF-8, after its length in bytes. */
+	/** Writes a string as UTF-8, prefixed with its length in bytes. */
 	text(value: string): void {
 		this.#grow(value.length * 3 + 10);
 		if (value.length <= shortTextMax && this.#shortText(value)) return;
-		// Most texts are shorter than 128 bytes, so that their length fits into one byte. Leave room for it and encode in place.
+
+		// Most strings are shorter than 128 bytes, so their length fits into one byte. Leave room for it and encode in
+		// place.
 		const at = this.#length;
 		const { written } = encoder.encodeInto(value, this.#bytes.subarray(at + 1));
+
 		let lengthBytes = 1;
 		for (let left = written; left >= 0x80; left = Math.floor(left / 0x80)) lengthBytes++;
 		if (lengthBytes > 1) this.#bytes.copyWithin(at + lengthBytes, at + 1, at + 1 + written);
+
 		this.number(written);
 		this.#length += written;
 	}
 
-	/** Returns false if the text has other characters than ASCII. */
+	/** Writes a short ASCII string. Returns false if it contains any other character. */
 	#shortText(value: string): boolean {
 		const bytes = this.#bytes;
 		const at = this.#length + 1;
@@ -80,12 +93,13 @@ export class ByteWriter {
 			if (character >= 0x80) return false;
 			bytes[at + position] = character;
 		}
+
 		bytes[this.#length] = value.length;
 		this.#length = at + value.length;
 		return true;
 	}
 
-	/** Writes unchanged bytes, after their number. */
+	/** Writes bytes, prefixed with their length. */
 	bytes(value: Uint8Array): void {
 		this.number(value.length);
 		this.raw(value);
@@ -97,14 +111,19 @@ export class ByteWriter {
 		this.#length += value.length;
 	}
 
-	/** Returns a copy of everything that was written. Small copies share memory, so the log should not keep single ones for long. */
+	/**
+	 * Returns a copy of everything written so far. Small copies share a block of memory, so the log should not keep
+	 * individual ones for long.
+	 */
 	take(): Uint8Array {
 		const length = this.#length;
 		if (length > sharedBytesMax) return this.#bytes.slice(0, length);
+
 		if (usedBytes + length > block.byteLength) {
 			block = new ArrayBuffer(blockBytes);
 			usedBytes = 0;
 		}
+
 		const copy = new Uint8Array(block, usedBytes, length);
 		usedBytes += length;
 		copy.set(this.#bytes.subarray(0, length));
@@ -115,7 +134,7 @@ export class ByteWriter {
 		other.raw(this.#bytes.subarray(0, this.#length));
 	}
 
-	/** Starts over with the same memory. */
+	/** Empties the writer, and keeps its buffer for reuse. */
 	reset(): void {
 		this.#length = 0;
 	}
@@ -172,7 +191,7 @@ export class ByteReader {
 		return this.#shortText(from, length) ?? decoder.decode(this.#bytes.subarray(from, from + length));
 	}
 
-	/** Returns undefined if the text is long or has other characters than ASCII. */
+	/** Reads a short ASCII string. Returns undefined if the string is long or contains any other character. */
 	#shortText(from: number, length: number): string | undefined {
 		const codes = codesByLength[length];
 		if (codes === undefined) return undefined;
@@ -184,7 +203,7 @@ export class ByteReader {
 		return String.fromCharCode(...codes);
 	}
 
-	/** Returns a copy, so that the buffer that is read from can be freed. (A Buffer's `slice` would not copy.) */
+	/** Returns a copy, so that the source buffer can be freed. (A Buffer's `slice` would not copy.) */
 	bytes(): Uint8Array {
 		const length = this.number();
 		const from = this.#advance(length);

@@ -21,14 +21,14 @@ import { completeSession } from "./snapshot-records.ts";
 import { decodeTxnOperations, encodeTxnOperations } from "./txn-form.ts";
 
 /**
- * Version of the data that this build can write and read (docs/internals/raft.md). Servers announce it in gossip, because a server must never
- * get a command that it does not know.
+ * The data format version that this build can read and write (docs/internals/raft.md). Servers announce it in gossip,
+ * because a server must never receive a command that it does not understand.
  */
 export const dataFormat = 4;
 
-/** A change of the state that goes through the replicated log. */
+/** A state change that goes through the replicated log. */
 export type Command =
-	/** Only changes with an `origin` are in the timeline. */
+	/** Only changes with an `origin` appear in the timeline. */
 	| { readonly kind: "register"; readonly registration: Registration; readonly origin?: WriteOrigin }
 	| { readonly kind: "deregister"; readonly deregistration: Deregistration; readonly origin?: WriteOrigin }
 	| { readonly kind: "kv"; readonly write: KvWrite; readonly origin?: WriteOrigin }
@@ -38,22 +38,25 @@ export type Command =
 	| { readonly kind: "query-set"; readonly query: PreparedQueryContent; readonly existing: boolean }
 	| { readonly kind: "query-delete"; readonly id: string }
 	| { readonly kind: "coordinates"; readonly updates: readonly CoordinateRecord[] }
-	/** Notes the leader in the timeline. */
+	/** Records the leader in the timeline. */
 	| { readonly kind: "leader"; readonly node: string; readonly origin: WriteOrigin }
-	/** With `index`, the command changes something only if the record's modifyIndex is equal to it. */
+	/** With `index`, the command takes effect only if the record's `modifyIndex` equals it. */
 	| { readonly kind: "autopilot"; readonly content: AutopilotContent & WithLostServers; readonly index?: number }
 	| { readonly kind: "txn"; readonly operations: readonly TxnOperation[]; readonly origin?: WriteOrigin }
-	/** With `kept`, it forgets the oldest revisions and tombstones instead. Versions up to 0.2.0 ignore that, so `rules` must be the present ones. */
+	/**
+	 * Sets the history rules or, with `kept`, prunes the oldest revisions and tombstones instead. Versions up to 0.2.0
+	 * ignore `kept`, so `rules` must then be the current rules.
+	 */
 	| { readonly kind: "kv-history-rules"; readonly rules: readonly KvHistoryRule[]; readonly kept?: PastCounts }
-	/** Has no effect if an authority exists. */
+	/** Has no effect if a CA already exists. */
 	| { readonly kind: "authority"; readonly content: CaContent }
-	/** Makes all changes or none. */
+	/** Applies the changes atomically. */
 	| { readonly kind: "acl"; readonly changes: readonly AclChange[] }
 	| { readonly kind: "enrollment"; readonly change: EnrollmentChange };
 
 /**
- * First byte of a command in the log. A number never gets another meaning: if a format changes incompatibly, it gets a new number, so that
- * disco can still read the logs of every released version.
+ * The first byte of a command in the log. Numbers are never reused: a format that changes incompatibly gets a new
+ * number, so that disco can still read the logs of every released version.
  */
 const commandTypes = {
 	register: 1,
@@ -64,7 +67,9 @@ const commandTypes = {
 	"query-set": 6,
 	"query-delete": 7,
 	coordinates: 8,
-	/** An empty list of coordinates with additions, because version 0.1.0 stops at a type that it does not know. */
+	/**
+	 * Encoded as an empty list of coordinates followed by extra fields, because version 0.1.0 stops at an unknown type.
+	 */
 	leader: 8,
 	autopilot: 9,
 	txn: 10,
@@ -77,12 +82,13 @@ const commandTypes = {
 const kvOperations = ["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"] as const;
 
 /**
- * Encodes a command as a type byte and its content. Keys use binary fields with raw values. The other commands are rare and have many
- * optional fields, so they use JSON.
+ * Encodes a command as a type byte followed by its content. KV writes use binary fields with raw values. The other
+ * commands are rare and have many optional fields, so they use JSON.
  */
 export function encodeCommand(command: Command): Uint8Array {
 	const writer = writerFor(command);
 	writer.byte(commandTypes[command.kind]);
+
 	switch (command.kind) {
 		case "register":
 			writer.text(JSON.stringify(command.registration));
@@ -140,11 +146,12 @@ export function encodeCommand(command: Command): Uint8Array {
 			writer.text(JSON.stringify(command.change));
 			break;
 	}
+
 	if (sharedWriter.capacityBytes > sharedBytesMax) sharedWriter = new ByteWriter();
 	return writer.take();
 }
 
-/** Decodes a command. Fails with `DATA_NEWER`, `BYTES_CUT_SHORT`, `BYTES_INVALID`. */
+/** Decodes a command. Fails with `DATA_NEWER`, `BYTES_CUT_SHORT` or `BYTES_INVALID`. */
 export function decodeCommand(bytes: Uint8Array): Command {
 	const reader = new ByteReader(bytes);
 	const type = reader.byte();
@@ -193,12 +200,12 @@ function decodeCoordinates(reader: ByteReader): Command {
 	return { kind: "leader", node, origin: { timeMs: 0, author: "", ...decodeOrigin(reader).origin } };
 }
 
-/** Writes the origin at the end of a command, where logs from versions without a key history have nothing. */
+/** Appends the optional origin to a command. Logs from versions without key history end before it. */
 function encodeOrigin(writer: ByteWriter, origin: WriteOrigin | undefined): void {
 	if (origin === undefined) return;
 	writer.number(origin.timeMs);
 	writer.text(origin.author);
-	// Versions without notes ignore the rest of the command.
+	// Versions that do not support notes ignore the rest of the command.
 	if (origin.note !== undefined) writer.text(origin.note);
 }
 
@@ -209,11 +216,14 @@ function decodeOrigin(reader: ByteReader): { readonly origin?: WriteOrigin } {
 	return { origin: reader.leftBytes === 0 ? { timeMs, author } : { timeMs, author, note: reader.text() } };
 }
 
-/** Commands share one writer, because a new buffer for each would cost as much as filling it. It is replaced if it has become large. */
+/**
+ * Commands share one writer, because allocating a buffer for each would cost as much as filling it. The writer is
+ * replaced if it grows large.
+ */
 let sharedWriter = new ByteWriter();
 const sharedBytesMax = 64 * 1024;
 
-/** Returns an empty writer, whose memory usually is large enough. */
+/** Returns an empty writer whose buffer is usually large enough for the command. */
 function writerFor(command: Command): ByteWriter {
 	const valueBytes = command.kind === "kv" && "value" in command.write ? command.write.value.length : 0;
 	if (valueBytes > sharedBytesMax / 2) return new ByteWriter(valueBytes + 4 * 1024);
@@ -235,6 +245,7 @@ function decodeKvWrite(reader: ByteReader): KvWrite {
 	const code = reader.byte();
 	const operation = kvOperations[code];
 	if (operation === undefined) throw newerData(`key-value operation ${code}`);
+
 	const key = reader.text();
 	switch (operation) {
 		case "delete":

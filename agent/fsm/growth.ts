@@ -14,7 +14,10 @@ import {
 import type { Command } from "./command.ts";
 import { decodeSnapshot } from "./snapshot-form.ts";
 
-/** The result of an existing check does not count as growth up to this length: the default limit for outputs, and the note that one was cut. */
+/**
+ * An existing check's output does not count as growth up to this length, which is the default output limit plus room
+ * for the truncation note.
+ */
 const freeOutputMax = 4_096 + 256;
 
 const verbsThatStore = new Set(["set", "cas", "lock", "unlock"]);
@@ -28,12 +31,17 @@ const nothingStored: Stored = {
 	storedQuery: missing,
 };
 
-/** Returns the growth of a command that replaces no record. It is at least `growthOf`, and needs no look-ups. */
+/**
+ * Returns an upper bound for `estimateGrowth` that needs no lookups, by assuming that the command replaces no record.
+ */
 export function growthAtMost(command: Command): number {
 	return growthOf(nothingStored, command);
 }
 
-/** Returns by how many bytes a command can grow `StateStore.sizeBytes`; 0 if it does not. The estimate assumes that its conditions hold. */
+/**
+ * Estimates how many bytes a command adds to `StateStore.sizeBytes`, assuming that its conditions hold. Returns 0 if it
+ * adds none.
+ */
 export function growthOf(store: Stored, command: Command): number {
 	switch (command.kind) {
 		case "kv":
@@ -61,14 +69,20 @@ export function growthOf(store: Stored, command: Command): number {
 	}
 }
 
-/** Returns whether the cluster needs a command to manage itself: agents must be able to join, and operators to log in and to take locks. */
+/**
+ * Returns whether the cluster needs this command to manage itself: agents must be able to join, and operators must be
+ * able to log in and take locks.
+ */
 export function isUpkeep(command: Command): boolean {
 	if (command.kind !== "register") return command.kind === "acl" || command.kind === "session-create";
 	const { service, checks } = command.registration;
 	return (service === undefined || service.id === "consul") && checks.every(({ checkId }) => checkId === "serfHealth");
 }
 
-/** Returns `StateStore.sizeBytes` of the state in a snapshot, without keeping its records. Fails like `decodeSnapshot`. */
+/**
+ * Returns the `StateStore.sizeBytes` that a snapshot's state would have, without keeping its records. Fails like
+ * `decodeSnapshot`.
+ */
 export async function sizeOfSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<number> {
 	let sum = 0;
 	const add = (record: SnapshotRecord) => {
@@ -154,9 +168,10 @@ function serviceGrowth(store: Stored, node: string, service: ServiceContent): nu
 function checkGrowth(store: Stored, node: string, check: CheckContent): number {
 	const existing = store.catalogRecords.check(node, check.checkId);
 	if (existing === undefined) return checkBytes({ ...check, node });
+
 	const { status, serviceName, serviceTags } = existing;
 	const output = check.output.length <= freeOutputMax ? existing.output : check.output;
-	// The name and the tags of a service are copied from the service.
+	// The store copies the service's name and tags from the service, so keep the stored ones.
 	const ofService = check.serviceId === "" ? {} : { serviceName, serviceTags };
 	const isUsual = ["passing", "warning", "critical"].includes(check.status);
 	return growth(existing, { ...check, ...ofService, ...(isUsual ? { status } : {}), node, output }, checkBytes);

@@ -3,36 +3,45 @@ import type { StateStore } from "../state/index.ts";
 import type { Command } from "./command.ts";
 import { growthAtMost, growthOf, isUpkeep, sizeOfSnapshot } from "./growth.ts";
 
-/** The commands that the cluster needs to manage itself may exceed the quota by this share. */
+/** Commands that the cluster needs to manage itself may exceed the quota by this fraction. */
 const reserveShare = 0.1;
-/** The history of keys and the tombstones may use this share of the quota in addition. Deletes must free the quota, so they do not count. */
+/**
+ * Key history and tombstones may use this fraction of the quota on top of it. They do not count toward the quota,
+ * because deletes must free up space.
+ */
 const pastShare = 0.25;
-/** Limits the revisions that one command forgets, which takes some milliseconds. */
+/** Maximum number of revisions that one command prunes, which takes a few milliseconds. */
 const forgottenRevisionsMax = 4_096;
-/** A refusal above this share of the quota means that the state is full. Below it, the write was unusually large. */
+/**
+ * If a write is rejected above this fraction of the quota, the state counts as full. Below it, the write was just
+ * unusually large.
+ */
 const fullShare = 0.9;
-/** Up to this share of the quota, a write reserves room as if it replaced nothing, which saves looking up its records. */
+/**
+ * Up to this fraction of the quota, a write reserves room as if it replaced nothing, which saves looking up its
+ * records.
+ */
 const roughShare = 0.5;
 
 export interface QuotaDependencies {
 	readonly store: StateStore;
-	/** Returns the present quota in bytes. */
+	/** Returns the current quota in bytes. */
 	readonly bytesMax: () => number;
-	/** Proposes a command of the quota itself, and resolves when it is applied. */
+	/** Proposes one of the quota's own pruning commands, and resolves when it is applied. */
 	readonly propose: (command: Command) => Promise<unknown>;
-	/** Called if such a command failed. The next write tries again. */
+	/** Called if a pruning command fails. The next write tries again. */
 	readonly onFailed: (error: unknown) => void;
-	/** Resolves when all earlier entries of the log are applied or gone. */
+	/** Resolves when all earlier log entries have been applied or discarded. */
 	readonly barrier: () => Promise<unknown>;
 }
 
 /**
- * Keeps the state within the memory of the servers. The leader decides before it proposes a command, so that applying the log does not depend
- * on a server's memory, and stored data opens whatever its size.
+ * Keeps the state small enough for the servers' memory. The leader checks the quota before it proposes a command, so
+ * applying the log never depends on a server's memory, and stored data can be opened regardless of its size.
  */
 export class StateQuota {
 	readonly #deps: QuotaDependencies;
-	/** The growth of the commands that were admitted and are not applied yet. */
+	/** The growth of commands that have been admitted but not yet applied. */
 	#pendingBytes = 0;
 	/** The growth of the commands that failed on a full disk, but may still be applied. */
 	#undecidedBytes = 0;
@@ -43,36 +52,40 @@ export class StateQuota {
 		this.#deps = deps;
 	}
 
-	/** The part of the quota that is in use. It is at least 1 while a nearly full state refuses writes. */
+	/** The fraction of the quota that is in use. It is at least 1 while a nearly full state is rejecting writes. */
 	get usedShare(): number {
 		const { store, bytesMax } = this.#deps;
 		const share = store.sizeBytes / bytesMax();
 		return share >= fullShare && store.sizeBytes >= this.#refusedAtBytes ? Math.max(1, share) : share;
 	}
 
-	/** Proposes a command if the state has room for it. Fails with `STATE_FULL`, and like `propose`. */
+	/** Proposes a command if the state has room for it. Fails with `STATE_FULL`, or with the error from `propose`. */
 	async admit<Result>(command: Command, propose: (command: Command) => Promise<Result>): Promise<Result> {
 		const { store, bytesMax } = this.#deps;
 		let reservedBytes = this.#reserve(command);
+
 		if (reservedBytes === undefined && this.#undecidedBytes > 0) {
-			// These commands may have been applied by now, and would then count twice.
+			// The undecided commands may have been applied by now, in which case they would be counted twice.
 			await this.#deps.barrier();
 			this.#undecidedBytes = 0;
 			reservedBytes = this.#reserve(command);
 		}
+
 		if (reservedBytes === undefined && store.uncounting !== undefined) {
 			await store.uncounting;
 			reservedBytes = this.#reserve(command);
 		}
+
 		if (reservedBytes === undefined) {
 			this.#refusedAtBytes = store.sizeBytes;
 			throw stateFull(
-				`the state is full: it uses ${mebibytes(store.sizeBytes)} of its quota of ${mebibytes(bytesMax())}, and this write does not fit; delete keys or services,`,
+				`the state is full: it uses ${mebibytes(store.sizeBytes)} of its ${mebibytes(bytesMax())} quota, and this write does not fit; delete keys or services,`,
 			);
 		}
+
 		try {
 			const result = await propose(command);
-			// All earlier entries are applied or gone now.
+			// All earlier entries have now been applied or discarded.
 			this.#undecidedBytes = 0;
 			return result;
 		} catch (error) {
@@ -84,7 +97,7 @@ export class StateQuota {
 		}
 	}
 
-	/** Reserves room for a command and returns its size, or undefined if there is not enough. */
+	/** Reserves room for a command. Returns the reserved bytes, or undefined if there is not enough room. */
 	#reserve(command: Command): number | undefined {
 		const { store, bytesMax } = this.#deps;
 		const mostBytes = growthAtMost(command);
@@ -92,12 +105,14 @@ export class StateQuota {
 		const isFarBelow = usedBytes + mostBytes <= bytesMax() * roughShare;
 		const growthBytes = isFarBelow ? mostBytes : growthOf(store, command);
 		if (growthBytes === 0) return 0;
-		if (usedBytes + growthBytes > bytesMax() * (isUpkeep(command) ? 1 + reserveShare : 1)) return undefined;
+
+		const limitBytes = bytesMax() * (isUpkeep(command) ? 1 + reserveShare : 1);
+		if (usedBytes + growthBytes > limitBytes) return undefined;
 		this.#pendingBytes += growthBytes;
 		return growthBytes;
 	}
 
-	/** Fails with `STATE_FULL` if the state of a snapshot does not fit, and like `decodeSnapshot`. */
+	/** Checks that a snapshot's state fits into the quota. Fails with `STATE_FULL`, or like `decodeSnapshot`. */
 	async admitSnapshot(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>): Promise<void> {
 		const sizeBytes = await sizeOfSnapshot(pieces);
 		const quotaBytes = this.#deps.bytesMax();
@@ -110,13 +125,14 @@ export class StateQuota {
 		return store.pastBytes > bytesMax() * pastShare;
 	}
 
-	/** Forgets the oldest revisions and tombstones until the rest fits. Never throws. */
+	/** Prunes the oldest revisions and tombstones until the rest fit. Never throws. */
 	async #forgetPast(): Promise<void> {
 		const { store, bytesMax, propose, onFailed } = this.#deps;
 		this.#isForgetting = true;
+
 		try {
 			for (await store.settled(); this.#hasLongPast(); await store.settled()) {
-				// Forgetting more than is needed makes these commands rare.
+				// Prune more than necessary, so that these commands are rare.
 				const keptShare = (0.8 * bytesMax() * pastShare) / store.pastBytes;
 				const { revisions, tombstones } = store.pastCounts();
 				const kept = {
@@ -128,6 +144,7 @@ export class StateQuota {
 		} catch (error) {
 			onFailed(error);
 		}
+
 		this.#isForgetting = false;
 	}
 }

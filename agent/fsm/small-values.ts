@@ -1,22 +1,27 @@
-/** Larger values have memory of their own. */
+/** Values larger than this get their own buffer. */
 const smallBytesMax = 256;
-/** A block stays in memory as long as one of its values. It is small, so that old keys between many short-lived ones waste little. */
+/**
+ * A block stays in memory as long as any of its values does. Blocks are small, so that a long-lived key among many
+ * short-lived ones wastes little.
+ */
 const blockBytes = 1024;
 
 let block = new ArrayBuffer(0);
 let usedBytes = 0;
 
 /**
- * Returns a copy of a value that may stay in memory for long. Small values share blocks, because a typed array with memory of its own needs about
- * 400 bytes more than one that shares it.
+ * Copies a value that may stay in memory for a long time. Small values share blocks, because a typed array with its own
+ * buffer needs about 400 bytes more than one that shares a buffer.
  */
 export function keptCopy(value: Uint8Array): Uint8Array {
 	const { length } = value;
 	if (length > smallBytesMax) return new Uint8Array(value);
+
 	if (usedBytes + length > block.byteLength) {
 		block = new ArrayBuffer(blockBytes);
 		usedBytes = 0;
 	}
+
 	const copy = new Uint8Array(block, usedBytes, length);
 	copy.set(value);
 	usedBytes += length;

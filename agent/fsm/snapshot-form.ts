@@ -5,15 +5,16 @@ import { newerData } from "./newer-data.ts";
 import { readRecord, recordTypes, writeRecord } from "./snapshot-records.ts";
 
 /**
- * First byte of a snapshot. Version 1 had no queries, coordinates, autopilot, key history or session checks. Record types and fields that
- * were added since then need no new version: an older disco refuses unknown record types and keeps unknown JSON fields.
+ * The first byte of a snapshot. Version 1 had no queries, coordinates, autopilot, key history or session checks. Adding
+ * record types or fields needs no new version, because an older disco rejects unknown record types and keeps unknown
+ * JSON fields.
  */
 const formatVersion = 2;
 const formatVersionsRead = [1, 2];
 
 /**
- * A piece ends when it reaches this size. Encoding a piece of small keys takes about half a millisecond, so snapshots do not delay
- * requests.
+ * A piece ends when it reaches this size. Encoding a piece of small keys takes about half a millisecond, so snapshots
+ * do not delay requests.
  */
 const pieceSizeBytes = 64 * 1024;
 
@@ -21,7 +22,7 @@ const kinds = new Map<number, SnapshotRecord["kind"] | "end">(
 	Object.entries(recordTypes).map(([kind, type]) => [type, kind as SnapshotRecord["kind"] | "end"]),
 );
 
-/** Encodes a snapshot: the version, then the type, length and content of each record, then an end mark. */
+/** Encodes a snapshot: the version, then the type, length and content of each record, then an end marker. */
 export function* encodeSnapshot(snapshot: StateSnapshot): Generator<Uint8Array> {
 	const encoder = new SnapshotEncoder();
 	for (const record of snapshot.records) {
@@ -31,7 +32,7 @@ export function* encodeSnapshot(snapshot: StateSnapshot): Generator<Uint8Array> 
 	yield encoder.end();
 }
 
-/** Works like `encodeSnapshot`, for a caller that makes the records one by one. */
+/** Works like `encodeSnapshot`, for callers that produce the records one at a time. */
 export class SnapshotEncoder {
 	readonly #writer = new ByteWriter(pieceSizeBytes * 2);
 	readonly #content = new ByteWriter();
@@ -40,15 +41,17 @@ export class SnapshotEncoder {
 		this.#writer.byte(formatVersion);
 	}
 
-	/** Adds a record, and returns a piece if that has completed one. */
+	/** Adds a record. Returns a piece if the record completed one. */
 	add(record: SnapshotRecord): Uint8Array | undefined {
 		const writer = this.#writer;
 		const content = this.#content;
 		content.reset();
 		writeRecord(content, record);
+
 		writer.byte(recordTypes[record.kind]);
 		writer.number(content.length);
 		content.copyTo(writer);
+
 		if (writer.length < pieceSizeBytes) return undefined;
 		const piece = writer.take();
 		writer.reset();
@@ -63,8 +66,9 @@ export class SnapshotEncoder {
 }
 
 /**
- * Decodes the output of `encodeSnapshot` into `restore`. The pieces may be split anywhere. Fails with `SNAPSHOT_INVALID` if the snapshot is
- * cut short, and with `DATA_NEWER` if this version cannot read it; the restore is then never finished and has no effect.
+ * Decodes the output of `encodeSnapshot` into `restore`. The pieces may be split anywhere. Fails with
+ * `SNAPSHOT_INVALID` if the snapshot is truncated, or with `DATA_NEWER` if this version cannot read it. In both cases,
+ * the restore is never finished and has no effect.
  */
 export async function decodeSnapshot(
 	pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>,
@@ -73,6 +77,7 @@ export async function decodeSnapshot(
 	let rest: Uint8Array = new Uint8Array(0);
 	let started = false;
 	let ended = false;
+
 	for await (const piece of pieces) {
 		rest = rest.length === 0 ? piece : joined(rest, piece);
 		if (!started && rest.length > 0) {
@@ -80,6 +85,7 @@ export async function decodeSnapshot(
 			rest = rest.subarray(1);
 			started = true;
 		}
+
 		while (!ended) {
 			const taken = takeRecord(rest);
 			if (taken === undefined) break;
@@ -88,7 +94,8 @@ export async function decodeSnapshot(
 			else restore.add(taken.record);
 		}
 	}
-	if (!ended) throw invalid("it is cut short");
+
+	if (!ended) throw invalid("it is truncated");
 }
 
 /** Decodes a whole snapshot, record by record. Fails like `decodeSnapshot`. */
@@ -96,7 +103,7 @@ export function* snapshotRecordsOf(state: Uint8Array): Generator<SnapshotRecord>
 	if (!formatVersionsRead.includes(state[0] ?? 0)) throw unknownVersion(state[0]);
 	for (let at = 1; ; ) {
 		const taken = takeRecord(state.subarray(at));
-		if (taken === undefined) throw invalid("it is cut short");
+		if (taken === undefined) throw invalid("it is truncated");
 		if (taken.record === undefined) return;
 		yield taken.record;
 		at += taken.sizeBytes;
@@ -107,7 +114,9 @@ function unknownVersion(version: number | undefined): DiscoError {
 	return version === undefined ? invalid("it is empty") : newerData(`a snapshot of format ${version}`);
 }
 
-/** Decodes the first record; the end mark has none. Returns undefined if it is not complete yet. */
+/**
+ * Decodes the first record, or returns undefined if it is still incomplete. For the end marker, `record` is undefined.
+ */
 function takeRecord(
 	bytes: Uint8Array,
 ): { readonly sizeBytes: number; readonly record: SnapshotRecord | undefined } | undefined {
@@ -115,6 +124,7 @@ function takeRecord(
 	if (bytes.length === 0) return undefined;
 	if (kind === undefined) throw newerData(`a snapshot with records of type ${bytes[0]}`);
 	if (kind === "end") return { sizeBytes: 1, record: undefined };
+
 	const frame = frameOf(bytes);
 	if (frame === undefined) return undefined;
 	const reader = new ByteReader(bytes.subarray(frame.from, frame.to));
@@ -130,7 +140,7 @@ function recordOf(kind: SnapshotRecord["kind"], reader: ByteReader): SnapshotRec
 	}
 }
 
-/** Returns the position of the first record's content, or undefined if the record is not complete yet. */
+/** Returns the byte range of the first record's content, or undefined if the record is still incomplete. */
 function frameOf(bytes: Uint8Array): { readonly from: number; readonly to: number } | undefined {
 	let length = 0;
 	let scale = 1;
@@ -153,5 +163,5 @@ function joined(a: Uint8Array, b: Uint8Array): Uint8Array {
 }
 
 function invalid(why: string): DiscoError {
-	return new DiscoError("SNAPSHOT_INVALID", `the snapshot of the state cannot be read: ${why}`);
+	return new DiscoError("SNAPSHOT_INVALID", `the state snapshot cannot be read: ${why}`);
 }

@@ -1,7 +1,7 @@
 import type { KvRecord, KvRevision, SessionRecord, SnapshotRecord, StateIndexes } from "../state/index.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 
-/** First byte of a record. A number never gets another meaning. */
+/** The first byte of a record. Numbers are never reused. */
 export const recordTypes = {
 	end: 0,
 	indexes: 1,
@@ -30,7 +30,7 @@ export const recordTypes = {
 	admission: 24,
 } as const satisfies Readonly<Record<SnapshotRecord["kind"] | "end", number>>;
 
-/** Encodes a record. Keys and their revisions use binary fields, all others JSON. */
+/** Encodes a record. Keys and their revisions use binary fields; all other records use JSON. */
 export function writeRecord(writer: ByteWriter, record: SnapshotRecord): void {
 	if (record.kind === "kv") writeKv(writer, record.value);
 	else if (record.kind === "kv-revision") writeRevision(writer, record.value);
@@ -43,7 +43,7 @@ export function readRecord(kind: SnapshotRecord["kind"], reader: ByteReader): Sn
 	return withNewerFields({ kind, value: JSON.parse(reader.text()) } as SnapshotRecord);
 }
 
-/** Adds fields that snapshots of version 1 do not have: the checks of a session and the indexes of newer tables. */
+/** Adds the fields that version 1 snapshots lack: a session's checks and the indexes of newer tables. */
 function withNewerFields(record: SnapshotRecord): SnapshotRecord {
 	if (record.kind === "session") return { kind: "session", value: completeSession(record.value) };
 	if (record.kind !== "indexes") return record;
@@ -87,6 +87,7 @@ function writeRevision(writer: ByteWriter, revision: KvRevision): void {
 	writer.uint64(revision.flags);
 	writer.byte(revision.value === undefined ? 0 : 1);
 	if (revision.value !== undefined) writer.bytes(revision.value);
+
 	// Older versions ignore the rest of the record.
 	const { note = "", replacedAt = 0 } = revision;
 	if (note === "" && replacedAt === 0) return;
@@ -102,6 +103,7 @@ function readRevision(reader: ByteReader): KvRevision {
 	const flags = reader.uint64();
 	const deleted = reader.byte() === 0;
 	const revision = { key, index, timeMs, author, flags, ...(deleted ? {} : { value: reader.bytes() }) };
+
 	if (reader.leftBytes === 0) return revision;
 	const note = reader.text();
 	const replacedAt = reader.number();

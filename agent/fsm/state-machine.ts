@@ -5,8 +5,9 @@ import { removeLostServers } from "./lost-servers.ts";
 import { decodeSnapshot, encodeSnapshot } from "./snapshot-form.ts";
 
 /**
- * The result of a command. An `error` is the same on every server and means that the command changed nothing. `value` is false if a
- * condition was not met (cas, lock, a transaction with errors), otherwise true. `txn` is the result of a transaction.
+ * The result of a command. An `error` is the same on every server, and means that the command changed nothing. `value`
+ * is false if a condition was not met (cas, lock, or a transaction with errors), and true otherwise. `txn` is the
+ * result of a transaction.
  */
 export type CommandResult =
 	| { readonly ok: true; readonly value: boolean; readonly txn?: TxnOutcome }
@@ -20,18 +21,21 @@ export interface StateStoreMachine {
 	complete(): Promise<void> | undefined;
 	/** See `StateStore.settled`. */
 	settled(): Promise<void> | undefined;
-	/** Captures the current state and returns it as pieces of about 64 KiB. Each piece is encoded when the caller asks for it. */
+	/**
+	 * Captures the current state and returns it as pieces of about 64 KiB. Each piece is encoded when the caller asks for
+	 * it.
+	 */
 	snapshot(): Iterable<Uint8Array>;
 	/**
-	 * Replaces the content of the store and wakes all waiting queries. The pieces may be split anywhere. `options` are those of
-	 * `keepingEnrollment`. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`, and then changes nothing.
+	 * Replaces the store's contents and wakes all blocking queries. The pieces may be split anywhere. `options` come from
+	 * `encodeRestoreOptions`. Fails with `SNAPSHOT_INVALID` or `DATA_NEWER`, in which case nothing changes.
 	 */
 	restore(pieces: Iterable<Uint8Array> | AsyncIterable<Uint8Array>, options?: Uint8Array): Promise<void>;
 	/** Removes the agents of all other servers from the cluster (see `removeLostServers`). */
 	serversReplaced(index: number, serverIds: readonly string[]): void;
 }
 
-/** Returns the options with which a restored snapshot does not replace who belongs to the cluster. */
+/** Encodes restore options that preserve the cluster's current membership instead of taking it from the snapshot. */
 export function keepingEnrollment(kept: KeptEnrollment): Uint8Array {
 	return new TextEncoder().encode(JSON.stringify(kept));
 }
@@ -70,6 +74,7 @@ function applyCommand(store: StateStore, index: number, command: Command): Comma
 	}
 }
 
+/** Applies any command other than a transaction. Returns false if the command's condition was not met. */
 function change(store: StateStore, index: number, command: Exclude<Command, { kind: "txn" }>): boolean {
 	switch (command.kind) {
 		case "register":

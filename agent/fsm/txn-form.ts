@@ -2,10 +2,13 @@ import type { TxnOperation } from "../state/index.ts";
 import type { ByteReader, ByteWriter } from "./bytes.ts";
 import { newerData } from "./newer-data.ts";
 
-/** First byte of an operation. A number never gets another meaning. */
+/** An operation's first byte is its position in this list, so the order must never change. */
 const kinds = ["kv", "node", "service", "check", "session"] as const;
 
-/** Encodes the number of operations, then the kind and content of each. Keys use binary fields, all others JSON. */
+/**
+ * Encodes the number of operations, then the kind and content of each. KV operations use binary fields; all others use
+ * JSON.
+ */
 export function encodeTxnOperations(writer: ByteWriter, operations: readonly TxnOperation[]): void {
 	writer.number(operations.length);
 	for (const operation of operations) {
@@ -15,7 +18,7 @@ export function encodeTxnOperations(writer: ByteWriter, operations: readonly Txn
 	}
 }
 
-/** Decodes the operations of a transaction. Fails with `DATA_NEWER`, `BYTES_CUT_SHORT`, `BYTES_INVALID`. */
+/** Decodes the operations of a transaction. Fails with `DATA_NEWER`, `BYTES_CUT_SHORT` or `BYTES_INVALID`. */
 export function decodeTxnOperations(reader: ByteReader): readonly TxnOperation[] {
 	const operations: TxnOperation[] = [];
 	for (let left = reader.number(); left > 0; left--) operations.push(decodeOperation(reader));

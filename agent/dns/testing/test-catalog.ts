@@ -14,14 +14,14 @@ import { checkContent, serviceContent } from "../../state/testing/records.ts";
 import { addressKey } from "../answers.ts";
 
 /**
- * A catalog in memory for tests, behind the part of `Endpoints` that DNS uses. The other endpoints throw, so that tests fail if DNS
- * begins to use them.
+ * An in-memory catalog for tests, which implements the part of `Endpoints` that DNS uses. The other endpoints throw, so
+ * that tests fail if DNS starts using them.
  */
 export interface TestCatalog {
 	readonly endpoints: GuardedEndpoints;
 	/** The options of all lookups, in order. */
 	readonly asked: ReadOptions[];
-	/** Makes every lookup fail with this error, or succeed again with undefined. */
+	/** Makes every lookup fail with this error. Pass undefined to make lookups succeed again. */
 	failWith(error: Error | undefined): void;
 	node(node: string, address: string, rest?: Partial<NodeRecord>): void;
 	service(node: string, service: Partial<ServiceContent> & { readonly service: string }): void;
@@ -44,7 +44,9 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 		if (options.datacenter !== "") throw new DiscoError("DATACENTER_UNKNOWN", "no path to the datacenter");
 		return { value: make(), index: 1, knownLeader: true, lastContactMs: 0 };
 	};
+
 	const answer = async <Value>(options: ReadOptions, make: () => Value) => answerNow(options, make);
+
 	const instancesOf = (name: string, { tags = [] }: { readonly tags?: readonly string[] }) => {
 		const wanted = tags.map((tag) => tag.toLowerCase());
 		return [...services.values()]
@@ -52,6 +54,7 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 			.filter(({ tags }) => wanted.every((tag) => tags?.some((own) => own.toLowerCase() === tag)))
 			.map(instance);
 	};
+
 	const instance = (service: ServiceRecord): InstanceRecord => ({
 		node: nodes.get(service.node.toLowerCase()) as NodeRecord,
 		service,
@@ -59,8 +62,9 @@ export function createTestCatalog(datacenter = "dc1"): TestCatalog {
 			({ node, serviceId }) => node === service.node && (serviceId === "" || serviceId === service.id),
 		),
 	});
+
 	const unexpected = () => {
-		throw new Error("DNS does not ask this");
+		throw new Error("DNS is not expected to call this endpoint");
 	};
 
 	return {

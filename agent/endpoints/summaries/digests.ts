@@ -2,15 +2,15 @@ import { inSlices, type MaybeLater } from "../../../lib/async/in-slices.ts";
 import { pauseCounter, type Steps } from "../../../lib/async/steps.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 
-/** Number of digests that are made in one step, which takes about a millisecond. */
+/** Number of digests to compute in one step, which takes about a millisecond. */
 const digestsPerStep = 64;
 
 /** Returns when an element last changed, in milliseconds since 1970, if that is known. */
 type ChangedMsOf<Source> = (source: Source) => number | undefined;
 
 /**
- * Returns functions that make a digest of each element of a list, and cache it as long as the state keeps the element. Most elements are
- * the same after a change, so only the digests of the others are made again.
+ * Returns functions that compute a digest for each element of a list, and cache it for as long as the state keeps the
+ * element. A change leaves most elements as they were, so only the digests of the others are recomputed.
  */
 export function createDigests<Source extends object, Digest extends object>(
 	digestOf: (source: Source, changedMs: number | undefined) => Digest | Steps<Digest>,
@@ -19,7 +19,9 @@ export function createDigests<Source extends object, Digest extends object>(
 	const sources = new WeakMap<Digest, Source>();
 	const lists = new WeakMap<readonly Source[], MaybeLater<readonly Digest[]>>();
 
-	/** The last list and its digests. Most elements of the next one are in the same places, where they are found without a map. */
+	/**
+	 * The previous list and its digests. Most elements keep their position in the next list, which saves a map lookup.
+	 */
 	let last: { readonly list: readonly Source[]; readonly made: readonly Digest[] } = { list: [], made: [] };
 
 	const cachedAt = (source: Source, at: number) => (last.list[at] === source ? last.made[at] : digests.get(source));
@@ -36,20 +38,27 @@ export function createDigests<Source extends object, Digest extends object>(
 		const made: Digest[] = [];
 		const isPauseDue = pauseCounter();
 		let newCount = 0;
+
 		for (const source of list) {
 			const cached = cachedAt(source, made.length);
 			made.push(cached ?? (yield* make(source, changedMsOf)));
-			if (cached === undefined ? ++newCount % digestsPerStep === 0 : isPauseDue()) yield;
+			const shouldPause = cached === undefined ? ++newCount % digestsPerStep === 0 : isPauseDue();
+			if (shouldPause) yield;
 		}
+
 		last = { list, made };
 		return Object.freeze(made);
 	}
 
 	return {
-		/** Returns the same list for the same list. Many new digests are made in slices, and the result is then a promise. */
+		/**
+		 * Returns the digests of a list; the same list yields the same array. If many digests are new, they are computed in
+		 * slices, and the result is a promise.
+		 */
 		all(list: readonly Source[], changedMsOf?: ChangedMsOf<Source>): MaybeLater<readonly Digest[]> {
 			const before = lists.get(list);
 			if (before !== undefined) return before;
+
 			const made = inSlices(makeAll(list, changedMsOf), nodeClock);
 			lists.set(list, made);
 			if (made instanceof Promise) void made.then((digestsOfList) => lists.set(list, digestsOfList));

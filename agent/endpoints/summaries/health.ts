@@ -16,13 +16,13 @@ function stateOf({ checkId, status }: CheckRecord): HealthState {
 	return stateOfCheck(checkId, status);
 }
 
-/** Returns the worse one of the worst failing check so far and another check. */
+/** Returns the worse of two checks: the worst failing one so far, and `check`. Passing checks are ignored. */
 export function worseCheck(worst: CheckRecord | undefined, check: CheckRecord): CheckRecord | undefined {
 	if (check.status === "passing") return worst;
 	return worst === undefined || severity[stateOf(check)] < severity[stateOf(worst)] ? check : worst;
 }
 
-/** Returns why the worst of these checks fails, or an empty text if all pass. */
+/** Returns why the worst of these checks is failing, or an empty string if all pass. */
 export function reasonOf(checks: Iterable<CheckRecord>): string {
 	let worst: CheckRecord | undefined;
 	for (const check of checks) worst = worseCheck(worst, check);

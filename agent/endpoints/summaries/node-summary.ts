@@ -34,8 +34,10 @@ function criticalServices(
 		if (known === undefined) failing.set(check.serviceId, [check]);
 		else known.push(check);
 	}
+
 	const isNodePassing = own.every(({ status }) => status === "passing");
 	if (isNodePassing && failing.size === 0) return 0;
+
 	const stateOf = (id: string): HealthState => nodeState([...own, ...(failing.get(id) ?? [])]);
 	return services.filter(({ id }) => stateOf(id) === "critical").length;
 }

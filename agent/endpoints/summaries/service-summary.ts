@@ -4,12 +4,12 @@ import { compareUtf8 } from "../../../lib/json/index.ts";
 import type { CheckRecord, InstanceRecord } from "../../state/index.ts";
 import { changedAt, instanceState, reasonOf, worseCheck } from "./health.ts";
 
-/** The metadata in which tools such as Nomad name themselves. */
+/** The metadata key under which tools such as Nomad identify themselves. */
 const sourceKey = "external-source";
-/** A balancer follows the services that have one of these keys in their metadata. */
+/** A balancer watches the services that have one of these keys in their metadata. */
 const routeKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "route_problem"];
 
-/** The fields of both formats: the one that Consul's UI reads, and the short one of disco's pages. */
+/** Combines the fields of two formats: the one that Consul's UI reads, and the brief one for disco's pages. */
 export interface ServiceDigest extends ServiceSummary, BriefServiceSummary {}
 
 /** Summarizes the instances of a service. There must be at least one. */
@@ -19,7 +19,7 @@ export function* digestOfService(
 ): Steps<ServiceDigest> {
 	const counts = { critical: 0, warning: 0, passing: 0, maintenance: 0, none: 0 };
 	const checkCounts: Record<string, number> = {};
-	// Each instance on a node has the node's checks, which are the same objects.
+	// All instances on a node share the node's check objects, so a set counts each check once.
 	const checks = new Set<CheckRecord>();
 	const perNode = new Map<string, number>();
 	const tags = new Set<string>();
@@ -27,15 +27,18 @@ export function* digestOfService(
 	let worst: CheckRecord | undefined;
 	let isNative = false;
 	let hasRoutes = false;
+
 	yield* forEachInSteps(instances, (instance) => {
 		const { node, service } = instance;
 		counts[instanceState(instance)]++;
 		perNode.set(node.node, (perNode.get(node.node) ?? 0) + 1);
 		for (const tag of service.tags ?? []) tags.add(tag);
+
 		const source = service.meta?.[sourceKey];
 		if (source) sources.add(source);
 		isNative ||= service.connect?.["Native"] === true;
 		hasRoutes ||= routeKeys.some((key) => service.meta?.[key]);
+
 		for (const check of instance.checks) {
 			if (checks.has(check)) continue;
 			checks.add(check);
@@ -43,10 +46,12 @@ export function* digestOfService(
 			worst = worseCheck(worst, check);
 		}
 	});
+
 	const nodes: string[] = [];
 	yield* forEachInSteps([...perNode.keys()].sort(compareUtf8), (node) => {
 		for (let count = perNode.get(node) ?? 0; count > 0; count--) nodes.push(node);
 	});
+
 	const [first] = instances;
 	const kind = first?.service.kind ?? "";
 	const digest: ServiceDigest = {
@@ -73,6 +78,7 @@ export function* digestOfService(
 		ConnectedWithProxy: false,
 		ConnectedWithGateway: false,
 	};
+
 	// Spreading the optional fields into the literal would make reading any field several times slower.
 	return Object.freeze(
 		Object.assign(digest, changedAt(changedMs), kind !== "" && { Kind: kind }, hasRoutes && { HasRoutes: true }),

@@ -6,25 +6,26 @@ import type { Endpoint, TlsFiles } from "./options.ts";
 
 const { credentials, Metadata } = grpc;
 
-/** Maximum size of an answer: the log is read in parts of up to 8 batches of 1 MiB. */
+/** Maximum size of a reply. The log is read up to 8 batches at a time, and each can be 1 MiB. */
 const replyBytesMax = 16 * 1024 * 1024;
 
 export function endpointName({ host, port }: Endpoint): string {
 	return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Returns the name for the TLS handshake. It must not be an IP address (RFC 6066, section 3). */
+/** Returns the server name to send in the TLS handshake. It must not be an IP address (RFC 6066, section 3). */
 function sentName({ host }: Endpoint, { serverName }: TlsFiles): string {
 	return serverName ?? (isIP(host) === 0 ? host : "etcd");
 }
 
 function credentialsOf(endpoint: Endpoint, tls: TlsFiles | undefined): grpc.ChannelCredentials {
 	if (tls === undefined) return credentials.createInsecure();
+
 	const [ca = null, key = null, cert = null] = [tls.ca, tls.key, tls.cert].map((pem) =>
 		pem === undefined ? undefined : Buffer.from(pem),
 	);
 	return credentials.createSsl(ca, key, cert, {
-		// The certificate must have this name or address, whatever name was sent.
+		// The certificate must match this name or address, regardless of the name that was sent.
 		checkServerIdentity: (_, certificate) => checkServerIdentity(tls.serverName ?? endpoint.host, certificate),
 	});
 }
@@ -32,7 +33,7 @@ function credentialsOf(endpoint: Endpoint, tls: TlsFiles | undefined): grpc.Chan
 /** A stream to etcd. */
 interface Stream<Request> {
 	write(request: Request): void;
-	/** Reports that no more requests follow. etcd then ends the stream normally. */
+	/** Signals that no more requests will follow. etcd then ends the stream normally. */
 	end(): void;
 	cancel(): void;
 }
@@ -55,7 +56,7 @@ export class Channel {
 		});
 	}
 
-	/** Fails with the `ServiceError` of grpc-js. */
+	/** Makes a unary call. Fails with a grpc-js `ServiceError`. */
 	call<Request, Response>(
 		{ path, encode, decode }: Method<Request, Response>,
 		request: Request,
@@ -71,13 +72,13 @@ export class Channel {
 				{ deadline: deadlineMs },
 				(error, reply) => {
 					if (error === null && reply !== undefined) resolve(reply);
-					else reject(error ?? new Error("etcd sent an empty answer"));
+					else reject(error ?? new Error("etcd sent an empty reply"));
 				},
 			);
 		});
 	}
 
-	/** Opens a stream. `ended` is called once, unless the stream was cancelled before. */
+	/** Opens a stream. `ended` is called once, unless the stream is cancelled first. */
 	stream<Request, Response>(
 		{ path, encode, decode }: Method<Request, Response>,
 		{ deadlineMs, token }: { readonly deadlineMs?: number; readonly token: string },
@@ -85,17 +86,20 @@ export class Channel {
 	): Stream<Request> {
 		const options = deadlineMs === undefined ? {} : { deadline: deadlineMs };
 		const stream = this.#client.makeBidiStreamRequest(path, encode, decode, metadataOf(token), options);
+
 		let isOpen = true;
 		const end = (error: Error) => {
 			if (!isOpen) return;
 			isOpen = false;
 			observer.ended(error);
 		};
+
 		stream.on("data", (response: Response) => {
 			if (isOpen) observer.received(response);
 		});
 		stream.on("error", end);
-		stream.on("end", () => end(new Error("etcd has ended the stream")));
+		stream.on("end", () => end(new Error("etcd closed the stream")));
+
 		return {
 			write: (request) => void stream.write(request),
 			end: () => void stream.end(),

@@ -1,11 +1,13 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
- * - `ETCD_UNREACHABLE`: no answer, or one that says nothing about the outcome. A write may have been executed, or may still be.
- * - `ETCD_NO_SPACE`, `ETCD_BUSY`: refused, and not executed. The same call can succeed later.
- * - `ETCD_REFUSED`: refused login, permission or certificate.
- * - `ETCD_COMPACTED`: the revision is no longer stored. Reading the newest one succeeds.
- * - `ETCD_INVALID`: any other refusal. It means a bug or an unsupported version of etcd.
+ * The error codes of the etcd client:
+ * - `ETCD_UNREACHABLE`: there was no reply, or the reply says nothing about the outcome. A write may have been
+ *   executed, or may still be.
+ * - `ETCD_NO_SPACE`, `ETCD_BUSY`: the call was rejected and not executed. The same call can succeed later.
+ * - `ETCD_REFUSED`: etcd rejected the login or the certificate, or denied permission.
+ * - `ETCD_COMPACTED`: the revision is no longer stored. Reading the newest one will succeed.
+ * - `ETCD_INVALID`: any other rejection, which indicates a bug or an unsupported version of etcd.
  */
 export type EtcdErrorCode =
 	| "ETCD_UNREACHABLE"

@@ -1,22 +1,26 @@
 /**
- * The part of etcd's API that the engine uses. `openEtcdClient` implements it with gRPC, and `testing/memory-etcd.ts` in memory for
- * simulations.
+ * The part of etcd's API that the engine uses. `openEtcdClient` implements it with gRPC, and `testing/memory-etcd.ts`
+ * implements it in memory for simulations.
  *
- * Each call is one attempt with a deadline. After a failure, the next call goes to another member. The errors are those of `errors.ts`.
+ * Each call makes one attempt, with a deadline. After a failure, the next call goes to another member. `errors.ts`
+ * lists the errors.
  */
 export interface EtcdClient {
 	/** Executes a transaction: `success` if all comparisons are true, otherwise `failure`. Reads are linearizable. */
 	transact(transaction: Transaction, options?: CallOptions): Promise<TransactionResult>;
-	/** Creates a lease with an ID that the caller has chosen. Resolves with the seconds that etcd granted, which may be more. */
+	/**
+	 * Creates a lease with an ID chosen by the caller. Resolves with the seconds that etcd granted, which may be more
+	 * than requested.
+	 */
 	grantLease(id: number, seconds: number, options?: CallOptions): Promise<number>;
 	/** Resolves with the seconds for which the lease was renewed, or 0 if it no longer exists. */
 	renewLease(id: number, options?: CallOptions): Promise<number>;
-	/** Ends a lease, and deletes the keys that belong to it. Succeeds if it does not exist. */
+	/** Revokes a lease and deletes the keys attached to it. Succeeds if the lease does not exist. */
 	revokeLease(id: number, options?: CallOptions): Promise<void>;
-	/** Reports all later changes of some keys. Returns a function that ends the watch. */
+	/** Reports all later changes to a range of keys. Returns a function that cancels the watch. */
 	watch(request: WatchRequest, observer: WatchObserver): () => void;
 	status(options?: CallOptions): Promise<EtcdStatus>;
-	/** `host:port` of the member in use, or an empty text. */
+	/** `host:port` of the member in use, or an empty string. */
 	readonly endpoint: string;
 	close(): void;
 }
@@ -36,7 +40,7 @@ export type Comparison =
 	| { readonly key: string; readonly createRevision: number }
 	| { readonly key: string; readonly value: Uint8Array };
 
-/** `rangeEnd` is the first key after the range. Without it, the operation is about one key. */
+/** `rangeEnd` is the first key after the range. Without it, the operation applies to a single key. */
 export type Operation =
 	| {
 			readonly type: "get";
@@ -52,9 +56,9 @@ export type Operation =
 
 export interface TransactionResult {
 	readonly succeeded: boolean;
-	/** Revision of the cluster after the transaction. */
+	/** The cluster's revision after the transaction. */
 	readonly revision: number;
-	/** What each operation has read, in ascending order of the keys. Empty for those that write. */
+	/** The keys that each operation read, in ascending order. Empty for operations that write. */
 	readonly read: readonly (readonly KeyValue[])[];
 }
 
@@ -77,7 +81,7 @@ export interface WatchRequest {
 export interface WatchObserver {
 	/** Called with the changes in order. `value` is undefined for a key that was deleted. */
 	changed(changes: readonly KeyChange[]): void;
-	/** Called once if the watch has ended for another reason than a call of the returned function. */
+	/** Called once if the watch ends for any reason other than being cancelled. */
 	ended(error: Error): void;
 }
 
@@ -91,6 +95,6 @@ export interface KeyChange {
 export interface EtcdStatus {
 	readonly version: string;
 	readonly databaseBytes: number;
-	/** Whether the alarm NOSPACE is active: etcd refuses all writes but deletions. */
+	/** Whether the NOSPACE alarm is active, in which case etcd rejects all writes except deletions. */
 	readonly hasNoSpace: boolean;
 }

@@ -29,23 +29,23 @@ import {
 } from "./messages.ts";
 import type { Endpoint, EtcdClientOptions } from "./options.ts";
 
-/** Deadline of a call, after which the next member is asked. */
+/** Default timeout of a call. After a timeout, the client switches to the next member. */
 const timeoutMsDefault = 1_000;
 
-/** A login takes longer than other calls, because etcd compares the password with a slow hash. */
+/** A login takes longer than other calls, because etcd verifies the password with a slow hash. */
 const loginTimeoutMs = 5_000;
 
-/** etcd's numbers of the fields that a transaction can compare. */
+/** etcd's codes for the fields that a transaction can compare. */
 const targets = { createRevision: 1, value: 3 } as const;
 
-/** Uses one member of etcd until a call to it fails, and then the next one. */
+/** Uses one etcd member until a call to it fails, then switches to the next. */
 export class GrpcEtcdClient implements EtcdClient {
 	readonly #options: EtcdClientOptions;
 	#position = 0;
 	#channel: Channel | undefined;
 	#token: Promise<string> | undefined;
 	#closed = false;
-	/** Functions that end the watches of the present connection. */
+	/** The functions that end the watches on the current connection. */
 	readonly #watches = new Set<(error: Error) => void>();
 
 	constructor(options: EtcdClientOptions) {
@@ -63,6 +63,7 @@ export class GrpcEtcdClient implements EtcdClient {
 			success: success.map(operationOf),
 			failure: failure.map(operationOf),
 		};
+
 		const { header, succeeded, responses } = await this.#call(txn, request, options);
 		return {
 			succeeded,
@@ -73,7 +74,7 @@ export class GrpcEtcdClient implements EtcdClient {
 
 	async grantLease(id: number, seconds: number, options?: CallOptions): Promise<number> {
 		const { TTL, error } = await this.#call(leaseGrant, { TTL: seconds, ID: id }, options);
-		if (error !== "") throw etcdError("ETCD_INVALID", `etcd refused a lease: ${error}`);
+		if (error !== "") throw etcdError("ETCD_INVALID", `etcd refused to grant a lease: ${error}`);
 		return numberOf(TTL);
 	}
 
@@ -87,7 +88,8 @@ export class GrpcEtcdClient implements EtcdClient {
 						{ received: ({ TTL }) => resolve(numberOf(TTL)), ended: reject },
 					);
 					stream.write({ ID: id });
-					// etcd would count a cancelled stream as a failed call, which raises its standard alert.
+					// End the stream normally. etcd would count a cancelled stream as a failed call, which triggers its standard
+					// alert.
 					stream.end();
 				}),
 		);
@@ -104,6 +106,7 @@ export class GrpcEtcdClient implements EtcdClient {
 	watch({ key, rangeEnd, fromRevision }: WatchRequest, observer: WatchObserver): () => void {
 		let isOpen = true;
 		let cancel = () => {};
+
 		const end = (error: Error) => {
 			if (!isOpen) return;
 			isOpen = false;
@@ -112,6 +115,7 @@ export class GrpcEtcdClient implements EtcdClient {
 			observer.ended(error);
 		};
 		this.#watches.add(end);
+
 		void this.#attempt(async (channel, token) => {
 			if (!isOpen) return;
 			const stream = channel.stream(
@@ -132,9 +136,11 @@ export class GrpcEtcdClient implements EtcdClient {
 				},
 			);
 			cancel = () => stream.cancel();
-			// Large responses are split, because the client limits their size.
+
+			// Ask etcd to split large responses, because the client limits their size.
 			stream.write({ create: { key, rangeEnd, startRevision: fromRevision, fragment: true } });
 		}).catch(end);
+
 		return () => {
 			isOpen = false;
 			cancel();
@@ -153,7 +159,7 @@ export class GrpcEtcdClient implements EtcdClient {
 
 	close(): void {
 		this.#closed = true;
-		this.#leave(etcdError("ETCD_UNREACHABLE", "the client of etcd is closed"));
+		this.#leave(etcdError("ETCD_UNREACHABLE", "the etcd client is closed"));
 	}
 
 	#call<Request, Response>(
@@ -161,13 +167,16 @@ export class GrpcEtcdClient implements EtcdClient {
 		request: Request,
 		options?: CallOptions,
 	): Promise<Response> {
-		// The time of a login does not count, because etcd may need a second to compare the password.
+		// The deadline starts after the login, because etcd may need a second to verify the password.
 		return this.#attempt((channel, token) =>
 			channel.call(method, request, { deadlineMs: this.#deadline(options), token }),
 		);
 	}
 
-	/** Repeats the call once with a new token if etcd has refused the present one, because the call was then not executed. */
+	/**
+	 * Runs a call, and retries it once with a new token if etcd rejects the current one. This is safe, because the call
+	 * was not executed.
+	 */
 	async #attempt<Response>(act: (channel: Channel, token: string) => Promise<Response>): Promise<Response> {
 		const channel = this.#open();
 		try {
@@ -187,7 +196,8 @@ export class GrpcEtcdClient implements EtcdClient {
 	}
 
 	#open(): Channel {
-		if (this.#closed) throw etcdError("ETCD_UNREACHABLE", "the client of etcd is closed");
+		if (this.#closed) throw etcdError("ETCD_UNREACHABLE", "the etcd client is closed");
+
 		const { endpoints, tls } = this.#options;
 		const endpoint = endpoints[this.#position % endpoints.length] as Endpoint;
 		try {
@@ -195,13 +205,14 @@ export class GrpcEtcdClient implements EtcdClient {
 			return this.#channel;
 		} catch (error) {
 			if (error instanceof DiscoError) throw error;
-			throw etcdError("ETCD_REFUSED", `failed to use the TLS files for etcd: ${errorMessage(error)}`, error);
+			throw etcdError("ETCD_REFUSED", `failed to load the TLS files for etcd: ${errorMessage(error)}`, error);
 		}
 	}
 
 	#login(channel: Channel): Promise<string> {
 		const { login } = this.#options;
 		if (login === undefined) return Promise.resolve("");
+
 		if (this.#token === undefined) {
 			const token = this.#requestToken(channel, login);
 			this.#token = token;
@@ -212,33 +223,36 @@ export class GrpcEtcdClient implements EtcdClient {
 		return this.#token;
 	}
 
-	/** The request for a token must not contain the old one, because etcd would refuse it. */
+	/** Logs in. The request must not carry the old token, because etcd would reject it. */
 	async #requestToken(
 		channel: Channel,
 		{ user, password }: { readonly user: string; readonly password: () => string },
 	): Promise<string> {
 		const request = { name: user, password: password() };
 		const deadlineMs = this.#deadline({ timeoutMs: loginTimeoutMs });
+
 		try {
 			const { token } = await channel.call(authenticate, request, { deadlineMs, token: "" });
 			return token;
 		} catch (error) {
 			if (!isLoginUnneeded(error)) throw error;
-			this.#options.logger.warn("etcd requires no login; everybody who reaches it can change the data", { user });
+			this.#options.logger.warn("etcd does not require a login; anyone who can reach it can change the data", { user });
 			return "";
 		}
 	}
 
+	/** Switches to the next member if the error shows that this channel's member has failed. */
 	#failed(channel: Channel, error: unknown): void {
 		if (channel !== this.#channel || !isMemberFailure(error)) return;
+
 		const { endpoints, logger } = this.#options;
 		this.#position = (this.#position + 1) % endpoints.length;
 		const next = endpointName(endpoints[this.#position] as Endpoint);
-		logger.debug("etcd does not answer; using the next endpoint", { endpoint: channel.name, next });
+		logger.debug("etcd is not responding; switching to the next endpoint", { endpoint: channel.name, next });
 		this.#leave(errorOf(error, channel.name));
 	}
 
-	/** Closes the present connection. Its calls continue until their deadlines, its watches end. */
+	/** Closes the current connection. Its calls continue until their deadlines, but its watches end. */
 	#leave(error: Error): void {
 		this.#channel?.close();
 		this.#channel = undefined;
@@ -282,6 +296,7 @@ function watchFailure(response: WatchResponse, endpoint: string): DiscoError | u
 	if (!canceled) return undefined;
 	if (numberOf(compactRevision) > 0)
 		return etcdError("ETCD_COMPACTED", `etcd at ${endpoint} has compacted the revisions that a watch needs`);
+
 	const isRefused = /permission|auth/i.test(cancelReason);
 	return etcdError(
 		isRefused ? "ETCD_REFUSED" : "ETCD_UNREACHABLE",

@@ -5,17 +5,20 @@ import { readableDetails } from "./readable-details.ts";
 
 const { status } = grpc;
 
-/** What the causes of a refused TLS connection look like in the texts of Node and OpenSSL. */
+/** Matches the Node and OpenSSL error messages for a rejected TLS connection. */
 const tlsRefusal =
 	/certificate|altnames|self[- ]signed|wrong version number|SSL routines|ERR_TLS|ERR_SSL|EPROTO|tlsv1|handshake/i;
 
 /**
- * Refusals with different codes that a new login can change: the token is old, a user or a role has changed, or etcd has begun to require
- * logins.
+ * Matches the errors that a new login can fix, which have various status codes: the token has expired, a user or role
+ * has changed, or etcd has started requiring logins.
  */
 const tokenRefusal = /invalid auth token|revision of auth store is old|user name is empty/;
 const noLogins = "authentication is not enabled";
-/** A member that is still catching up refuses calls with this text: as `Unavailable` until etcd 3.5, later as `FailedPrecondition`. */
+/**
+ * A member that is still catching up rejects calls with this text: as `Unavailable` up to etcd 3.5, and as
+ * `FailedPrecondition` after that.
+ */
 const learner = "not supported for learner";
 
 /** Returns whether a new login can help. */
@@ -24,12 +27,12 @@ export function isTokenRefused(error: unknown): boolean {
 	return code === status.UNAUTHENTICATED || tokenRefusal.test(details);
 }
 
-/** Returns whether etcd refused a login because it requires none. */
+/** Returns whether etcd rejected a login because authentication is disabled. */
 export function isLoginUnneeded(error: unknown): boolean {
 	return partsOf(error).details.includes(noLogins);
 }
 
-/** Returns whether the connection should be replaced by one to the next member. */
+/** Returns whether the client should switch to the next member. */
 export function isMemberFailure(error: unknown): boolean {
 	const { code, details } = partsOf(error);
 	return (
@@ -37,7 +40,7 @@ export function isMemberFailure(error: unknown): boolean {
 	);
 }
 
-/** Turns an error of grpc-js into one of `errors.ts`. `endpoint` is the member that was asked. */
+/** Converts a grpc-js error to one of those in `errors.ts`. `endpoint` is the member that was called. */
 export function errorOf(error: unknown, endpoint: string): DiscoError {
 	const { code, details } = partsOf(error);
 	return etcdError(
@@ -47,7 +50,7 @@ export function errorOf(error: unknown, endpoint: string): DiscoError {
 	);
 }
 
-/** The meaning of each status. A missing one says nothing about the outcome. */
+/** Maps each gRPC status to an error code. A status that is not listed says nothing about the outcome. */
 const meanings: Readonly<Record<number, (details: string) => EtcdErrorCode>> = {
 	[status.RESOURCE_EXHAUSTED]: (details) => (details.includes("space exceeded") ? "ETCD_NO_SPACE" : "ETCD_BUSY"),
 	[status.UNAUTHENTICATED]: () => "ETCD_REFUSED",

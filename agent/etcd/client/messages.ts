@@ -4,8 +4,8 @@ import protobuf from "protobufjs/light.js";
 type Fields = Readonly<Record<string, string>>;
 
 /**
- * The messages of etcd's API that we use (etcdserverpb, mvccpb, authpb; 3.4 to 3.6). Fields that we neither send nor read are left out.
- * A `oneof` is encoded like separate fields.
+ * The messages of etcd's API that we use (etcdserverpb, mvccpb, authpb; 3.4 to 3.6). Fields that we neither send nor
+ * read are left out. A `oneof` is encoded like separate fields.
  */
 const definitions: Readonly<Record<string, Fields>> = {
 	Header: { revision: "int64 3" },
@@ -72,7 +72,7 @@ function fieldOf(text: string) {
 	return { type, id: Number(id), ...(rule === undefined ? {} : { rule }) };
 }
 
-/** A number as protobufjs decodes 64 bits: an object where the package `long` is loaded. */
+/** A 64-bit integer as protobufjs decodes it. It is an object if the `long` package is loaded. */
 export type Long = number | { toNumber(): number };
 
 export function numberOf(value: Long): number {

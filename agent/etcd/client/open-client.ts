@@ -2,7 +2,10 @@ import type { EtcdClient } from "./etcd-client.ts";
 import type { GrpcEtcdClient } from "./grpc-client.ts";
 import type { EtcdClientOptions } from "./options.ts";
 
-/** Returns a client that connects at the first call. Its gRPC library is loaded then, because other servers do not need it. */
+/**
+ * Returns a client that connects on its first call. The gRPC library is not loaded until then, because servers that do
+ * not use etcd do not need it.
+ */
 export function openEtcdClient(options: EtcdClientOptions): EtcdClient {
 	let client: GrpcEtcdClient | undefined;
 	let loading: Promise<GrpcEtcdClient> | undefined;

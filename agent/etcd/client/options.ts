@@ -8,17 +8,20 @@ export interface Endpoint {
 }
 
 export interface TlsFiles {
-	/** PEM texts. Without `ca`, Node's certificate authorities are used. */
+	/** The files' contents, in PEM. Without `ca`, Node's built-in CAs are trusted. */
 	readonly ca?: string;
 	readonly cert?: string;
 	readonly key?: string;
-	/** Name that the server's certificate must have, instead of the host's. */
+	/** The name that the server's certificate must match, instead of the host name. */
 	readonly serverName?: string;
 }
 
-/** How to reach etcd. The functions are called again for each new connection or login, so that replaced files take effect. */
+/**
+ * How to reach etcd. The functions are called again for each new connection or login, so that replaced files take
+ * effect.
+ */
 export interface EtcdClientOptions {
-	/** At least one. */
+	/** Must not be empty. */
 	readonly endpoints: readonly Endpoint[];
 	/** Absent without TLS. Fails with a `DiscoError` if a file cannot be read. */
 	readonly tls?: () => TlsFiles;

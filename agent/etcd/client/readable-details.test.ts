@@ -8,11 +8,11 @@ test.each([
 	[unconnected("Error: connect ECONNREFUSED 127.0.0.1:1"), "connect ECONNREFUSED 127.0.0.1:1"],
 	[
 		unconnected("Failed to connect (2026-12-24T13:32:04.066Z)"),
-		"the connection was closed; if etcd uses TLS, set the option engine_tls",
+		"the connection was closed; if etcd uses TLS, set the engine_tls option",
 	],
 	[
 		unconnected("Error: Client network socket disconnected before secure TLS connection was established"),
-		"the connection was closed during the TLS handshake; if etcd does not use TLS, remove the option engine_tls",
+		"the connection was closed during the TLS handshake; if etcd does not use TLS, remove the engine_tls option",
 	],
 	[
 		unconnected(
@@ -30,7 +30,7 @@ test.each([
 		),
 		"Hostname/IP does not match certificate's altnames: Host: other. is not cert's CN: etcd",
 	],
-	["Deadline exceeded after 1.007s,Waiting for LB pick", "no answer in time"],
+	["Deadline exceeded after 1.007s,Waiting for LB pick", "the request timed out"],
 	["Name resolution failed for target dns:nowhere.invalid:1", "the name cannot be resolved"],
 	["etcdserver: user name is empty", "etcd requires a login"],
 	["etcdserver: permission denied", "etcdserver: permission denied"],

@@ -1,22 +1,24 @@
-/** Short causes for frequent texts of grpc-js and OpenSSL. */
+/** Short explanations for common error messages from grpc-js and OpenSSL. */
 const causes: readonly (readonly [pattern: RegExp, cause: string])[] = [
-	[/^Failed to connect/, "the connection was closed; if etcd uses TLS, set the option engine_tls"],
+	[/^Failed to connect/, "the connection was closed; if etcd uses TLS, set the engine_tls option"],
 	[
 		/disconnected before secure TLS connection/,
-		"the connection was closed during the TLS handshake; if etcd does not use TLS, remove the option engine_tls",
+		"the connection was closed during the TLS handshake; if etcd does not use TLS, remove the engine_tls option",
 	],
 	[/alert (bad certificate|certificate required)/, "etcd requires a client certificate that it trusts"],
 	[/user name is empty/, "etcd requires a login"],
-	[/^Deadline exceeded/, "no answer in time"],
+	[/^Deadline exceeded/, "the request timed out"],
 	[/^Name resolution failed/, "the name cannot be resolved"],
 ];
 
-/** Returns the cause in an error text of grpc-js, which also contains times, notes and line breaks. */
+/** Extracts the cause from a grpc-js error message, which also contains timestamps, notes and line breaks. */
 export function readableDetails(details: string): string {
 	const [, last = details] = /Last error: (.*?)( \([\dTZ:.-]+\))?\. Resolution note:/s.exec(details) ?? [];
 	const text = last.replace(/^Error( \[\w+\])?: /, "");
+
 	const known = causes.find(([pattern]) => pattern.test(text))?.[1];
 	if (known !== undefined) return known;
+
 	const [, reason] = /:SSL routines:[^:]*:([^:]+)/.exec(text) ?? [];
 	return (reason ?? text).replace(/\s+/g, " ").trim();
 }

@@ -12,7 +12,7 @@ import {
 	type WatchRequest,
 } from "../client/index.ts";
 
-/** etcd grants no shorter lease with its default settings. */
+/** The shortest lease that etcd grants with its default settings. */
 const leaseSecondsMin = 2;
 const timeoutMsDefault = 1_000;
 
@@ -27,13 +27,16 @@ interface Watch extends WatchRequest {
 	readonly ended: (error: Error) => void;
 }
 
-/** The time that a message needs in each direction. `Infinity` means that it is lost. */
+/** How long a message takes in each direction. `Infinity` means that it is lost. */
 export interface Journey {
 	readonly requestMs: number;
 	readonly answerMs: number;
 }
 
-/** The part of etcd that the engine uses, in memory: transactions, leases, watches, compaction, and the alarm NOSPACE. */
+/**
+ * An in-memory version of the parts of etcd that the engine uses: transactions, leases, watches, compaction, and the
+ * NOSPACE alarm.
+ */
 export class MemoryEtcd {
 	readonly #clock: Clock;
 	#versions = new Map<string, Version[]>();
@@ -43,7 +46,7 @@ export class MemoryEtcd {
 	readonly #leases = new Map<number, { readonly seconds: number; expiry: Timer }>();
 	readonly #watches = new Set<Watch>();
 	hasNoSpace = false;
-	/** Loses the changes that watches should report, as some versions of etcd did (issues 17529 and 18089 of etcd). */
+	/** Whether to drop the changes that watches should report, as some versions of etcd do. */
 	losesEvents = false;
 	/** Number of transactions that have changed something. */
 	writeCount = 0;
@@ -53,19 +56,22 @@ export class MemoryEtcd {
 	}
 
 	/**
-	 * Returns a client. `journey` is called for each message, and can lose or delay it, also beyond the caller's deadline. `clock` is the
-	 * client's.
+	 * Returns a client. `latency` is called for each message, and can drop it or delay it, even beyond the caller's
+	 * deadline. `clock` is the client's clock.
 	 */
 	client(
 		journey: () => Journey = () => ({ requestMs: 0, answerMs: 0 }),
 		clock = this.#clock,
 	): EtcdClient & { readonly isClosed: boolean } {
 		let isClosed = false;
+
 		const call = <Value>(act: () => Value, timeoutMs = timeoutMsDefault): Promise<Value> =>
 			new Promise((resolve, reject) => {
 				if (isClosed) throw etcdError("ETCD_UNREACHABLE", "the client is closed");
+
 				const { requestMs, answerMs } = journey();
 				const timer = clock.after(timeoutMs, () => reject(etcdError("ETCD_UNREACHABLE", "deadline exceeded")));
+
 				const reply = (settle: () => void) => {
 					if (!Number.isFinite(answerMs)) return;
 					clock.after(answerMs, () => {
@@ -73,6 +79,7 @@ export class MemoryEtcd {
 						settle();
 					});
 				};
+
 				if (!Number.isFinite(requestMs)) return;
 				this.#clock.after(requestMs, () => {
 					if (this.#isDown) return;
@@ -84,6 +91,7 @@ export class MemoryEtcd {
 					}
 				});
 			});
+
 		return {
 			transact: (transaction, options) => call(() => this.transact(transaction), options?.timeoutMs),
 			grantLease: (id, seconds) => call(() => this.#grant(id, seconds)),
@@ -108,17 +116,20 @@ export class MemoryEtcd {
 				? found !== undefined && Buffer.compare(found.value, comparison.value) === 0
 				: (found?.createRevision ?? 0) === comparison.createRevision;
 		});
+
 		const operations = succeeded ? success : failure;
 		if (this.hasNoSpace && operations.some(({ type }) => type === "put"))
 			throw etcdError("ETCD_NO_SPACE", "etcdserver: mvcc: database space exceeded");
+
 		const revision = this.#revision + 1;
 		const changes: KeyChange[] = [];
 		const read = operations.map((operation) => this.#operate(operation, revision, changes));
 		if (changes.length > 0) this.#commit(revision, changes);
+
 		return { succeeded, revision: this.#revision, read };
 	}
 
-	/** Removes all revisions before the present one. Ends the watches that need them. */
+	/** Removes all revisions before the current one. Watches that need them fail. */
 	compact(): void {
 		this.#compacted = this.#revision;
 		for (const [key, versions] of this.#versions) {
@@ -133,17 +144,20 @@ export class MemoryEtcd {
 		for (const watch of [...this.#watches]) this.#endWatch(watch, "ETCD_UNREACHABLE");
 	}
 
-	/** Ends all leases before their time, as when an operator revokes them. */
+	/** Ends all leases early, as when an operator revokes them. */
 	endLeases(): void {
 		for (const id of [...this.#leases.keys()]) this.#expire(id);
 	}
 
-	/** Loses a key without a trace, as when the database is damaged. */
+	/** Drops a key without a trace, as when the database is corrupted. */
 	damage(key: string): void {
 		this.#versions.delete(key);
 	}
 
-	/** Ends all members. Returns a function that starts them again; each lease then gets its whole time again, as in the real etcd. */
+	/**
+	 * Stops all members. Returns a function that restarts them, which resets each lease to its full TTL, as the real etcd
+	 * does.
+	 */
 	stop(): () => void {
 		this.#isDown = true;
 		this.endWatches();
@@ -154,7 +168,7 @@ export class MemoryEtcd {
 		};
 	}
 
-	/** Returns a function that restores the present keys, as from a backup. The revision goes back. */
+	/** Returns a function that restores the current keys, as if from a backup. This also rolls back the revision. */
 	backup(): () => void {
 		const versions = new Map([...this.#versions].map(([key, list]) => [key, [...list]]));
 		const revision = this.#revision;
@@ -171,16 +185,19 @@ export class MemoryEtcd {
 
 	#operate(operation: Operation, revision: number, changes: KeyChange[]): readonly KeyValue[] {
 		if (operation.type === "get") return this.#range(operation);
+
 		if (operation.type === "put") {
 			const { key, value, lease = 0 } = operation;
 			if (lease !== 0 && !this.#leases.has(lease))
 				throw etcdError("ETCD_INVALID", "etcdserver: requested lease not found");
+
 			const createRevision = this.#at(key, revision)?.createRevision ?? revision;
 			const found = { key, value, createRevision, modRevision: revision, lease };
 			this.#record(key, { revision, found });
 			changes.push(found);
 			return [];
 		}
+
 		for (const { key } of this.#range({ ...operation, type: "get" })) this.#delete(key, revision, changes);
 		return [];
 	}
@@ -200,6 +217,7 @@ export class MemoryEtcd {
 		this.#revision = revision;
 		this.writeCount++;
 		if (this.losesEvents) return;
+
 		for (const watch of this.#watches) {
 			const seen = changes.filter(({ key }) => key >= watch.key && key < watch.rangeEnd);
 			if (seen.length > 0) watch.changed(seen);
@@ -213,11 +231,13 @@ export class MemoryEtcd {
 	#range({ key, rangeEnd, limit = 0, revision = 0 }: Extract<Operation, { type: "get" }>): KeyValue[] {
 		if (revision !== 0 && revision < this.#compacted)
 			throw etcdError("ETCD_COMPACTED", "etcdserver: mvcc: required revision has been compacted");
+
 		const at = revision === 0 ? Number.POSITIVE_INFINITY : revision;
 		const keys =
 			rangeEnd === undefined
 				? [key]
 				: [...this.#versions.keys()].filter((each) => each >= key && each < rangeEnd).sort();
+
 		const found: KeyValue[] = [];
 		for (const each of keys) {
 			const value = this.#at(each, at);
@@ -249,6 +269,7 @@ export class MemoryEtcd {
 	#expire(id: number): void {
 		this.#leases.get(id)?.expiry.cancel();
 		if (!this.#leases.delete(id)) return;
+
 		const revision = this.#revision + 1;
 		const changes: KeyChange[] = [];
 		for (const key of this.keys()) if (this.#at(key, revision)?.lease === id) this.#delete(key, revision, changes);
@@ -258,9 +279,10 @@ export class MemoryEtcd {
 	#watch(request: WatchRequest, observer: WatchObserver, journey: () => Journey, clock: Clock): () => void {
 		let isOpen = true;
 		let arrivalMs = 0;
+
 		const deliver = (act: () => void) => {
 			const { answerMs } = journey();
-			// Messages of a stream keep their order. A lost one breaks the stream, which the client does not notice.
+			// A stream delivers messages in order. A lost message breaks the stream without the client noticing.
 			if (!Number.isFinite(answerMs)) isOpen = false;
 			if (!isOpen) return;
 			arrivalMs = Math.max(arrivalMs, clock.monotonicMs() + answerMs);
@@ -268,6 +290,7 @@ export class MemoryEtcd {
 				if (isOpen) act();
 			});
 		};
+
 		const watch: Watch = {
 			...request,
 			changed: (changes) => deliver(() => observer.changed(changes)),
@@ -277,11 +300,13 @@ export class MemoryEtcd {
 					observer.ended(error);
 				}),
 		};
+
 		this.#watches.add(watch);
 		const past = this.#changesSince(request);
 		if (this.#isDown) this.#endWatch(watch, "ETCD_UNREACHABLE");
 		else if (past === undefined) this.#endWatch(watch, "ETCD_COMPACTED");
 		else if (past.length > 0) watch.changed(past);
+
 		return () => {
 			isOpen = false;
 			this.#watches.delete(watch);
@@ -293,7 +318,7 @@ export class MemoryEtcd {
 		watch.ended(etcdError(code, "the watch was ended"));
 	}
 
-	/** Returns undefined if etcd no longer has all of the changes. */
+	/** Returns the changes since a revision, or undefined if some of them have been compacted. */
 	#changesSince({ key, rangeEnd, fromRevision }: WatchRequest): KeyChange[] | undefined {
 		if (fromRevision <= this.#compacted) return undefined;
 		const changes: KeyChange[] = [];
