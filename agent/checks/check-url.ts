@@ -4,12 +4,16 @@ import { withoutEnds } from "../../lib/text/index.ts";
 /** An error whose text is copied unchanged into the check's output. */
 export class CheckUrlError extends Error {}
 
-/** Text that was copied from a web page or an editor often begins or ends with a byte-order mark or another invisible character. */
+/**
+ * Text that was copied from a web page or an editor often begins or ends with a byte-order mark or another invisible
+ * character.
+ */
 const invisible = /[\s\u200b\u2060\ufeff]/;
 
 /**
- * Parses the URL of an HTTP check. Throws a `CheckUrlError` that names the mistake, because `URL` itself silently corrects some mistakes
- * (`http:/host`) and reports all others as "Invalid URL". Like in Go, a URL without a host name (`http://:8080/`) means this machine.
+ * Parses the URL of an HTTP check. Throws a `CheckUrlError` that describes the mistake, because `URL` itself silently
+ * corrects some mistakes (`http:/host`) and reports all others as "Invalid URL". As in Go, a URL without a host name
+ * (`http://:8080/`) refers to this machine.
  */
 export function parseCheckUrl(given: string): URL {
 	const text = withoutEnds(given, invisible);
@@ -19,33 +23,40 @@ export function parseCheckUrl(given: string): URL {
 		const hasCa = text.includes("://");
 		const advice = hasCa
 			? "use http:// or https://"
-			: `write the scheme, too: http://${hideAddressSecrets(text).replace(/^\/+/, "")}`;
+			: `add the scheme: http://${hideAddressSecrets(text).replace(/^\/+/, "")}`;
 		// `localhost:8080` would parse as the scheme "localhost". Naming that scheme would confuse users.
 		throw new CheckUrlError(`unsupported protocol scheme "${hasCa ? (scheme ?? "") : ""}"; ${advice}`);
 	}
+
 	const rest = text.slice(scheme.length + 1);
-	if (!/^\/\/[^/?#\\]/.test(rest)) throw new CheckUrlError(`no Host in request URL; write ${scheme}://HOST:PORT/PATH`);
+	if (!/^\/\/[^/?#\\]/.test(rest)) throw new CheckUrlError(`no Host in request URL; use ${scheme}://HOST:PORT/PATH`);
+
 	const ca = /^\/\/([^/?#]*)/.exec(rest)?.[1] ?? "";
 	const address = ca.slice(ca.lastIndexOf("@") + 1);
 	const whole = address.startsWith(":") ? text.replace(address, `localhost${address}`) : text;
 	if (URL.canParse(whole)) return new URL(whole);
+
 	throw new CheckUrlError(hostProblem(address, ca !== address));
 }
 
 function hostProblem(address: string, hasUser: boolean): string {
 	const [, port] = /^(?:\[[^\]]*\]|[^:]*):(.*)$/.exec(address) ?? [];
 	if (!address.startsWith("[") && address.split(":").length > 2)
-		return `too many colons in address ${address}; write an IPv6 address in brackets: http://[::1]:8080/`;
+		return `too many colons in address ${address}; put an IPv6 address in brackets: http://[::1]:8080/`;
+
 	const zoneStart = address.indexOf("%");
 	const zoneEnd = address.indexOf("]", zoneStart);
 	if (zoneStart >= 0 && zoneEnd >= 0) {
 		const zone = address.slice(zoneStart, zoneEnd);
-		return `a URL cannot have the interface of an IPv6 address (${zone}); leave it out, or use a TCP check`;
+		return `a URL cannot include an IPv6 zone (${zone}); remove it, or use a TCP check`;
 	}
-	// These errors do not show the port if it is not a number, because it may be the beginning of a password that was not encoded.
+
+	// A port that is not a number is left out of the error, because it may be the start of a password that was not
+	// percent-encoded.
 	if (port !== undefined && /^\d+$/.test(port) && Number(port) > 65535)
 		return `invalid port ${port}; the highest port is 65535`;
 	if (port !== undefined && /\D/.test(port))
-		return "invalid port; write a number, and encode special characters of a password (%2F for /)";
+		return "invalid port; use a number, and percent-encode any special characters in the password (%2F for /)";
+
 	return hasUser ? "invalid host name" : `invalid host name ${JSON.stringify(address)}`;
 }

@@ -5,8 +5,8 @@ import { connectOptions, type OwnTls, type ProbePlan } from "./plan.ts";
 import type { Target } from "./target.ts";
 
 /**
- * Opens a TCP connection. If the check has `tls`, also performs a TLS handshake, which offers `protocols` (ALPN). Rejects with the socket's
- * error, also when `limit` is aborted. The caller destroys the socket.
+ * Opens a TCP connection. If the check has `tls` set, also performs a TLS handshake that offers `protocols` (ALPN).
+ * Rejects on a socket error or when `limit` is aborted. The caller must destroy the socket.
  */
 export function dial(
 	plan: Pick<ProbePlan, "tls" | "timeoutMs">,
@@ -16,6 +16,7 @@ export function dial(
 	protocols?: readonly string[],
 ): Promise<Socket> {
 	const { tls } = plan;
+
 	return new Promise((resolve, reject) => {
 		const socket =
 			tls === undefined
@@ -32,9 +33,11 @@ export function dial(
 						},
 						() => resolve(socket),
 					);
-		// This listener stays for the life of the socket, because a late error without a listener would end the process.
+
+		// This listener stays for the life of the socket, because a late error without a listener would crash the process.
 		socket.on("error", reject);
 		socket.on("close", () => reject(new Error("the connection was closed")));
+
 		const abort = () => socket.destroy(new Error("aborted"));
 		if (limit.aborted) abort();
 		else limit.addEventListener("abort", abort, { once: true });

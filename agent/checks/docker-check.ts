@@ -9,16 +9,17 @@ import { capturedText, createTailBuffer } from "./tail-buffer.ts";
 /**
  * Checks a container.
  *
- * With `args`, runs the command in the container: exit code 0 is passing, 1 is warning, anything else is critical. The output is what the
- * command wrote to standard output. Without `args`, reads the status of the container's own HEALTHCHECK: healthy is passing, starting is
- * warning, anything else is critical.
+ * With `args`, runs the command in the container: exit code 0 is passing, 1 is warning, anything else is critical. The
+ * output is what the command wrote to standard output. Without `args`, reads the status of the container's own
+ * HEALTHCHECK: healthy is passing, starting is warning, anything else is critical.
  *
- * Uses the engine that `DOCKER_HOST` names, or the local one.
+ * Connects to the Docker engine at `DOCKER_HOST`, or to the local one by default.
  */
 export const dockerCheck: Probe = async (plan, signal) => {
 	const containerId = plan.docker?.containerId ?? "";
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
 	const { signal: limit, end } = createLimit(signal, timeoutMs);
+
 	try {
 		const engine = await connectEngine();
 		const container = engine.getContainer(containerId);
@@ -29,14 +30,15 @@ export const dockerCheck: Probe = async (plan, signal) => {
 		if (limit.aborted) return critical(`Timed out (${formatDuration(timeoutMs)}) running check`);
 		const { statusCode } = error as { readonly statusCode?: number };
 		if (statusCode === 404) return critical(`create exec failed for unknown container ${containerId}`);
-		return critical(`failed to ask Docker about container ${containerId}: ${errorMessage(error)}`);
+		return critical(`failed to query Docker for container ${containerId}: ${errorMessage(error)}`);
 	} finally {
 		end();
 	}
 };
 
 /**
- * Creates a client for each attempt, because a client keeps no connection. dockerode is large, so only agents with Docker checks load it.
+ * Creates a new client for each probe, since a client holds no connection. dockerode is imported lazily because it is
+ * large.
  */
 async function connectEngine(): Promise<Docker> {
 	const { default: Dockerode } = await import("dockerode");
@@ -56,14 +58,17 @@ async function execOutcome(
 		AttachStderr: true,
 		abortSignal: limit,
 	});
-	// With `hijack`, the engine uses the connection as a raw stream and closes it when the command has ended.
+
+	// With `hijack`, the engine uses the connection as a raw stream and closes it when the command exits.
 	const stream = await exec.start({ hijack: true, stdin: false, abortSignal: limit });
-	// After the last read, errors have no other listener and would end the process.
+	// An error after the last read would have no other listener and would crash the process.
 	stream.on("error", () => {});
+
 	const kept = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
 	const output = createExecOutput((chunk) => kept.write(chunk));
 	const stop = () => stream.destroy();
 	limit.addEventListener("abort", stop, { once: true });
+
 	try {
 		for await (const chunk of stream) output.write(chunk as Buffer);
 	} finally {
@@ -71,6 +76,7 @@ async function execOutcome(
 		stream.destroy();
 	}
 	limit.throwIfAborted();
+
 	const { ExitCode: exitCode } = await engine.getExec(exec.id).inspect({ abortSignal: limit });
 	return {
 		status: exitCode === 0 ? "passing" : exitCode === 1 ? "warning" : "critical",
@@ -78,14 +84,16 @@ async function execOutcome(
 	};
 }
 
-/** Reads the result of Docker's own last health check, without running a new one. */
+/** Reads the result of Docker's most recent health check, without running a new one. */
 async function ownHealth(container: Docker.Container, limit: AbortSignal): Promise<Outcome> {
 	const { State: state } = await container.inspect({ abortSignal: limit });
 	if (!state.Running) return critical(`the container is not running: ${state.Status}`);
+
 	const health = state.Health;
 	if (health === undefined || health.Status === "none") {
 		return critical("the container has no HEALTHCHECK; set Args to run a command in it");
 	}
+
 	const last = health.Log?.at(-1)?.Output.trim() ?? "";
 	const output = `${health.Status}: ${last}`.replace(/: $/, "").slice(0, outputSizeBytesDefault);
 	return {

@@ -1,16 +1,18 @@
 /**
- * Size of the header before each frame of a multiplexed stream: the stream's number, three zero bytes, and the frame's size (big endian).
+ * Size of the header before each frame of a multiplexed stream: the stream's number, three zero bytes, and the frame's
+ * size (big endian).
  */
 const headerBytes = 8;
 
 /**
- * Decodes the output stream of a command in a container (the stream format of "attach" in Docker's Engine API). Passes only standard output
- * to `write`, like Consul.
+ * Decodes the output stream of a command in a container (the "attach" stream format of Docker's Engine API). Like
+ * Consul, it passes only standard output to `write`.
  */
 export function createExecOutput(write: (chunk: Buffer) => void): { write(chunk: Buffer): void } {
 	let header = Buffer.alloc(0);
 	let leftBytes = 0;
 	let isOutput = false;
+
 	return {
 		write(chunk) {
 			let rest = chunk;
@@ -20,11 +22,13 @@ export function createExecOutput(write: (chunk: Buffer) => void): { write(chunk:
 					header = Buffer.concat([header, rest.subarray(0, missing)]);
 					rest = rest.subarray(missing);
 					if (header.length < headerBytes) return;
+
 					isOutput = header[0] === 1;
 					leftBytes = header.readUInt32BE(4);
 					header = Buffer.alloc(0);
 					continue;
 				}
+
 				const piece = rest.subarray(0, leftBytes);
 				if (isOutput) write(piece);
 				leftBytes -= piece.length;

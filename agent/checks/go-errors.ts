@@ -1,6 +1,6 @@
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 
-/** Go's texts for system errors. Existing tools search the output of checks for them. */
+/** Go's messages for system errors. Existing tools search check output for them. */
 const words: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "connect: connection refused",
 	EHOSTUNREACH: "connect: no route to host",
@@ -11,21 +11,25 @@ const words: Readonly<Record<string, string>> = {
 };
 
 /**
- * Formats a failed connection like Consul: `dial tcp 10.0.0.1:80: connect: connection refused`. Errors that do not come from a connection
- * keep their own text.
+ * Formats a connection error as Consul does: `dial tcp 10.0.0.1:80: connect: connection refused`. Any other error keeps
+ * its own message.
  */
 export function dialText(network: "tcp" | "udp", target: string, error: unknown): string {
 	const code = errorCode(error);
-	// All addresses of the name were tried. The first error is the most useful one.
+
+	// An `AggregateError` means that every address of the host was tried. The first error is the most useful one.
 	const first = error instanceof AggregateError ? (error.errors[0] as unknown) : undefined;
 	if (first !== undefined) return dialText(network, target, first);
+
 	if (code === "ENOTFOUND" || code === "EAI_AGAIN") {
 		const host = (error as { readonly hostname?: string }).hostname ?? target;
 		const reason = code === "ENOTFOUND" ? "no such host" : "server misbehaving";
 		return `dial ${network}: lookup ${host}: ${reason}`;
 	}
+
 	if (errorMessage(error).includes("wrong version number"))
 		return "tls: first record does not look like a TLS handshake";
+
 	const reason = code === undefined ? undefined : words[code];
 	return reason === undefined ? errorMessage(error) : `dial ${network} ${target}: ${reason}`;
 }

@@ -10,18 +10,20 @@ import { splitHostPort, type Target, targetText } from "./target.ts";
 const servingStatuses = ["UNKNOWN", "SERVING", "NOT_SERVING", "SERVICE_UNKNOWN"] as const;
 
 /**
- * Calls the health service of the gRPC health checking protocol. `host:port/service` asks about one service, `host:port` about the whole
- * server. SERVING is passing; everything else is critical.
+ * Calls the health service of the gRPC health checking protocol. `host:port/service` checks one service, and
+ * `host:port` checks the whole server. SERVING is passing; everything else is critical.
  */
 export const grpcCheck: TlsProbe = async (plan, signal, own) => {
 	const target = plan.target ?? "";
 	const slash = target.indexOf("/");
 	const server = slash < 0 ? target : target.slice(0, slash);
 	const service = slash < 0 ? "" : target.slice(slash + 1);
+
 	const address = splitHostPort(server);
 	if (address === undefined) {
 		return critical(`rpc error: code = Unavailable desc = ${connecting(targetText("tcp", server))}`);
 	}
+
 	try {
 		const status = await ask(plan, { address, service }, signal, own);
 		if (status === "SERVING") return { status: "passing", output: `gRPC check ${target}: success` };
@@ -45,6 +47,7 @@ async function ask(
 	const { Client, credentials } = await grpc();
 	const { tls } = plan;
 	const { host, port } = address;
+
 	const client = new Client(
 		hostPort(host, port),
 		tls === undefined
@@ -53,7 +56,8 @@ async function ask(
 					rejectUnauthorized: !tls.skipVerify,
 				}),
 		{
-			// A probe has to prove that a new, direct connection can be made, so it uses no shared connection, no proxy and no retries.
+			// A probe has to prove that a new, direct connection can be made, so it uses no shared connection, no proxy and
+			// no retries.
 			"grpc.use_local_subchannel_pool": 1,
 			"grpc.enable_http_proxy": 0,
 			"grpc.enable_retries": 0,
@@ -63,6 +67,7 @@ async function ask(
 				: { "grpc.ssl_target_name_override": tls.serverName, "grpc.default_authority": tls.serverName }),
 		},
 	);
+
 	try {
 		return await new Promise<string>((resolve, reject) => {
 			const call = client.makeUnaryRequest(
@@ -77,6 +82,7 @@ async function ask(
 					else resolve(response ?? "UNKNOWN");
 				},
 			);
+
 			const abort = () => call.cancel();
 			signal.addEventListener("abort", abort, { once: true });
 		});
@@ -89,11 +95,13 @@ async function ask(
 function encodeRequest(service: string): Buffer {
 	const name = Buffer.from(service);
 	if (name.length === 0) return Buffer.alloc(0);
+
 	const length: number[] = [];
 	for (let rest = name.length; ; rest >>>= 7) {
 		length.push(rest > 127 ? (rest & 127) | 128 : rest);
 		if (rest <= 127) break;
 	}
+
 	return Buffer.concat([Buffer.from([0x0a, ...length]), name]);
 }
 
@@ -108,6 +116,7 @@ async function failureText(server: string, error: unknown): Promise<string> {
 	const { status } = await grpc();
 	const { code, details } = error as Partial<ServiceError>;
 	if (code === undefined) return errorMessage(error);
+
 	const name = (status[code] ?? String(code))
 		.toLowerCase()
 		.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
@@ -116,8 +125,8 @@ async function failureText(server: string, error: unknown): Promise<string> {
 }
 
 /**
- * Extracts the connection's error from grpc-js's text. That text also has a timestamp, which would change the check's output at every
- * probe.
+ * Extracts the underlying connection error from a grpc-js message. The full message includes a timestamp, which would
+ * change the check's output on every probe.
  */
 function connectionText(server: string, details: string): string {
 	const last =
@@ -125,9 +134,11 @@ function connectionText(server: string, details: string): string {
 			details,
 		)?.[1];
 	if (last === undefined) return details;
+
 	const refused = /connect (E[A-Z]+) /.exec(last)?.[1];
 	if (refused !== undefined)
 		return connecting(dialText("tcp", server, Object.assign(new Error(last), { code: refused })));
+
 	if (!last.includes("SSL")) return last.trim();
 	const reason = dialText("tcp", server, new Error(last.trim()));
 	return `connection error: desc = ${JSON.stringify(`transport: authentication handshake failed: ${reason}`)}`;

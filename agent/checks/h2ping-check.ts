@@ -8,13 +8,14 @@ import { dialText } from "./go-errors.ts";
 import { type Outcome, type TlsProbe, timeoutMsDefault } from "./plan.ts";
 import { splitHostPort, targetText } from "./target.ts";
 
-/** Reports passing if an HTTP/2 connection can be opened and the server answers a ping. */
+/** Reports passing if an HTTP/2 connection can be opened and the server replies to a ping. */
 export const h2pingCheck: TlsProbe = async (plan, signal, own) => {
 	const target = plan.target ?? "";
 	const address = splitHostPort(target);
 	if (address === undefined) {
 		return critical(`Failed to dial to ${hideAddressSecrets(target)}: ${targetText("tcp", target)}`);
 	}
+
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
 	const { signal: limit, end } = createLimit(signal, timeoutMs);
 	let socket: Socket | undefined;
@@ -24,6 +25,7 @@ export const h2pingCheck: TlsProbe = async (plan, signal, own) => {
 		end();
 		return critical(`Failed to dial to ${target}: ${limit.aborted ? "i/o timeout" : dialText("tcp", target, error)}`);
 	}
+
 	try {
 		await ping(socket, limit);
 		return { status: "passing", output: "HTTP2 ping was successful" };
@@ -38,15 +40,18 @@ export const h2pingCheck: TlsProbe = async (plan, signal, own) => {
 async function ping(socket: Socket, limit: AbortSignal): Promise<void> {
 	const { connect } = await import("node:http2");
 	let session: ClientHttp2Session | undefined;
+
 	try {
 		await new Promise<void>((resolve, reject) => {
 			const stop = () => reject(new Error("aborted"));
 			if (limit.aborted) stop();
 			limit.addEventListener("abort", stop, { once: true });
+
 			session = connect("http://localhost", { createConnection: () => socket });
 			session.on("error", reject);
 			session.on("close", () => reject(new Error("unexpected EOF")));
-			// Until the server's settings arrive, nothing shows that it speaks HTTP/2.
+
+			// Wait for the server's settings, because they are the first proof that it speaks HTTP/2.
 			session.once("remoteSettings", () => {
 				try {
 					session?.ping((error) => {

@@ -18,15 +18,15 @@ import {
 } from "./plan.ts";
 import { createTailBuffer } from "./tail-buffer.ts";
 
-/** Limits the redirects that are followed, like Go's client. */
+/** The maximum number of redirects to follow, as in Go's client. */
 const redirectsMax = 10;
 
 /** Limits how much of a response body is read. */
 const bodySizeBytesMax = 1024 * 1024;
 
 /**
- * Accepts what Go's client accepts, such as lines that end in LF alone. A lenient parser is safe here, because a connection carries one
- * response, which is not forwarded.
+ * Parser options that accept what Go's client accepts, such as lines that end in a bare LF. A lenient parser is safe
+ * here, because each connection carries a single response, which is never forwarded.
  */
 const lenientParser = { insecureHTTPParser: true, maxHeaderSize: 1024 * 1024 };
 
@@ -42,22 +42,28 @@ interface Response {
 	readonly body: AsyncIterable<unknown> | Iterable<unknown>;
 }
 
-/** Reports 2xx as passing, 429 as warning, and any other status or error as critical. Follows redirects unless the check disables them. */
+/**
+ * Reports 2xx as passing, 429 as warning, and any other status or error as critical. Follows redirects unless the check
+ * disables them.
+ */
 export const httpCheck: TlsProbe = async (plan, signal, own) => {
 	const http = plan.http;
 	if (http === undefined) return { status: "critical", output: "the check has no URL" };
+
 	const method = http.method === "" ? "GET" : http.method;
 	const { signal: limit, end } = createLimit(signal, plan.timeoutMs || timeoutMsDefault);
 	/** The URL of the last request, for the error message. */
 	let asked: URL | undefined;
+
 	try {
 		let hop: Hop = { url: parseCheckUrl(http.url), method, body: http.body };
 		for (let redirects = 0; ; redirects++) {
 			asked = hop.url;
-			const response = await send(hop, http, { signal: limit, ...connectOptions(plan) }, own);
-			const next = http.disableRedirects ? undefined : redirected(hop, response.response);
-			if (next === undefined) return await outcome(plan, method, response);
-			response.response.resume();
+			const result = await send(hop, http, { signal: limit, ...connectOptions(plan) }, own);
+			const next = http.disableRedirects ? undefined : redirected(hop, result.response);
+			if (next === undefined) return await outcome(plan, method, result);
+
+			result.response.resume();
 			if (redirects >= redirectsMax) throw new Error(`stopped after ${redirectsMax} redirects`);
 			hop = next;
 		}
@@ -69,7 +75,7 @@ export const httpCheck: TlsProbe = async (plan, signal, own) => {
 	}
 };
 
-/** Go's client writes the method in its errors with only the first letter in upper case. */
+/** Turns `GET` into `Get`, which is how Go's client spells the method in its errors. */
 function goMethod(method: string): string {
 	return method.slice(0, 1).toUpperCase() + method.slice(1).toLowerCase();
 }
@@ -77,6 +83,7 @@ function goMethod(method: string): string {
 function failureText(url: URL | undefined, limit: AbortSignal, error: unknown): string {
 	if (limit.aborted) return "context deadline exceeded (Client.Timeout exceeded while awaiting headers)";
 	if (url === undefined || error instanceof CheckUrlError) return errorMessage(error);
+
 	const { host, hostname, port, protocol } = url;
 	const address = port === "" ? `${hostname}:${protocol === "https:" ? 443 : 80}` : host;
 	return dialText("tcp", address, error);
@@ -98,6 +105,7 @@ function send(
 		headers[name] = name.toLowerCase() === "host" ? (values[0] ?? "") : [...values];
 	}
 	if (hop.body !== "") headers["Content-Length"] = String(Buffer.byteLength(hop.body));
+
 	// Each probe opens a new connection, because it has to prove that one can be made.
 	const shared = { method: hop.method, headers, agent: false, ...limits, ...lenientParser };
 	return new Promise((resolve, reject) => {
@@ -110,11 +118,13 @@ function send(
 						...(http.tlsServerName === "" ? {} : { servername: http.tlsServerName }),
 					})
 				: httpRequest(hop.url, shared);
+
 		request.on("response", (response) => {
-			// The connection may break after we stopped reading. Without this listener, the error would end the process.
+			// The connection may break after we stop reading. Without this listener, that error would crash the process.
 			response.on("error", () => {});
 			resolve({ response, body: response });
 		});
+
 		// Node reports a 101 response, or a response to CONNECT, only through these two events.
 		const withoutBody = (response: IncomingMessage, socket: Duplex) => {
 			socket.on("error", () => {}).destroy();
@@ -122,6 +132,7 @@ function send(
 		};
 		request.on("upgrade", withoutBody);
 		request.on("connect", withoutBody);
+
 		request.on("error", reject);
 		request.on("close", () => reject(new Error("EOF")));
 		request.end(hop.body);
@@ -129,17 +140,19 @@ function send(
 }
 
 /**
- * Returns the request that a redirect asks for, or undefined if the response is not a redirect. 307 and 308 keep the method and the body;
- * the others become a GET.
+ * Returns the next request of a redirect, or undefined if the response is not a redirect. 307 and 308 keep the method
+ * and the body; the others become a GET.
  */
 function redirected(hop: Hop, response: IncomingMessage): Hop | undefined {
 	const location = response.headers.location;
 	const status = response.statusCode ?? 0;
 	if (location === undefined || ![301, 302, 303, 307, 308].includes(status)) return undefined;
-	if (!URL.canParse(location, hop.url.href)) throw new CheckUrlError("the answer redirects to an invalid URL");
+
+	if (!URL.canParse(location, hop.url.href)) throw new CheckUrlError("the response redirects to an invalid URL");
 	const url = new URL(location, hop.url);
 	if (!/^https?:$/.test(url.protocol))
-		throw new CheckUrlError(`the answer redirects to unsupported protocol scheme "${url.protocol.slice(0, -1)}"`);
+		throw new CheckUrlError(`the response redirects to unsupported protocol scheme "${url.protocol.slice(0, -1)}"`);
+
 	if (status >= 307) return { ...hop, url };
 	return { url, method: hop.method === "HEAD" ? "HEAD" : "GET", body: "" };
 }
@@ -153,8 +166,9 @@ async function outcome(plan: ProbePlan, method: string, { response, body }: Resp
 			if (kept.writtenBytes > bodySizeBytesMax) break;
 		}
 	} catch {
-		// Like in Consul, the status counts even if the body is cut off or takes too long.
+		// As in Consul, the status code decides the outcome even if the body is cut off or takes too long.
 	}
+
 	const code = response.statusCode ?? 0;
 	const line = `HTTP ${method} ${hideAddressSecrets(plan.http?.url ?? "")}: ${code} ${response.statusMessage ?? ""}`;
 	return {

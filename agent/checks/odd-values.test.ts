@@ -29,20 +29,20 @@ const http = (url: string, change: Partial<NonNullable<ProbePlan["http"]>> = {})
 
 describe("an address that cannot be right is explained", () => {
 	it.each([
-		["::1:8080", "too many colons in address; write an IPv6 address in brackets: [::1]:8080"],
-		["fd00::5:443", "write an IPv6 address in brackets: [fd00::5]:443"],
-		["http://10.0.0.1:80", "write HOST:PORT without http://"],
+		["::1:8080", "too many colons in address; put an IPv6 address in brackets: [::1]:8080"],
+		["fd00::5:443", "put an IPv6 address in brackets: [fd00::5]:443"],
+		["http://10.0.0.1:80", "use HOST:PORT without http://"],
 		["10.0.0.1:99999", "invalid port"],
 		["10.0.0.1:-1", "invalid port"],
 		["10.0.0.1:web", "unknown port"],
-		["10.0.0.1:80/health", "write HOST:PORT with a number as the port"],
+		["10.0.0.1:80/health", "use HOST:PORT with a numeric port"],
 		["10.0.0.1:", "missing port"],
 		["[::1]", "missing port"],
 		["[::1:80", "missing ']'"],
 		["", "missing address"],
-		["db :80", "a blank or a line break"],
-		["db\n:80", "a blank or a line break"],
-		["user:secret@db:80", "without a user and a password"],
+		["db :80", "a space or a line break"],
+		["db\n:80", "a space or a line break"],
+		["user:secret@db:80", "without a user name or password"],
 	])("%j", async (target, reason) => {
 		for (const kind of ["tcp", "udp", "h2ping", "grpc"]) {
 			// In the target of a gRPC check, the text after a slash is the name of a service.
@@ -54,23 +54,23 @@ describe("an address that cannot be right is explained", () => {
 	});
 
 	it.each([
-		["127.0.0.1:8080/health", 'unsupported protocol scheme ""; write the scheme, too: http://127.0.0.1:8080/health'],
-		["localhost:8080", "write the scheme, too: http://localhost:8080"],
+		["127.0.0.1:8080/health", 'unsupported protocol scheme ""; add the scheme: http://127.0.0.1:8080/health'],
+		["localhost:8080", "add the scheme: http://localhost:8080"],
 		["/health", 'unsupported protocol scheme ""'],
-		["//host/health", "write the scheme, too: http://host/health"],
+		["//host/health", "add the scheme: http://host/health"],
 		["ftp://host/", 'unsupported protocol scheme "ftp"; use http:// or https://'],
 		["", 'unsupported protocol scheme ""'],
 		["http:/host/", "no Host in request URL"],
 		["http:///health", "no Host in request URL"],
 		["http://", "no Host in request URL"],
-		["http://::1:8080/", "write an IPv6 address in brackets"],
+		["http://::1:8080/", "put an IPv6 address in brackets"],
 		["http://host:99999/", "invalid port 99999"],
 		["http://host:web/", "invalid port"],
-		["http://[fe80::1%eth0]:80/", "cannot have the interface of an IPv6 address (%eth0)"],
+		["http://[fe80::1%eth0]:80/", "cannot include an IPv6 zone (%eth0)"],
 		["http://[::zz]:80/", 'invalid host name "[::zz]:80"'],
 		["http://ho st/", 'invalid host name "ho st"'],
-		["http://user:se/cret@host/", "encode special characters of a password"],
-		["user:secret@host/", "write the scheme, too: http://user:***@host/"],
+		["http://user:se/cret@host/", "percent-encode any special characters in the password"],
+		["user:secret@host/", "add the scheme: http://user:***@host/"],
 	])("HTTP %j", async (url, reason) => {
 		const output = await outputOf("http", http(url));
 		expect(output).toContain(reason);
@@ -116,9 +116,9 @@ describe("an HTTP check whose server behaves oddly", () => {
 		const server = createTcpServer((socket) => {
 			socket.on("error", () => {});
 			socket.once("data", () => socket.end(response));
-		}).listen(0, "127.13.0.1");
+		}).listen(0, "127.0.0.1");
 		await once(server, "listening");
-		await check(`http://127.13.0.1:${(server.address() as AddressInfo).port}/`);
+		await check(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`);
 		server.close();
 	}
 
@@ -142,9 +142,9 @@ describe("an HTTP check whose server behaves oddly", () => {
 	it("sends the password of the URL and does not show it", async () => {
 		const server = createServer((request, response) => {
 			response.end(Buffer.from(request.headers.authorization?.slice(6) ?? "", "base64"));
-		}).listen(0, "127.13.0.1");
+		}).listen(0, "127.0.0.1");
 		await once(server, "listening");
-		const address = `127.13.0.1:${(server.address() as AddressInfo).port}`;
+		const address = `127.0.0.1:${(server.address() as AddressInfo).port}`;
 		const outcome = await probes["http"]?.(probePlan(http(`http://me:pass%20word@${address}/`)), never);
 		expect(outcome?.output).toBe(`HTTP GET http://me:***@${address}/: 200 OK Output: me:pass word`);
 		server.close();
@@ -162,9 +162,9 @@ it("a URL or an address without a host means this machine", async () => {
 });
 
 it("a URL with invisible characters at its ends works", async () => {
-	const server = createServer((_, response) => response.end("here")).listen(0, "127.13.0.1");
+	const server = createServer((_, response) => response.end("here")).listen(0, "127.0.0.1");
 	await once(server, "listening");
-	const url = `http://127.13.0.1:${(server.address() as AddressInfo).port}/`;
+	const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
 	for (const given of [`\ufeff${url}`, `${url}\u200b`, ` ${url}\n`])
 		expect((await probes["http"]?.(probePlan(http(given)), never))?.status).toBe("passing");
 	server.close();

@@ -4,25 +4,30 @@ import { processTurns } from "../../lib/process/turns.ts";
 import { type Outcome, type Probe, timeoutMsDefault } from "./plan.ts";
 
 /**
- * Asks this machine's service manager: `systemctl is-active NAME`, or `service NAME status` where systemd is not running. The check is
- * passing if the service runs, otherwise critical with the service manager's text. Consul has this kind of check on Windows only.
+ * Queries this machine's service manager with `systemctl is-active NAME`, or with `service NAME status` if systemd is
+ * not running. The check is passing if the service is running; otherwise it is critical and shows the service manager's
+ * output. Consul supports this kind of check only on Windows.
  */
 export const osServiceCheck: Probe = async (plan, signal) => {
 	const name = plan.target ?? "";
 	if (!/^[\w@.:\\-]+$/.test(name) || name.startsWith("-")) {
-		return { status: "critical", output: `${JSON.stringify(name)} is not the name of a service` };
+		return { status: "critical", output: `${JSON.stringify(name)} is not a valid service name` };
 	}
+
 	const timeoutMs = plan.timeoutMs || timeoutMsDefault;
 	const systemd = await ask("systemctl", ["is-active", name], timeoutMs, signal);
-	// Exit code 3 means that the service is not running, 4 that it is unknown. Other failures come from systemctl itself.
+	// Exit code 3 means that the service is not running, and 4 that it is unknown. Other failures come from systemctl
+	// itself.
 	if (systemd.exitCode === 0) return { status: "passing", output: `service ${name}: ${systemd.text}` };
 	const isResponse = /^(?:in)?active|^failed|^(?:de)?activating|^reloading|^maintenance|^unknown/.test(systemd.text);
 	if (isResponse && systemd.exitCode !== undefined) {
 		return { status: "critical", output: `service ${name}: ${systemd.text}` };
 	}
+
 	const sysv = await ask("service", [name, "status"], timeoutMs, signal);
 	if (sysv.exitCode === 0) return { status: "passing", output: `service ${name}: ${sysv.text || "running"}` };
-	const reason = sysv.exitCode === undefined ? `no service manager answers: ${systemd.text}; ${sysv.text}` : sysv.text;
+	const reason =
+		sysv.exitCode === undefined ? `no service manager responded: ${systemd.text}; ${sysv.text}` : sysv.text;
 	return critical(`service ${name}: ${reason || `exit code ${sysv.exitCode}`}`);
 };
 
@@ -39,6 +44,7 @@ async function ask(
 	signal: AbortSignal,
 ): Promise<Response> {
 	const release = await processTurns.next();
+
 	return new Promise<Response>((resolve) => {
 		execFile(
 			program,
@@ -49,7 +55,7 @@ async function ask(
 				if (error === null) resolve({ exitCode: 0, text });
 				else if (typeof error.code === "number") resolve({ exitCode: error.code, text });
 				else {
-					const reason = errorCode(error) === "ENOENT" ? `${program} is not installed` : `${program} did not answer`;
+					const reason = errorCode(error) === "ENOENT" ? `${program} is not installed` : `${program} did not respond`;
 					resolve({ exitCode: undefined, text: reason });
 				}
 			},

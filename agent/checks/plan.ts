@@ -5,15 +5,19 @@ import type { ProbePlan } from "../util/probe-plan.ts";
 
 export { type DockerPlan, outputSizeBytesDefault, type ProbePlan, type TlsPlan } from "../util/probe-plan.ts";
 
+/** The result of running a check once. */
 export interface Outcome {
 	readonly status: CheckStatus;
 	readonly output: string;
 }
 
-/** Runs a check once. Never rejects: errors become a critical outcome. Ends soon after `signal` is aborted; the outcome is then ignored. */
+/**
+ * Runs a check once. It never rejects: errors become a critical outcome. It returns soon after `signal` is aborted, and
+ * that outcome is ignored.
+ */
 export type Probe = (plan: ProbePlan, signal: AbortSignal) => Promise<Outcome>;
 
-/** A `Probe` that can use TLS, with the agent's own certificate and CA if they are given. */
+/** A `Probe` that can use TLS, optionally with the agent's own certificate and CA. */
 export type TlsProbe = (plan: ProbePlan, signal: AbortSignal, own?: OwnTls) => Promise<Outcome>;
 
 export type OwnTls = Pick<TlsFiles, "ca" | "cert" | "key">;
@@ -21,7 +25,10 @@ export type OwnTls = Pick<TlsFiles, "ca" | "cert" | "key">;
 /** Default timeout of one attempt, for kinds of checks that have no default of their own. */
 export const timeoutMsDefault = 10_000;
 
-/** Returns the socket option that leaves a check with a short timeout enough time to try a host's second address. */
+/**
+ * Returns a socket option that limits the time spent on each address of a host, so that even a check with a short
+ * timeout can try a second address.
+ */
 export function connectOptions({ timeoutMs }: Partial<Pick<ProbePlan, "timeoutMs">>) {
 	return { autoSelectFamilyAttemptTimeout: Math.min(attemptMs, Math.ceil((timeoutMs || timeoutMsDefault) / 2)) };
 }

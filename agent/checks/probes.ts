@@ -8,7 +8,7 @@ import { scriptCheck } from "./script-check.ts";
 import { tcpCheck } from "./tcp-check.ts";
 import { udpCheck } from "./udp-check.ts";
 
-/** The kinds of checks that the agent probes itself. To add a kind, write a file and list it here. */
+/** The kinds of checks that the agent probes itself. To add a kind, write its probe in a new file and list it here. */
 export const probes: Readonly<Record<string, Probe>> = {
 	http: httpCheck,
 	tcp: tcpCheck,
@@ -21,8 +21,8 @@ export const probes: Readonly<Record<string, Probe>> = {
 };
 
 /**
- * Returns the same probes, with the agent's own certificate and CA for the kinds that use TLS (`enable_agent_tls_for_checks`). Calls `own`
- * for each attempt, because the files may change.
+ * Returns `probes` with the agent's own certificate and CA added to the kinds that use TLS
+ * (`enable_agent_tls_for_checks`). Calls `getTls` on every attempt, because the files may change.
  */
 export function probesWithOwnTls(own: () => OwnTls): Readonly<Record<string, Probe>> {
 	const withOwn =
@@ -35,6 +35,7 @@ export function probesWithOwnTls(own: () => OwnTls): Readonly<Record<string, Pro
 				...(key === undefined ? {} : { key }),
 			});
 		};
+
 	return {
 		...probes,
 		http: withOwn(httpCheck),

@@ -11,7 +11,7 @@ import type { ProbePlan } from "./plan.ts";
 import { probes, probesWithOwnTls } from "./probes.ts";
 import { probePlan } from "./testing/probe-plan.ts";
 
-const host = "127.13.0.1";
+const host = "127.0.0.1";
 const tls = { serverName: "checked.test", skipVerify: true };
 
 function run(kind: string, change: Partial<ProbePlan>, signal = new AbortController().signal) {
@@ -201,6 +201,6 @@ describe("operating system's service", () => {
 			status: "critical",
 			output: expect.stringMatching(/^service disco-no-such-service: ./),
 		});
-		expect((await run("os_service", { target: "--help" }))?.output).toBe('"--help" is not the name of a service');
+		expect((await run("os_service", { target: "--help" }))?.output).toBe('"--help" is not a valid service name');
 	});
 });

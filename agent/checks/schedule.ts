@@ -15,42 +15,53 @@ export interface CheckScheduleOptions {
 	/** Called with each outcome that the check's thresholds let through, and when a TTL expires. */
 	readonly report: (checkId: string, status: CheckStatus, output: string) => void;
 	/**
-	 * Probes a newly registered check immediately, and again after 100, 200, 400 ms ... until it first succeeds or the pause reaches the
-	 * interval, so that a service that is starting receives traffic as soon as it is ready. If false, the first probe comes at a random
-	 * moment within the interval, like in Consul.
+	 * Whether to probe a newly registered check immediately, and again after 100, 200, 400 ms and so on, until it first
+	 * succeeds or the delay reaches the interval. A service that is starting up then receives traffic as soon as it is
+	 * ready. If false, the first probe runs at a random time within the interval, as in Consul.
 	 */
 	readonly eagerStart: boolean;
 	/**
-	 * Limits how many probes run at the same time (default: 256); the others wait in order of arrival. A probe that runs longer than
-	 * `slowAfterMs` moves to a second pool with four times as many places. If it then fails, the check's later probes start in that pool,
-	 * until one succeeds or fails quickly. In this way, hanging checks delay only each other. In the second pool, the check with the fewest
-	 * slow failures in a row goes first, so that a service that was slow for a moment does not stay critical behind checks that always hang.
+	 * Limits how many probes run at the same time (default: 256); the others wait in order of arrival.
+	 *
+	 * A probe that runs longer than `slowAfterMs` moves to a second pool with four times as many slots. If it then fails,
+	 * the check's later probes start in that pool, until one succeeds or fails quickly. Hanging checks therefore delay
+	 * only each other. In the second pool, the check with the fewest consecutive slow failures goes first, so that a
+	 * service that was briefly slow does not stay critical while it waits behind checks that always hang.
 	 */
 	readonly concurrencyMax?: number;
 	readonly logger?: Logger;
 }
 
-/** Runs registered checks. It is deterministic, because the clock, the random numbers and the probes are arguments. */
+/** Runs registered checks. It is deterministic, because the clock, the random numbers and the probes are injected. */
 export interface CheckSchedule {
 	/**
-	 * Starts a check, or replaces the running one with the same id. With `restored`, the first probe comes at a random moment within the
-	 * interval.
+	 * Starts a check, or replaces the running check with the same ID. If `restored` is set, the first probe runs at a
+	 * random time within the interval.
 	 */
 	start(plan: ProbePlan, options: { readonly restored: boolean }): void;
 	/** Stops a check and aborts its running probe. Does nothing if the check is not running. */
 	stop(checkId: string): void;
-	/** Restarts the timer of a TTL check after a report. The check expires in `ttlMs`, and the text of the expiry then includes `output`. */
+	/**
+	 * Restarts the timer of a TTL check after an update. If the check expires after `ttlMs`, the expiry message includes
+	 * `output`.
+	 */
 	renew(checkId: string, ttlMs: number, output: string): void;
 	/** Stops every check. */
 	close(): void;
 }
 
-/** Pause after the first failed probe of a check that has never succeeded. It doubles after each failure, up to the interval. */
+/**
+ * The delay after the first failed probe of a check that has never succeeded. It doubles after each failure, up to the
+ * interval.
+ */
 const eagerPauseMsFirst = 100;
 const concurrencyMaxDefault = 256;
 /** A probe that runs longer than this moves to the second pool, so that quick probes do not wait for it. */
 const slowAfterMs = 500;
-/** Size of the second pool relative to the first. 1,000 checks that each hang for 5 of every 15 seconds need 333 places, more than 256. */
+/**
+ * Size of the second pool relative to the first. 1,000 checks that each hang for 5 of every 15 seconds need 333 slots,
+ * more than the first pool's 256.
+ */
 const slowPlacesPerQuick = 4;
 /** Cap on the count of slow failures, so that checks that always hang take turns and none starves. */
 const slowFailuresMax = 5;
@@ -60,11 +71,11 @@ const intervalMsMin = 100;
 interface RunningCheck {
 	timer: Timer | undefined;
 	isStopped: boolean;
-	/** Number of probes in a row that failed after more than `slowAfterMs`; at most `slowFailuresMax`. */
+	/** The number of consecutive probes that failed after more than `slowAfterMs`, capped at `slowFailuresMax`. */
 	slowFailures: number;
 	/**
-	 * Aborts the running probe. Each probe gets its own controller, because the listeners that probes add to a signal (sockets, derived
-	 * signals) would otherwise pile up over the life of the check.
+	 * Aborts the running probe. Each probe gets its own controller, because the listeners that probes add to a signal
+	 * (sockets, derived signals) would otherwise pile up over the life of the check.
 	 */
 	probe: AbortController | undefined;
 }
@@ -75,27 +86,31 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 	const quick = createPlaces(options.concurrencyMax ?? concurrencyMaxDefault);
 	const slow = createPlaces(slowPlacesPerQuick * (options.concurrencyMax ?? concurrencyMaxDefault));
 
-	/** Waits for a free place and runs the probe once. Returns undefined if the check was stopped in the meantime. */
+	/** Waits for a free slot and runs the probe once. Returns undefined if the check was stopped in the meantime. */
 	async function inTurn(check: RunningCheck, attempt: () => Promise<Outcome>): Promise<Outcome | undefined> {
 		let place = check.slowFailures > 0 ? slow : quick;
 		await place.take(check.slowFailures);
+
 		const startedMs = clock.monotonicMs();
 		const moved = clock.after(slowAfterMs, () => {
-			// If the second pool is full, the probe keeps its place in the first, so that the number of open sockets stays bounded.
+			// If the second pool is full, the probe keeps its slot in the first, so that the number of open sockets stays
+			// bounded.
 			if (place === slow || !slow.tryTake()) return;
-			quick.give();
+			quick.release();
 			place = slow;
 		});
+
 		try {
 			if (check.isStopped) return undefined;
 			const outcome = await attempt();
+
 			// Slow successes do not count, because on a busy machine every probe is slow for a while.
 			const isSlow = outcome.status === "critical" && clock.monotonicMs() - startedMs > slowAfterMs;
 			check.slowFailures = isSlow ? Math.min(slowFailuresMax, check.slowFailures + 1) : 0;
 			return outcome;
 		} finally {
 			moved.cancel();
-			place.give();
+			place.release();
 		}
 	}
 
@@ -108,6 +123,7 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 			eager && plan.content.status === "critical"
 				? new Backoff({ firstMs: eagerPauseMsFirst, maxMs: intervalMs })
 				: undefined;
+
 		const attempt = async (): Promise<void> => {
 			const outcome = await inTurn(check, () => {
 				check.probe = new AbortController();
@@ -115,33 +131,39 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 			});
 			check.probe = undefined;
 			if (outcome === undefined || check.isStopped) return;
+
 			const counted = threshold(outcome);
 			if (counted !== undefined) report(plan.content.checkId, counted.status, counted.output);
 			if (counted?.status === "passing") eagerness = undefined;
+
 			const pauseMs = eagerness?.nextMs() ?? intervalMs;
-			// Checks that were registered together would otherwise always be probed at the same moment.
+			// Shorten the first regular delay by a random amount. Otherwise checks that were registered together would always
+			// be probed together.
 			const isFirstRegular = !isSpread && pauseMs === intervalMs;
 			isSpread ||= isFirstRegular;
-			next(isFirstRegular ? pauseMs * (0.5 + random.next() / 2) : pauseMs);
+			scheduleNext(isFirstRegular ? pauseMs * (0.5 + random.next() / 2) : pauseMs);
 		};
-		const next = (delayMs: number) => {
+
+		const scheduleNext = (delayMs: number) => {
 			check.timer = clock.after(delayMs, () => {
 				attempt().catch((error: unknown) => {
 					options.logger?.error("failed to process the result of a check", {
 						check: plan.content.checkId,
 						error: errorMessage(error),
 					});
-					if (!check.isStopped) next(intervalMs);
+					if (!check.isStopped) scheduleNext(intervalMs);
 				});
 			});
 		};
-		next(eager ? 0 : random.next() * intervalMs);
+
+		scheduleNext(eager ? 0 : random.next() * intervalMs);
 	}
 
 	function armTtl(check: RunningCheck, checkId: string, ttlMs: number, lastOutput: string): void {
 		check.timer?.cancel();
 		check.timer = clock.after(ttlMs, () => {
-			// Consul's texts. They include the last report, so that users see what happened before the expiry.
+			// These are Consul's messages. They include the last output, so that users can see what happened before the check
+			// expired.
 			report(
 				checkId,
 				"critical",
@@ -153,6 +175,7 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 	function stop(checkId: string): void {
 		const check = running.get(checkId);
 		if (check === undefined) return;
+
 		running.delete(checkId);
 		check.timer?.cancel();
 		check.isStopped = true;
@@ -163,6 +186,7 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 		start(plan, { restored }) {
 			const checkId = plan.content.checkId;
 			stop(checkId);
+
 			const check: RunningCheck = { timer: undefined, isStopped: false, slowFailures: 0, probe: undefined };
 			const probe = probes[plan.kind];
 			if (plan.kind === "ttl") armTtl(check, checkId, plan.ttlMs, "");
@@ -181,7 +205,9 @@ export function createCheckSchedule(options: CheckScheduleOptions): CheckSchedul
 	};
 }
 
-/** Runs a probe. Turns every error into a critical outcome, hides passwords of URLs in the output, and limits its length. */
+/**
+ * Runs a probe and turns any error into a critical outcome. Hides URL passwords in the output and limits its length.
+ */
 async function guarded(probe: Probe, plan: ProbePlan, signal: AbortSignal): Promise<Outcome> {
 	const shown = (output: string) => withoutMiddle(hideUrlSecrets(output), plan.outputSizeBytesMax);
 	try {
@@ -192,7 +218,7 @@ async function guarded(probe: Probe, plan: ProbePlan, signal: AbortSignal): Prom
 	}
 }
 
-/** Length of the text that probes may write in front of the captured output. Only a very long address exceeds it. */
+/** Room for the text that a probe puts in front of the captured output. Only a very long address exceeds it. */
 const headLengthMax = 2_048;
 
 function withoutMiddle(output: string, outputSizeBytesMax: number): string {
@@ -202,18 +228,19 @@ function withoutMiddle(output: string, outputSizeBytesMax: number): string {
 }
 
 interface Places {
-	/** Waits for a place. Callers with a lower rank go first. */
+	/** Waits for a slot. Callers with a lower rank go first. */
 	take(rank: number): Promise<void>;
-	/** Takes a place without waiting. Returns false if none is free. */
+	/** Takes a slot without waiting. Returns false if all slots are in use. */
 	tryTake(): boolean;
-	give(): void;
+	release(): void;
 }
 
-/** Limits the number of holders to `count`. Callers with the same rank are served in order of arrival. */
+/** Creates a pool of `count` slots. Callers with the same rank are served in order of arrival. */
 function createPlaces(count: number): Places {
 	let free = count;
 	/** Waiting callers, by rank. */
 	const waiting: (() => void)[][] = [];
+
 	return {
 		take(rank) {
 			if (free > 0) {
@@ -230,7 +257,7 @@ function createPlaces(count: number): Places {
 			free--;
 			return true;
 		},
-		give() {
+		release() {
 			const next = waiting.find((queue) => queue.length > 0)?.shift();
 			if (next === undefined) free++;
 			else next();

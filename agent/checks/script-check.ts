@@ -6,27 +6,31 @@ import { processTurns } from "../../lib/process/turns.ts";
 import { type Outcome, outputSizeBytesDefault, type Probe, type ProbePlan } from "./plan.ts";
 import { capturedText, createTailBuffer } from "./tail-buffer.ts";
 
-/** Consul also gives scripts more time than other checks. */
+/** As in Consul, scripts get a longer default timeout than other checks. */
 const scriptTimeoutMsDefault = 30_000;
 
-/** After this much output, we read only about 10 MB/s, so that a script that writes without end does not keep the agent busy. */
+/**
+ * After this much output, reading is throttled to about 10 MB/s, so that a script that writes endlessly does not keep
+ * the agent busy.
+ */
 const unhurriedBytes = 1024 * 1024;
 const floodPauseMs = 5;
 
 const reasons: Readonly<Record<string, string>> = {
 	ENOENT: "no such file or directory",
 	// Node's own message would show the argument, which may be a secret.
-	ERR_INVALID_ARG_VALUE: "invalid argument: a word of Args contains a NUL byte",
+	ERR_INVALID_ARG_VALUE: "invalid argument: an element of Args contains a NUL byte",
 };
 
 /**
- * Runs a command without a shell. Exit code 0 is passing, 1 is warning, anything else is critical. The command runs in its own process
- * group, which is killed as a whole after the timeout, so that none of its children stay behind.
+ * Runs a command without a shell. Exit code 0 is passing, 1 is warning, anything else is critical. The command runs in
+ * its own process group, and the whole group is killed on timeout, so that no child process is left behind.
  */
 export const scriptCheck: Probe = async (plan, signal) => {
 	const [command, ...args] = plan.args ?? [];
 	if (command === undefined) return { status: "critical", output: "the check has no command" };
-	if (command === "") return { status: "critical", output: "exec: no command; the first word of Args is empty" };
+	if (command === "") return { status: "critical", output: "exec: no command; the first element of Args is empty" };
+
 	const release = await processTurns.next();
 	try {
 		return signal.aborted ? { status: "critical", output: "" } : await runScript(plan, command, args, signal);
@@ -47,6 +51,7 @@ async function runScript(
 	const timeoutMs = plan.timeoutMs || scriptTimeoutMsDefault;
 	const output = createTailBuffer(plan.outputSizeBytesMax || outputSizeBytesDefault);
 	const { child, outputs, closed } = await startScript(command, args);
+
 	return new Promise((resolve) => {
 		const killGroup = () => {
 			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
@@ -56,18 +61,21 @@ async function runScript(
 			signal.removeEventListener("abort", abort);
 			resolve(outcome);
 		};
+
 		const timer = setTimeout(() => {
 			killGroup();
 			const captured = output.text();
 			const text = `Timed out (${formatDuration(timeoutMs)}) running check`;
 			end({ status: "critical", output: captured === "" ? text : `${text}\n\n${captured}` });
 		}, timeoutMs);
+
 		const abort = () => {
 			killGroup();
 			end({ status: "critical", output: "" });
 		};
 		signal.addEventListener("abort", abort, { once: true });
 		if (signal.aborted) abort();
+
 		for (const stream of outputs) {
 			stream.on("data", (chunk: Buffer) => {
 				output.write(chunk);
@@ -76,6 +84,7 @@ async function runScript(
 				setTimeout(() => stream.resume(), floodPauseMs);
 			});
 		}
+
 		void closed.then(({ code }) => {
 			const status = code === 0 ? "passing" : code === 1 ? "warning" : "critical";
 			end({ status, output: capturedText(output) });

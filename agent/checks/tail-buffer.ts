@@ -1,4 +1,6 @@
-/** Keeps the last `sizeBytesMax` bytes of a stream and counts all bytes, because checks show the end of a long output. */
+/**
+ * Keeps the last `sizeBytesMax` bytes of a stream and counts all bytes, because checks show the end of a long output.
+ */
 export interface TailBuffer {
 	/** Number of bytes written so far, including those that were dropped. */
 	readonly writtenBytes: number;
@@ -9,6 +11,7 @@ export interface TailBuffer {
 export function createTailBuffer(sizeBytesMax: number): TailBuffer {
 	let kept = Buffer.alloc(0);
 	let writtenBytes = 0;
+
 	return {
 		get writtenBytes() {
 			return writtenBytes;
@@ -22,7 +25,10 @@ export function createTailBuffer(sizeBytesMax: number): TailBuffer {
 	};
 }
 
-/** Returns the kept output. If some was dropped, a first line shows both sizes, like in Consul. */
+/**
+ * Returns the buffered output. If part of it was dropped, the first line shows the captured and the total size, as in
+ * Consul.
+ */
 export function capturedText(buffer: TailBuffer): string {
 	const kept = buffer.text();
 	const keptBytes = Buffer.byteLength(kept);

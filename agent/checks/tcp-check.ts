@@ -9,6 +9,7 @@ export const tcpCheck: TlsProbe = async (plan, signal, own) => {
 	const target = plan.target ?? "";
 	const address = splitHostPort(target);
 	if (address === undefined) return { status: "critical", output: targetText("tcp", target) };
+
 	const { signal: limit, end } = createLimit(signal, plan.timeoutMs || timeoutMsDefault);
 	try {
 		const socket = await dial(plan, address, limit, own);

@@ -6,16 +6,17 @@ import { type Outcome, type Probe, timeoutMsDefault } from "./plan.ts";
 import { splitHostPort, type Target, targetText } from "./target.ts";
 
 /**
- * Reports critical only if the host says that the port is closed (ICMP port unreachable), because most UDP services do not answer an empty
- * datagram.
+ * Reports critical only if the host signals that the port is closed (ICMP port unreachable), because most UDP services
+ * do not reply to an empty datagram.
  */
 export const udpCheck: Probe = async (plan, signal) => {
 	const target = plan.target ?? "";
 	const given = splitHostPort(target);
 	if (given === undefined) return { status: "critical", output: targetText("udp", target) };
 	if (given.port === 0) {
-		return { status: "critical", output: `dial udp ${target}: port 0 cannot be reached; give the port of the service` };
+		return { status: "critical", output: `dial udp ${target}: port 0 cannot be reached; specify the service's port` };
 	}
+
 	try {
 		return await exchange(plan, signal, target, { host: await addressOf(given.host), port: given.port });
 	} catch (error) {
@@ -23,14 +24,17 @@ export const udpCheck: Probe = async (plan, signal) => {
 	}
 };
 
-/** Resolves a host name. Prefers IPv4, because earlier versions always used it for host names. */
+/** Resolves a host name. Prefers IPv4, for compatibility with older versions of disco. */
 async function addressOf(host: string): Promise<string> {
 	const addresses = await lookup(host, { all: true });
 	const chosen = addresses.find(({ family }) => family === 4) ?? addresses[0];
 	return chosen?.address ?? host;
 }
 
-/** Sends an empty datagram and waits for an answer or a refusal. Rejects if the socket cannot be connected. */
+/**
+ * Sends an empty datagram and waits for a reply or a "port unreachable" error. Rejects if the socket cannot be
+ * connected.
+ */
 function exchange(
 	{ timeoutMs, intervalMs }: { readonly timeoutMs: number; readonly intervalMs: number },
 	signal: AbortSignal,
@@ -43,15 +47,18 @@ function exchange(
 	let end: (outcome: Outcome) => void = () => {};
 	let isOver = false;
 	const abort = () => end(passing);
+
 	const answered = new Promise<Outcome>((resolve, reject) => {
 		end = resolve;
 		let isOpen = false;
-		// This listener stays until the socket is closed, because a late error without a listener would end the process.
+
+		// This listener stays until the socket is closed, because a late error without a listener would crash the process.
 		socket.on("error", (error) => {
 			if (isOpen) resolve({ status: "critical", output: refusedText(socket, target) });
 			else reject(error);
 		});
 		socket.on("message", () => resolve(passing));
+
 		socket.connect(port, host, (error?: Error) => {
 			// Node passes an error to this callback, although its types do not say so.
 			if (error !== undefined && error !== null) return reject(error);
@@ -59,14 +66,16 @@ function exchange(
 			isOpen = true;
 			socket.send(new Uint8Array(), () => undefined);
 		});
+
 		timer = setTimeout(
-			// If the whole process was paused, a refusal may have arrived in the meantime. Let Node read it first.
+			// If the whole process was paused, an ICMP error may have arrived in the meantime. Let Node read it first.
 			() => setImmediate(() => resolve(passing)),
 			Math.min(timeoutMs || timeoutMsDefault, intervalMs || timeoutMsDefault),
 		);
 		signal.addEventListener("abort", abort, { once: true });
 		if (signal.aborted) abort();
 	});
+
 	return answered.finally(() => {
 		isOver = true;
 		clearTimeout(timer);
@@ -75,7 +84,7 @@ function exchange(
 	});
 }
 
-/** Consul reports a refusal as a read error. */
+/** Formats a closed port as a read error, as Consul does. */
 function refusedText(socket: Socket, target: string): string {
 	const { address, port } = socket.address();
 	return `read udp ${address}:${port}->${target}: read: connection refused`;

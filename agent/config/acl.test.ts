@@ -63,10 +63,10 @@ describe("the block acl", () => {
 
 	it("refuses unknown policies", () => {
 		expect(() => load('acl { default_policy = "maybe" }')).toThrow(
-			'acl.default_policy: "maybe" is unknown; write allow or deny',
+			'acl.default_policy: "maybe" is unknown; use allow or deny',
 		);
 		expect(() => load('acl { down_policy = "maybe" }')).toThrow(
-			'acl.down_policy: "maybe" is unknown; write allow, deny, extend-cache or async-cache',
+			'acl.down_policy: "maybe" is unknown; use allow, deny, extend-cache or async-cache',
 		);
 	});
 

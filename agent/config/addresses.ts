@@ -8,11 +8,15 @@ export function isAnyAddress(address: string): boolean {
 	return address === "0.0.0.0" || address === "::" || address === "[::]";
 }
 
-/** Splits addresses at blanks: IP addresses, or `unix:///path`. Fails with `CONFIG_INVALID`, naming the key. */
+/**
+ * Parses a space-separated list of IP addresses or `unix:///path` sockets. Fails with a `CONFIG_INVALID` error that
+ * includes `key`.
+ */
 export function parseAddresses(key: string, text: string): string[] {
 	const addresses = text.split(/\s+/).filter((part) => part !== "");
 	if (addresses.length === 0)
 		throw new DiscoError("CONFIG_INVALID", `${key}: expected an address, found an empty string`);
+
 	return addresses.map((given) => {
 		const address = given.replace(/^\[(.*)\]$/, "$1");
 		if (address === "localhost") return "127.0.0.1";
@@ -26,18 +30,18 @@ export function parseAddresses(key: string, text: string): string[] {
 	});
 }
 
-/** Returns advice on common mistakes in an address. */
+/** Returns a hint to append to the error if the address has a common mistake, or else an empty string. */
 function addressAdvice(given: string): string {
 	if (/[,;]$|,/.test(given)) return "; separate addresses with spaces";
 	if (/^\d+\.\d+\.\d+\.\d+:\d+$|^\]:\d+$/.test(given))
-		return "; set the port in ports, for example ports.http (-http-port)";
-	if (/\/\d+$/.test(given)) return "; write the address without the length of its network";
+		return "; set the port separately, for example with ports.http (-http-port)";
+	if (/\/\d+$/.test(given)) return "; remove the network prefix length";
 	if (/^[a-z][a-z0-9.-]*\d$/i.test(given))
-		return `; for the address of an interface, write {{ GetInterfaceIP "${given}" }}`;
+		return `; for the address of an interface, use {{ GetInterfaceIP "${given}" }}`;
 	return "";
 }
 
-/** Reads exactly one address, with the rules of `parseAddresses`. Fails with `CONFIG_INVALID`, naming the key. */
+/** Parses exactly one address, by the same rules as `parseAddresses`. */
 export function singleAddress(key: string, text: string): string {
 	const [first, second] = parseAddresses(key, text);
 	if (first === undefined || second !== undefined) {

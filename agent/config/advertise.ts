@@ -5,20 +5,23 @@ import type { Fragment } from "./keys.ts";
 
 /** The addresses at which other agents can reach this one. */
 export interface AdvertisedAddresses {
-	/** For agents of the datacenter. */
+	/** The address for agents in the same datacenter. */
 	readonly advertiseAddress: string;
-	/** For servers of other datacenters. */
+	/** The address for servers in other datacenters. */
 	readonly advertiseWanAddress: string;
-	/** Addresses of the node in the catalog by their tag: `lan`, `lan_ipv4`, `wan` and others. */
+	/** The node's addresses in the catalog, by tag: `lan`, `lan_ipv4`, `wan` and others. */
 	readonly taggedAddresses: Readonly<Record<string, string>>;
 }
 
-/** Addresses that other keys use. They are checked here, because a mistake would otherwise show only later. */
+/**
+ * Keys whose addresses are used elsewhere. They are validated here, because a mistake would otherwise only show up
+ * later.
+ */
 const checkedOnly = ["serf_lan", "serf_wan"] as const;
 
 /**
- * Returns the configured addresses. The default is the address that the agent binds to, or the first of `known` (this machine's addresses)
- * if it binds to all. Fails with `CONFIG_INVALID`.
+ * Returns the addresses to advertise. The default is the bind address or, if the agent binds to all addresses, the
+ * first of `machineAddresses`. Fails with `CONFIG_INVALID`.
  */
 export function advertisedAddresses(
 	given: Fragment,
@@ -29,8 +32,10 @@ export function advertisedAddresses(
 		const text = given[key] ?? "";
 		if (text !== "" && !isAnyAddress(text)) singleAddress(key, text);
 	}
+
 	const lan = reachable("advertise_addr", given.advertise_addr) ?? ownAddress(bindAddress, known);
 	const wan = reachable("advertise_addr_wan", given.advertise_addr_wan) ?? lan;
+
 	return {
 		advertiseAddress: lan,
 		advertiseWanAddress: wan,
@@ -67,7 +72,7 @@ function reachable(key: string, text: string | undefined): string | undefined {
 	const address = singleAddress(key, text);
 	if (isAnyAddress(address))
 		throw invalid(
-			`${key}: other agents cannot connect to ${address}, which stands for all addresses; write one of them`,
+			`${key}: other agents cannot connect to the wildcard address ${address}; use a specific address of this machine`,
 		);
 	return address;
 }

@@ -2,8 +2,8 @@ import { isIP } from "node:net";
 import { DiscoError } from "../../lib/errors.ts";
 
 /**
- * Returns the names of `http_config.allowed_hosts` in lower case: `consul.example.com`, `*.example.com`, or `*` for every name. Fails with
- * `CONFIG_INVALID`.
+ * Validates the names in `http_config.allowed_hosts` and returns them in lower case: `consul.example.com`,
+ * `*.example.com`, or `*` for any host. Fails with `CONFIG_INVALID`.
  */
 export function allowedHosts(given: readonly string[]): readonly string[] {
 	return given.map((text) => {
@@ -11,16 +11,17 @@ export function allowedHosts(given: readonly string[]): readonly string[] {
 		if (name === "*" || isIP(name) !== 0 || /^(?:\*\.)?[\p{L}\p{N}_](?:[\p{L}\p{N}._-]*[\p{L}\p{N}_])?$/u.test(name)) {
 			return name;
 		}
+
 		throw new DiscoError(
 			"CONFIG_INVALID",
-			`http_config.allowed_hosts: "${text}" is not a host name such as consul.example.com or *.example.com; write it without scheme, port and path`,
+			`http_config.allowed_hosts: "${text}" is not a host name such as consul.example.com or *.example.com; omit the scheme, port and path`,
 		);
 	});
 }
 
 /**
- * Returns the sites that `response_headers` already allows to write: that of `Access-Control-Allow-Origin`, or all sites if it is `*` and
- * `Access-Control-Allow-Methods` is set, too.
+ * Returns the hosts that the CORS headers in `response_headers` already allow to write: the host of
+ * `Access-Control-Allow-Origin`, or all hosts if that header is `*` and `Access-Control-Allow-Methods` is also set.
  */
 export function hostsOfCors(headers: Readonly<Record<string, string>>): readonly string[] {
 	const origin = headers["Access-Control-Allow-Origin"] ?? "";

@@ -6,14 +6,18 @@ import type { AuditFileConfig } from "./runtime-config.ts";
 const rotateMsDefault = 24 * 3_600_000;
 const modeDefault = "0600";
 
-/** Returns the settings of the audit log, which are those of Consul Enterprise. Fails with `CONFIG_INVALID`. */
+/**
+ * Returns the settings of the audit log, which uses the same keys as Consul Enterprise. Fails with `CONFIG_INVALID`.
+ */
 export function auditConfig({
 	audit: { enabled = false, sink: sinks = [] } = {},
 }: Fragment): AuditFileConfig | undefined {
 	if (!enabled) return undefined;
+
 	const [only, ...more] = sinks;
 	if (only === undefined || more.length > 0)
 		throw invalid('audit must have one sink, as in sink "file" { path = "/var/log/disco/audit.json" }');
+
 	const { path = "", type = "file", format = "json", delivery_guarantee: guarantee = "best-effort" } = only.content;
 	const {
 		rotate_bytes: sizeBytesMax = 0,
@@ -21,18 +25,21 @@ export function auditConfig({
 		rotate_max_files: filesMax = 0,
 	} = only.content;
 	const { mode = modeDefault } = only.content;
+
 	const at = `audit.sink.${only.label}`;
-	if (path === "") throw invalid(`${at}.path is missing; write the path of the file`);
+	if (path === "") throw invalid(`${at}.path is missing; set it to the path of the log file`);
 	for (const [key, given, wanted] of [
 		["type", type, "file"],
 		["format", format, "json"],
 		["delivery_guarantee", guarantee, "best-effort"],
 	] as const)
-		if (given !== wanted) throw invalid(`${at}.${key}: "${given}" is unknown; write "${wanted}"`);
-	if (sizeBytesMax < 0) throw invalid(`${at}.rotate_bytes: ${sizeBytesMax} is negative; write a size, or 0 for any`);
+		if (given !== wanted) throw invalid(`${at}.${key}: "${given}" is unknown; use "${wanted}"`);
+	if (sizeBytesMax < 0)
+		throw invalid(`${at}.rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);
 	if (!/^[0-7]{3,4}$/.test(mode))
-		throw invalid(`${at}.mode: "${mode}" is not a file mode; write it in octal digits, such as "${modeDefault}"`);
-	if (!/^0?[0-7]{3}$/.test(mode)) throw invalid(`${at}.mode: "${mode}" is not octal; write permissions such as "0640"`);
+		throw invalid(`${at}.mode: "${mode}" is not a file mode; use octal digits, such as "${modeDefault}"`);
+	if (!/^0?[0-7]{3}$/.test(mode)) throw invalid(`${at}.mode: "${mode}" is not octal; use permissions such as "0640"`);
+
 	return {
 		path: path.endsWith("/") ? `${resolve(path)}/audit.json` : resolve(path),
 		sizeBytesMax,

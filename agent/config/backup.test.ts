@@ -18,8 +18,8 @@ it("turns backups on with any setting, and only on servers", () => {
 });
 
 it.each([
-	['backup { interval = "1s" }', "backup.interval is below 5s"],
-	["backup { retain = 0 }", "backup.retain: 0 is not from 1 to 10000"],
+	['backup { interval = "1s" }', "backup.interval must be at least 5s"],
+	["backup { retain = 0 }", "backup.retain: 0 is out of range; set the number of files to keep, from 1 to 10000"],
 	["backup { enabled = true }", "backup.path is missing"],
 ])("refuses %s", (hcl, text) => {
 	expect(() => load(hcl, "-dev")).toThrow(text);

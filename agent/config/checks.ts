@@ -26,7 +26,10 @@ export function checkSettings(given: Fragment): CheckSettings {
 	};
 }
 
-/** Accepts `script` from older files with a warning that says what to write instead. Consul 1.14 refuses it, and so does `-compat`. */
+/**
+ * Accepts the deprecated `script` key of a check, with a warning that shows the equivalent `args`. Consul 1.14 rejects
+ * the key, and so does `-compat`.
+ */
 export function acceptScriptTexts(given: Fragment, compat: boolean, warn: (text: string) => void): void {
 	const services = [...(given.service ?? []), ...(given.services ?? [])];
 	const checks = [
@@ -34,11 +37,13 @@ export function acceptScriptTexts(given: Fragment, compat: boolean, warn: (text:
 		...(given.checks ?? []),
 		...services.flatMap(({ check, checks: more }) => [...(check ?? []), ...(more ?? [])]),
 	];
+
 	for (const { name, id, script } of checks) {
 		if (script === undefined) continue;
+
 		const args = `args = ["/bin/sh", "-c", ${JSON.stringify(script)}]`;
 		const which = name ?? id ?? "of a service";
-		if (compat) throw new DiscoError("CONFIG_INVALID", `check ${which}: invalid config key script; write ${args}`);
-		warn(`check ${which}: the "script" field is deprecated; write ${args}`);
+		if (compat) throw new DiscoError("CONFIG_INVALID", `check ${which}: invalid config key script; use ${args}`);
+		warn(`check ${which}: the "script" field is deprecated; use ${args}`);
 	}
 }

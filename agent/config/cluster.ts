@@ -6,11 +6,11 @@ export interface ClusterConfig {
 	readonly raftMultiplier: number;
 	/** Whether this server follows the log but never votes. */
 	readonly readReplica: boolean;
-	/** Number of log entries after which a snapshot is taken. Undefined: the log's own default. */
+	/** Number of log entries after which a snapshot is taken. If undefined, the log's default applies. */
 	readonly snapshotAfterEntries: number | undefined;
-	/** Number of entries to keep after a snapshot. Undefined: the log's own default. */
+	/** Number of entries to keep after a snapshot. If undefined, the log's default applies. */
 	readonly trailingEntries: number | undefined;
-	/** How long a leaving server continues to answer requests. */
+	/** How long a leaving server continues to serve requests. */
 	readonly leaveDrainMs: number;
 	/** How long a call waits for a leader to be elected. */
 	readonly rpcHoldMs: number;
@@ -20,7 +20,7 @@ export interface ClusterConfig {
 		readonly handshakeTimeoutMs: number;
 		readonly connectionsPerAddressMax: number;
 	};
-	/** The quota of the state. Undefined: it follows the memory. */
+	/** The size quota for the state. If undefined, it is derived from the available memory. */
 	readonly stateBytesMax: number | undefined;
 	/** Shortest TTL that a session may have. */
 	readonly sessionTtlMinMs: number;
@@ -39,8 +39,9 @@ const raftMultiplierDefault = 5;
 
 export function clusterConfig(given: Fragment): ClusterConfig {
 	const { autopilot = {}, limits = {}, performance = {} } = given;
+
 	return {
-		// `non_voting_server` is the former name of `read_replica`.
+		// `non_voting_server` is the old name of `read_replica`.
 		readReplica: given.read_replica ?? given.non_voting_server ?? false,
 		raftMultiplier: performance.raft_multiplier ?? raftMultiplierDefault,
 		snapshotAfterEntries: given.raft_snapshot_threshold || undefined,

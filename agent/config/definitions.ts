@@ -12,12 +12,14 @@ import {
 import type { CheckDefinition, ServiceDefinition } from "./keys.ts";
 
 /**
- * Returns the fields of a service from a file, as the HTTP API's decoder returns them for a request. `path` is the place of the service in a
- * registration, for error messages. Fails with `JSON_FIELD_INVALID` if a part that files may write freely has a wrong type.
+ * Converts a service from a configuration file into the fields that the HTTP API decodes from a request. `path` is the
+ * service's position in the registration, for error messages. Fails with `JSON_FIELD_INVALID` if a free-form field has
+ * the wrong type.
  */
 export function serviceFieldsOf(definition: ServiceDefinition, path = ""): ServiceFields {
 	const { check = [], checks = [], weights, tagged_addresses, ports, locality, proxy, connect, ...rest } = definition;
 	const hasChecks = definition.check !== undefined || definition.checks !== undefined;
+
 	return {
 		...(renamed(rest, serviceNames) as ServiceFields),
 		...(weights && { Weights: { Passing: weights.passing ?? 1, Warning: weights.warning ?? 1 } }),
@@ -35,12 +37,15 @@ function connectFields({ native, sidecar_service: sidecar }: NonNullable<Service
 	return connectOf({ Native: native, SidecarService: service });
 }
 
-/** Returns the fields of a check from a file, like `serviceFieldsOf`. */
+/** Converts a check from a configuration file, like `toServiceFields`. */
 export function checkFieldsOf({ header, ...rest }: CheckDefinition, path = ""): CheckFields {
 	return { ...(renamed(rest, checkNames) as CheckFields), ...free("Header", header, headerField, path) };
 }
 
-/** Decodes a part of a registration that files may write freely, because its keys are the user's own or have several spellings. */
+/**
+ * Decodes a free-form field of a registration. The file schema does not check such a field, because its keys are
+ * user-defined or have several spellings.
+ */
 function free<Name extends string, Value>(
 	name: Name,
 	given: unknown,
@@ -51,12 +56,12 @@ function free<Name extends string, Value>(
 	return { [name]: decode(jsonOf(given), `${path}${name}`) } as { readonly [Each in Name]: Value };
 }
 
-/** Maps the keys of a check in files to the names of the API. */
+/** Maps a check's keys in configuration files to their names in the API. */
 const checkNames: ReadonlyMap<string, string> = new Map(
 	Object.entries(checkOptions).flatMap(([name, option]) => ("key" in option ? [[option.key, name]] : [])),
 );
 
-/** Keys of a service in files that are not just the API's names with underscores. */
+/** Service keys whose name in the API is not simply the key in PascalCase. */
 const serviceNames: ReadonlyMap<string, string> = new Map([
 	["id", "ID"],
 	["ai", "AI"],
@@ -74,10 +79,13 @@ function camelCase(key: string): string {
 	return key.replaceAll(/(?:^|_)([a-z])/g, (_, letter: string) => letter.toUpperCase());
 }
 
-/** Parts of a proxy that are lists. In HCL, a list with one element looks like a single block. */
+/** Proxy settings that are lists. In HCL, a list with one element looks like a single block. */
 const listKeys: ReadonlySet<string> = new Set(["upstreams", "paths"]);
 
-/** Converts single blocks in the proxy's settings into lists where the API needs lists. The proxy's own `config` stays unchanged. */
+/**
+ * Converts single blocks in the proxy's settings into lists where the API needs lists. The proxy's own `config` stays
+ * unchanged.
+ */
 function withLists(value: unknown): unknown {
 	if (typeof value !== "object" || value === null || Array.isArray(value)) return value;
 	return Object.fromEntries(

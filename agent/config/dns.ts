@@ -15,20 +15,20 @@ interface SoaConfig {
 
 /** The settings of the DNS server, from `domain`, `alt_domain`, `recursors`, `translate_wan_addrs` and `dns_config`. */
 export interface DnsConfig {
-	/** Domain in lower case, without dots at the ends. */
+	/** The domain in lower case, without leading or trailing dots. */
 	readonly domain: string;
-	/** A second domain with the same content; empty if there is none. */
+	/** A second domain that serves the same records, or an empty string. */
 	readonly altDomain: string;
 	readonly nodeTtlMs: number;
 	/** Service name -> TTL. A key that ends in `*` is a prefix; the exact name wins, then the longest prefix. */
 	readonly serviceTtlMs: Readonly<Record<string, number>>;
-	/** Whether instances with a warning are left out. Critical ones always are. */
+	/** Whether instances in warning status are omitted. Critical instances are always omitted. */
 	readonly onlyPassing: boolean;
 	/** Maximum number of answers over UDP without EDNS, at most 8. With 0, answers are empty. */
 	readonly udpAnswerLimit: number;
 	/** Maximum number of address records for a service, over UDP and TCP; 0 for no limit. */
 	readonly aRecordLimit: number;
-	/** Whether to set the TC bit in answers that were cut, so that the client asks again over TCP. */
+	/** Whether to set the TC bit in truncated responses, so that the client retries over TCP. */
 	readonly enableTruncate: boolean;
 	readonly disableCompression: boolean;
 	readonly soa: SoaConfig;
@@ -39,21 +39,25 @@ export interface DnsConfig {
 	readonly recursorTimeoutMs: number;
 	/** Whether a server may answer from its own state even if it is not the leader. */
 	readonly allowStale: boolean;
-	/** Maximum age of such an answer. If it is older, the leader is asked. */
+	/** The maximum age of a stale answer. If the state is older, the query goes to the leader. */
 	readonly maxStaleMs: number;
 	/** Whether to answer with `wan` tagged addresses for names of another datacenter. */
 	readonly translateWanAddrs: boolean;
 	/** Whether to send a node's metadata as TXT records in the additional section. */
 	readonly additionalNodeMetaTxt: boolean;
-	/** Whether addresses with a greater weight come first more often. Otherwise all are equal. Does not affect SRV answers. */
+	/**
+	 * Whether addresses with a higher weight are listed first more often. Otherwise all are equally likely. Does not
+	 * affect SRV answers.
+	 */
 	readonly weightedAnswers: boolean;
-	/** Maximum age of the last successful answer that is sent when a lookup fails. With 0, no old answer is sent. */
+	/** When a lookup fails, the last successful answer is sent if it is no older than this. 0 turns the fallback off. */
 	readonly staleIfErrorMs: number;
 	/**
-	 * Questions per second that one client may send, which is also the largest burst. Further ones are dropped. 0 means no limit.
+	 * Queries per second that one client may send, which is also the maximum burst. Excess queries are dropped. 0 means
+	 * no limit.
 	 */
 	readonly clientRateLimit: number;
-	/** Whether to log each question. */
+	/** Whether to log each query. */
 	readonly logQueries: boolean;
 }
 
@@ -61,19 +65,22 @@ export interface DnsConfig {
 export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 	const dns = given.dns_config ?? {};
 	for (const key of ["udp_answer_limit", "a_record_limit", "client_rate_limit", "stale_if_error"] as const) {
-		if ((dns[key] ?? 0) < 0) throw invalid(`dns_config.${key}: ${dns[key]} is negative; write 0 or more`);
+		if ((dns[key] ?? 0) < 0) throw invalid(`dns_config.${key}: ${dns[key]} is negative; use 0 or more`);
 	}
+
 	const strategy = dns.recursor_strategy ?? "sequential";
 	if (strategy !== "" && strategy !== "sequential" && strategy !== "random") {
-		throw invalid(`dns_config.recursor_strategy: "${strategy}" is unknown; write sequential or random`);
+		throw invalid(`dns_config.recursor_strategy: "${strategy}" is unknown; use sequential or random`);
 	}
+
 	const altDomain = domainName(given.alt_domain ?? "");
 	const firstLabel = altDomain.split(".")[0] ?? "";
 	if (["service", "connect", "virtual", "ingress", "node", "query", "addr", datacenter].includes(firstLabel)) {
 		throw invalid(
-			`alt_domain: "${altDomain}" begins with "${firstLabel}", which has a meaning of its own in DNS names; choose another domain`,
+			`alt_domain: "${altDomain}" begins with "${firstLabel}", which has a special meaning in DNS names; choose another domain`,
 		);
 	}
+
 	return {
 		domain: domainName(given.domain ?? "consul"),
 		altDomain,
@@ -110,7 +117,7 @@ export function dnsConfig(given: Fragment, datacenter: string): DnsConfig {
 	};
 }
 
-/** Returns a configured domain in lower case, without dots at its beginning and end. */
+/** Returns a configured domain in lower case, without leading or trailing dots. */
 export function domainName(text: string): string {
 	return text.toLowerCase().replaceAll(/^\.+|\.+$/g, "");
 }

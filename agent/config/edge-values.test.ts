@@ -62,7 +62,7 @@ describe("values that would fail later", () => {
 		).toMatchObject({
 			allowedHosts: ["consul.example.com", "*.lan", "10.0.0.1"],
 		});
-		expect(() => load('http_config { allowed_hosts = ["http://consul:8500"] }')).toThrow(/write it without scheme/);
+		expect(() => load('http_config { allowed_hosts = ["http://consul:8500"] }')).toThrow(/omit the scheme/);
 		const cors = (headers: string) => load(`http_config { response_headers { ${headers} } }`).httpSettings.allowedHosts;
 		expect(cors('"Access-Control-Allow-Origin" = "https://ops.example.com"')).toEqual(["ops.example.com"]);
 		expect(cors('"Access-Control-Allow-Origin" = "*"')).toEqual([]);
@@ -99,13 +99,13 @@ describe("values that are written in other ways", () => {
 	it.each([
 		['retry_join = ["10.0.0.1:99999"]', /retry_join: "10\.0\.0\.1:99999"/],
 		['client_addr = "127.0.0.1, 10.0.0.1"', /client_addr: .* separate addresses with spaces/],
-		['advertise_addr = "eth0"', /advertise_addr: .* write \{\{ GetInterfaceIP "eth0" \}\}$/],
-		['node_meta { "a=b" = "" }', /node_meta: key "a=b" .*; write key:value$/],
-		['bind_addr = "10.0.0.1/24"', /bind_addr: .* without the length of its network/],
-		['service "web" { port = 80 }', /write name = "web" next to/],
-		['server = "true"', /server: "true" is not true or false; write true$/],
-		['ports { http = "8500" }', /ports\.http: "8500" is not a whole number; write 8500$/],
-		["service { meta { version = 1.10 } }", /meta\.version: 1\.10 is not a string; write "1\.10"$/],
+		['advertise_addr = "eth0"', /advertise_addr: .* use \{\{ GetInterfaceIP "eth0" \}\}$/],
+		['node_meta { "a=b" = "" }', /node_meta: key "a=b" .*; use key:value$/],
+		['bind_addr = "10.0.0.1/24"', /bind_addr: .* remove the network prefix length/],
+		['service "web" { port = 80 }', /put name = "web" next to/],
+		['server = "true"', /server: "true" is not true or false; use true$/],
+		['ports { http = "8500" }', /ports\.http: "8500" is not a whole number; use 8500$/],
+		["service { meta { version = 1.10 } }", /meta\.version: 1\.10 is not a string; use "1\.10"$/],
 		['check { name = "a" tcp = "a:1" interval = "10" }', /check\.interval: "10" is not a duration such as/],
 		['check { name = "a" ttl = 10 }', /check\.ttl: 10 is not a duration such as "10s" or "1m30s"$/],
 		["default_query_time = 10", /default_query_time: 10 is not a duration such as "10s" or "1m30s"$/],
@@ -125,7 +125,7 @@ describe("values that are written in other ways", () => {
 
 describe("values that are probably mistakes", () => {
 	it.each([
-		['data_dir = "~/disco"', /data_dir: ~\/disco is used as it is/],
+		['data_dir = "~/disco"', /data_dir: ~\/disco is used literally/],
 		['log_file = "$HOME/disco.log"', /log_file: .*variables/],
 		['service { name = "a" } service { name = "a" port = 1 }', /service a is defined more than once/],
 		['check { id = "c" ttl = "1s" } check { id = "c" ttl = "2s" }', /check c is defined more than once/],

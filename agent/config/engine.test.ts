@@ -56,13 +56,13 @@ describe("the engine in the configuration", () => {
 	});
 
 	it.each([
-		['engine_user = "disco"', "belong together"],
-		['engine_tls { cert_file = "a.pem" }', "belong together"],
-		['engine_lease = "1s"', 'set "2s" to "60s"'],
-		['engine_lease = "2500ms"', "counts in seconds"],
+		['engine_user = "disco"', "must be used together"],
+		['engine_tls { cert_file = "a.pem" }', "must be used together"],
+		['engine_lease = "1s"', 'from "2s" to "60s"'],
+		['engine_lease = "2500ms"', "leases are in whole seconds"],
 		["read_replica = true", "do not vote"],
 		["ports { server = -1 }", "ports.server"],
-		["limits { kv_max_value_size = 1000000 }", "limits.kv_max_value_size: 1000000 is too much for etcd"],
+		["limits { kv_max_value_size = 1000000 }", "limits.kv_max_value_size: 1000000 is too large for the etcd engine"],
 	])("refuses %s", (hcl, text) => {
 		expect(() => load(...server, "-hcl", hcl)).toThrow(text);
 	});
@@ -90,7 +90,7 @@ describe("the engine in the configuration", () => {
 		expect(() => load("-engine=etcd://a")).toThrow("data_dir is missing");
 		expect(() => load("-dev", "-engine=etcd://a")).toThrow("-dev");
 		expect(() => load("-server", "-data-dir=/d", "-hcl", 'engine_lease = "5s"')).toThrow(
-			"works only with a log in etcd",
+			"works only with the etcd engine",
 		);
 	});
 });

@@ -7,13 +7,15 @@ import type { Fragment } from "./keys.ts";
 /** An etcd cluster in which the servers keep their replicated log. */
 export interface EtcdEngineConfig {
 	readonly endpoints: readonly { readonly host: string; readonly port: number }[];
-	/** Every key of this cluster begins with it. It ends with a slash. */
+	/** The prefix of all of this cluster's keys. It ends with a slash. */
 	readonly prefix: string;
-	/** Undefined: connections are not encrypted. */
+	/** Undefined if connections are not encrypted. */
 	readonly tls: (InterfaceTls & { readonly serverName: string }) | undefined;
-	/** Undefined: no login. The password is read from the file at each login. */
+	/** Undefined if etcd needs no authentication. The password is read from the file at each login. */
 	readonly login: { readonly user: string; readonly passwordFile: string } | undefined;
-	/** The leader's lease. Other servers wait this long after the leader has failed. */
+	/**
+	 * The length of the leader's lease. After the leader fails, the other servers wait this long before one takes over.
+	 */
 	readonly leaseMs: number;
 }
 
@@ -24,21 +26,22 @@ const leaseMsMin = 2_000;
 const leaseMsMax = 60_000;
 
 /**
- * Largest value of a key, and largest transaction, if the log is in etcd: half an entry, because the command that stores it is larger, and a
- * transaction may name many keys.
+ * The maximum size of a KV value or a transaction when the log is in etcd. It is half the size of a log entry, because
+ * the command is larger than the value that it stores, and a transaction may include many keys.
  */
 const valueBytesMax = 768 * 1024;
 
 /**
- * Returns where the servers keep their log if this is not their own Raft. Fails with `CONFIG_INVALID` for wrong values and for settings that
- * contradict the engine. Errors never contain the address as given, because it may have a password.
+ * Returns the etcd settings, or undefined if the servers keep their log in the built-in Raft. Fails with
+ * `CONFIG_INVALID` for invalid values and for settings that conflict with the engine. Errors never include an address
+ * that may contain a password.
  */
 export function engineConfig(
 	given: Fragment,
 	facts: {
 		readonly dev: boolean;
 		readonly datacenter: string;
-		/** Whether the user has set `bootstrap`, and not only the cluster's identity. */
+		/** Whether the user set `bootstrap` explicitly, as opposed to the cluster identity implying it. */
 		readonly isBootstrapSet: boolean;
 		readonly warn: (text: string) => void;
 	},
@@ -48,39 +51,43 @@ export function engineConfig(
 		refuseUnused(given);
 		return undefined;
 	}
-	// Agents often share a file, and `disco cluster init` makes an agent a server only later.
+
+	// This is only a warning, because agents often share a file, and `disco cluster init` may turn this agent into a
+	// server later.
 	if (given.server !== true) {
 		facts.warn("engine has no effect, because this agent is not a server; set server = true (-server), or remove it");
 		return undefined;
 	}
+
 	checkRole(given, facts);
 	const { endpoints, prefix } = parseAddress(address, facts.datacenter);
 	const tls = engineTls(given.engine_tls);
 	const login = engineLogin(given);
 	if (login !== undefined && tls === undefined && endpoints.some(({ host }) => !isLoopback(host)))
 		facts.warn("engine_user: the password is sent to etcd without encryption; set engine_tls");
+
 	return { endpoints, prefix, tls, login, leaseMs: engineLease(given.engine_lease) };
 }
 
-/** Returns whether the configuration names no other engine than Raft. */
+/** Returns whether the configuration selects Raft, which is the default engine. */
 export function usesRaft({ engine = "" }: Fragment): boolean {
 	return ["", "raft"].includes(engine.trim());
 }
 
-/** Refuses limits that allow writes which etcd would not store. */
+/** Rejects size limits that would allow writes too large for etcd. */
 export function checkEngineLimits({ kvValueBytesMax, txnBytesMax }: HttpSettings): void {
 	for (const [key, bytes] of [
 		["kv_max_value_size", kvValueBytesMax],
 		["txn_max_req_len", txnBytesMax],
 	] as const)
 		if (bytes > valueBytesMax)
-			throw invalid(`limits.${key}: ${bytes} is too much for etcd (engine); set at most ${valueBytesMax}`);
+			throw invalid(`limits.${key}: ${bytes} is too large for the etcd engine; use at most ${valueBytesMax}`);
 }
 
 function refuseUnused(given: Fragment): void {
 	for (const key of ["engine_tls", "engine_user", "engine_password_file", "engine_lease"] as const)
 		if (given[key] !== undefined)
-			throw invalid(`${key} works only with a log in etcd; set engine = "etcd://HOST:2379", or remove ${key}`);
+			throw invalid(`${key} works only with the etcd engine; set engine = "etcd://HOST:2379", or remove ${key}`);
 }
 
 function checkRole(given: Fragment, { dev, isBootstrapSet, warn }: Parameters<typeof engineConfig>[1]): void {
@@ -88,7 +95,7 @@ function checkRole(given: Fragment, { dev, isBootstrapSet, warn }: Parameters<ty
 	if (given.read_replica === true || given.non_voting_server === true)
 		throw invalid("engine and read_replica are both set; remove read_replica, because servers do not vote with etcd");
 	if ((given.ports?.server ?? 0) < 0)
-		throw invalid("ports.server is -1, but servers reach the leader through this port; set it");
+		throw invalid("ports.server is -1, but servers reach the leader through this port; set a port number");
 	if (isBootstrapSet)
 		warn(
 			"bootstrap and bootstrap_expect have no effect with engine, because etcd decides which server leads; remove them",
@@ -96,24 +103,29 @@ function checkRole(given: Fragment, { dev, isBootstrapSet, warn }: Parameters<ty
 }
 
 function parseAddress(address: string, datacenter: string): Pick<EtcdEngineConfig, "endpoints" | "prefix"> {
-	const form = "write etcd://HOST:PORT,HOST:PORT/PREFIX";
+	const form = "use etcd://HOST:PORT,HOST:PORT/PREFIX";
 	if (address.includes("@"))
-		throw invalid("engine: the address must not have a user or a password; set engine_user and engine_password_file");
+		throw invalid(
+			"engine: the address must not contain a user name or password; set engine_user and engine_password_file",
+		);
+
 	const match = /^etcd:\/\/([^/]*)(?:\/(.*))?$/.exec(address);
 	if (match === null) throw invalid(`engine: ${JSON.stringify(address)} is unknown; ${form}, or "raft"`);
 	const [, hosts = "", path = ""] = match;
 	if (hosts === "") throw invalid(`engine: the address of etcd is missing; ${form}`);
+
 	const endpoints = hosts.split(",").map((text) => {
 		const endpoint = parseEndpoint(text.trim());
 		if (endpoint === undefined) throw invalid(`engine: ${JSON.stringify(text)} is not an address; ${form}`);
 		return endpoint;
 	});
 	if (endpoints.length > endpointsMax)
-		throw invalid(`engine: ${endpoints.length} addresses are too many; write at most ${endpointsMax}`);
+		throw invalid(`engine: ${endpoints.length} addresses are too many; list at most ${endpointsMax}`);
+
 	const prefix = path.replace(/\/+$/, "");
 	if (!/^[\w./-]{0,200}$/.test(prefix))
 		throw invalid(
-			`engine: the prefix ${JSON.stringify(prefix.slice(0, 210))} may have at most 200 letters, digits, and the characters . _ - /`,
+			`engine: the prefix ${JSON.stringify(prefix.slice(0, 210))} must be at most 200 characters long and contain only letters, digits and . _ - /`,
 		);
 	return { endpoints, prefix: `${prefix === "" ? `disco/${datacenter}` : prefix}/` };
 }
@@ -135,7 +147,8 @@ function engineTls(given: Fragment["engine_tls"]): EtcdEngineConfig["tls"] {
 		server_name: serverName = "",
 	} = given;
 	if ((certFile === "") !== (keyFile === ""))
-		throw invalid("engine_tls.cert_file and engine_tls.key_file belong together; set both, or remove both");
+		throw invalid("engine_tls.cert_file and engine_tls.key_file must be used together; set both, or remove both");
+
 	return {
 		caFile,
 		caFolder: "",
@@ -154,13 +167,15 @@ function engineLogin({
 	engine_password_file: passwordFile = "",
 }: Fragment): EtcdEngineConfig["login"] {
 	if ((user === "") !== (passwordFile === ""))
-		throw invalid("engine_user and engine_password_file belong together; set both, or remove both");
+		throw invalid("engine_user and engine_password_file must be used together; set both, or remove both");
 	return user === "" ? undefined : { user, passwordFile };
 }
 
 function engineLease(leaseMs = leaseMsDefault): number {
 	if (leaseMs >= leaseMsMin && leaseMs <= leaseMsMax && leaseMs % 1_000 === 0) return leaseMs;
-	throw invalid(`engine_lease: etcd counts in seconds; set "${leaseMsMin / 1_000}s" to "${leaseMsMax / 1_000}s"`);
+	throw invalid(
+		`engine_lease: etcd leases are in whole seconds; use a value from "${leaseMsMin / 1_000}s" to "${leaseMsMax / 1_000}s"`,
+	);
 }
 
 function isLoopback(host: string): boolean {

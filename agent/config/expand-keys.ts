@@ -18,9 +18,9 @@ const single = [
 const lists = ["recursors", "retry_join", "retry_join_wan", "start_join", "start_join_wan"] as const;
 
 /**
- * Replaces the templates in addresses with the addresses that they select from `known` (default: this machine's). Fails with
- * `CONFIG_INVALID` for an invalid template, and with `ADDRESS_NONE` if a template selects nothing. With `onNone`, the key is left out
- * instead, and `onNone` gets the error's text.
+ * Replaces address templates with the addresses that they select from `interfaces` (default: this machine's). Fails
+ * with `CONFIG_INVALID` for an invalid template, and with `ADDRESS_NONE` if a template selects nothing. If `onNoMatch`
+ * is given, such a key is omitted instead, and `onNoMatch` receives the error message.
  */
 export function withAddressesExpanded(
 	given: Fragment,
@@ -36,18 +36,22 @@ export function withAddressesExpanded(
 			return undefined;
 		}
 	};
+
 	const { addresses = {}, ...rest } = given;
 	const expanded: Record<string, unknown> = { ...rest };
 	for (const key of single) replace(expanded, key, given[key] && expand(key, given[key]));
+
 	for (const key of lists) {
 		// A template may select several addresses.
 		const all = given[key]?.flatMap((text) => (text.includes("{{") ? (expand(key, text)?.split(/\s+/) ?? []) : [text]));
 		replace(expanded, key, all);
 	}
+
 	for (const [key, text] of Object.entries(addresses)) {
 		const replaced = text && expand(`addresses.${key}`, text);
 		if (replaced !== undefined) expanded["addresses"] = { ...(expanded["addresses"] ?? {}), [key]: replaced };
 	}
+
 	return expanded;
 }
 

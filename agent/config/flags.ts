@@ -11,7 +11,7 @@ export const agentFlags = {
 		usage: "Configuration in HCL that overrides files and options; may be repeated",
 		placeholder: "text",
 	},
-	dev: { kind: "bool", usage: "Run a single server in memory, to try disco" },
+	dev: { kind: "bool", usage: "Run a single server in memory, for trying out disco" },
 	compat: { kind: "bool", usage: "Behave like Consul 1.14 where disco has a different default (also DISCO_COMPAT=1)" },
 	server: { kind: "bool", usage: "Run as a server: store the state and vote in Raft" },
 	bootstrap: { kind: "bool", usage: "Run as the first server of the datacenter; others may join it" },
@@ -35,7 +35,7 @@ export const agentFlags = {
 	advertise: {
 		kind: "string",
 		usage:
-			"Address at which other agents reach this one (default: the address of -bind, or the machine's first private one)",
+			"Address at which other agents reach this one (default: the address of -bind, or the machine's first private address)",
 		placeholder: "address",
 	},
 	"advertise-wan": {
@@ -48,11 +48,11 @@ export const agentFlags = {
 		usage: "Addresses for HTTP and DNS, separated by spaces (default: 127.0.0.1)",
 		placeholder: "addresses",
 	},
-	"http-port": { kind: "int", usage: "Port of the HTTP API (default: 8500; -1 switches it off)", placeholder: "port" },
+	"http-port": { kind: "int", usage: "Port of the HTTP API (default: 8500; -1 disables it)", placeholder: "port" },
 	"https-port": { kind: "int", usage: "Port of the HTTPS API (default: off)", placeholder: "port" },
 	"dns-port": {
 		kind: "int",
-		usage: "Port of the DNS server, for UDP and TCP (default: 8600; -1 switches it off)",
+		usage: "Port of the DNS server, for UDP and TCP (default: 8600; -1 disables it)",
 		placeholder: "port",
 	},
 	"grpc-port": { kind: "int", usage: "Accepted for compatibility; disco has no gRPC port", placeholder: "port" },
@@ -65,8 +65,12 @@ export const agentFlags = {
 		placeholder: "port",
 	},
 	domain: { kind: "string", usage: "Domain of the DNS server (default: consul.)" },
-	"alt-domain": { kind: "string", usage: "Second domain with the same names" },
-	recursor: { kind: "list", usage: "DNS server for all other names; may be repeated", placeholder: "address" },
+	"alt-domain": { kind: "string", usage: "Additional domain that serves the same DNS records" },
+	recursor: {
+		kind: "list",
+		usage: "Upstream DNS server for names outside the domain; may be repeated",
+		placeholder: "address",
+	},
 	"enable-script-checks": { kind: "bool", usage: "Allow checks that run a command, from files and over HTTP" },
 	"enable-local-script-checks": { kind: "bool", usage: "Allow checks that run a command, from files only" },
 	check_output_max_size: {
@@ -76,7 +80,7 @@ export const agentFlags = {
 	},
 	"default-query-time": {
 		kind: "duration",
-		usage: "Time that a blocking query waits if it has no ?wait= (default: 5m)",
+		usage: "How long a blocking query waits if ?wait= is not set (default: 5m)",
 	},
 	"max-query-time": { kind: "duration", usage: "Maximum time that a blocking query may wait (default: 10m)" },
 	"allow-write-http-from": {
@@ -95,7 +99,7 @@ export const agentFlags = {
 		usage: "Format of log lines: text, json (as in Consul) or ecs (for Elasticsearch and Loki; default: text)",
 		placeholder: "format",
 	},
-	"log-file": { kind: "string", usage: "Write the log also to this file", placeholder: "path" },
+	"log-file": { kind: "string", usage: "Also write the log to this file", placeholder: "path" },
 	"log-rotate-bytes": { kind: "int", usage: "Start a new log file after this many bytes", placeholder: "bytes" },
 	"log-rotate-duration": { kind: "duration", usage: "Start a new log file after this time (default: 24h)" },
 	"log-rotate-max-files": {
@@ -108,7 +112,7 @@ export const agentFlags = {
 	"ui-content-path": { kind: "string", usage: "Path of the web UI (default: /ui/)", placeholder: "path" },
 	"ui-dir": {
 		kind: "string",
-		usage: "Serve the web UI in this directory instead of disco's",
+		usage: "Serve the web UI from this directory instead of the built-in one",
 		placeholder: "path",
 	},
 	encrypt: {
@@ -142,7 +146,7 @@ export const agentFlags = {
 		placeholder: "count",
 	},
 	"retry-max-wan": { kind: "int", usage: "Like -retry-max, for other datacenters", placeholder: "count" },
-	rejoin: { kind: "bool", usage: "Join the known members again, even after this agent left" },
+	rejoin: { kind: "bool", usage: "Rejoin the known members at startup, even if this agent had left the cluster" },
 	protocol: {
 		kind: "int",
 		usage: "Accepted for compatibility; disco chooses the version of the gossip protocol",
@@ -170,7 +174,7 @@ export const agentFlags = {
 		usage: "Address for gossip between datacenters (default: the address of -bind)",
 		placeholder: "address",
 	},
-	syslog: { kind: "bool", usage: "Write the log also to syslog" },
+	syslog: { kind: "bool", usage: "Also write the log to syslog" },
 	segment: { kind: "string", usage: "Accepted for compatibility; disco has no network segments" },
 	"primary-gateway": {
 		kind: "list",
@@ -252,7 +256,7 @@ export function flagsFragment(flags: AgentFlags): Fragment {
 	});
 }
 
-/** Splits `key:value` at the first colon. */
+/** Parses `key:value` pairs, splitting each at its first colon. */
 function nodeMeta(pairs: readonly string[]): Record<string, string> {
 	return Object.fromEntries(
 		pairs.map((pair) => {

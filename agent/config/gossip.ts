@@ -1,27 +1,30 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
-/** The settings of gossip for this agent. */
+/** This agent's gossip settings. */
 export interface GossipConfig {
-	/** The configured gossip key in base64, already checked; empty if there is none. It is a secret: never show it. */
+	/** The validated gossip key in base64, or an empty string. It is a secret, so never log or display it. */
 	readonly key: string;
 	/** Whether to drop received packets that are not encrypted. */
 	readonly verifyIncoming: boolean;
 	/** Whether to encrypt sent packets. */
 	readonly verifyOutgoing: boolean;
-	/** Whether to store the keys in the data folder. */
+	/** Whether to store the keys in the data directory. */
 	readonly keepsKeyring: boolean;
 	/** Whether to join the previously known members again, even if this agent left the cluster. */
 	readonly rejoinAfterLeave: boolean;
 	/** Address of the LAN pool's sockets. */
 	readonly bindAddress: string;
-	/** Networks (CIDR) that members must belong to. Empty: all networks. */
+	/** Networks (CIDR) that members must belong to. An empty list allows all networks. */
 	readonly allowedNetworks: readonly string[];
 	/** SWIM's timing and counts from `gossip_lan`. Absent fields have their defaults. */
 	readonly swim: SwimOverrides;
 	/** Time after which a failed member is forgotten. */
 	readonly reconnectTimeoutMs: number;
-	/** This field and the next three are the same settings for the WAN pool, which contains the servers of all datacenters. */
+	/**
+	 * This field and the next three are the same settings for the WAN pool, which contains the servers of all
+	 * datacenters.
+	 */
 	readonly wanBindAddress: string;
 	readonly wanAllowedNetworks: readonly string[];
 	readonly wanSwim: SwimOverrides;
@@ -57,7 +60,7 @@ export function gossipConfig(given: Fragment, bindAddress: string): GossipConfig
 	};
 }
 
-/** Checks a gossip key, unless it is empty. Fails with `CONFIG_INVALID`. */
+/** Validates a gossip key. An empty key is accepted. Fails with `CONFIG_INVALID`. */
 export function checkGossipKey(key: string): void {
 	const sizeBytes = /^[A-Za-z0-9+/]+=*$/.test(key) ? Buffer.from(key, "base64").length : 0;
 	if (key === "" || [16, 24, 32].includes(sizeBytes)) return;
@@ -72,8 +75,9 @@ export function checkGossipKey(key: string): void {
 function swimOverrides(block: string, given: NonNullable<Fragment["gossip_lan"]>): SwimOverrides {
 	for (const [key, value] of Object.entries(given)) {
 		if (value <= 0)
-			throw new DiscoError("CONFIG_INVALID", `${block}.${key}: ${value} is too small; write a number above 0`);
+			throw new DiscoError("CONFIG_INVALID", `${block}.${key}: ${value} is too small; use a number greater than 0`);
 	}
+
 	const { gossip_interval, gossip_nodes, probe_interval, probe_timeout, retransmit_mult, suspicion_mult } = given;
 	return {
 		...(gossip_interval === undefined ? {} : { gossipIntervalMs: gossip_interval }),

@@ -5,54 +5,61 @@ import { responseHeaders } from "./response-headers.ts";
 
 /** The settings of the HTTP API from `http_config`, `limits` and related keys. */
 export interface HttpSettings {
-	/** Additional headers of every answer. */
+	/** Additional headers to send with every response. */
 	readonly responseHeaders: Readonly<Record<string, string>>;
 	/**
-	 * Sites whose pages may use the API from a browser, in addition to the agent's own: `consul.example.com`, `*.example.com`, or `*` for all.
+	 * Sites whose pages may use the API from a browser, in addition to the agent's own: `consul.example.com`,
+	 * `*.example.com`, or `*` for all.
 	 */
 	readonly allowedHosts: readonly string[];
 	/** Domains of the agent's DNS server. Names in them may resolve to the agent itself. */
 	readonly dnsDomains: readonly string[];
 	/**
-	 * Networks (CIDR) whose clients may write. Empty: all clients. Clients of a Unix socket may always write, because its mode decides who can
-	 * use it.
+	 * Networks (CIDR) whose clients may write. An empty list allows all clients. Clients on a Unix socket may always
+	 * write, because the socket's file mode controls access.
 	 */
 	readonly allowWriteFrom: readonly string[];
-	/** Requests whose path begins with one of these are refused with 403. */
+	/** Requests whose path begins with one of these are rejected with 403. */
 	readonly blockEndpoints: readonly string[];
-	/** Maximum size of the request line and headers together. Undefined: the server's own limit. */
+	/** Maximum combined size of the request line and headers. If undefined, the HTTP server's default applies. */
 	readonly headerBytesMax: number | undefined;
 	/** Whether paths may contain unprintable characters. */
 	readonly allowUnprintable: boolean;
 	/** Whether `?cached` has an effect. */
 	readonly useCache: boolean;
-	/** Maximum number of simultaneous connections from one IP address. 0: no limit. */
+	/** Maximum number of simultaneous connections from one IP address. 0 means no limit. */
 	readonly connectionsPerClientMax: number;
 	/** A connection whose TLS handshake takes longer is closed. */
 	readonly handshakeTimeoutMs: number;
 	readonly timeLimits: HttpTimeLimits;
 	/** Maximum size of a service or check registration and of other requests that report to the agent. */
 	readonly agentBodyBytesMax: number;
-	/** `/v1/agent/metrics/certificates` reports certificates that are valid for fewer days as critical or with a warning. */
+	/**
+	 * `/v1/agent/metrics/certificates` reports a certificate as critical or warning if it expires in fewer than this many
+	 * days.
+	 */
 	readonly certificateDays: { readonly criticalDays: number; readonly warningDays: number };
 	readonly kvValueBytesMax: number;
 	/** Maximum size of a transaction. It is at least the maximum size of a KV value. */
 	readonly txnBytesMax: number;
 	/** How long a blocking query waits if it has no `?wait=`. */
 	readonly waitDefaultMs: number;
-	/** How long a blocking query may wait at most. */
+	/** The longest that a blocking query may wait. */
 	readonly waitMaxMs: number;
 }
 
-/** Time limits in milliseconds. Absent fields: the server's own limits. None of them limits how long a blocking query waits. */
+/**
+ * Time limits in milliseconds. For an absent field, the HTTP server's default applies. None of them limits how long a
+ * blocking query waits.
+ */
 export interface HttpTimeLimits {
-	/** Until the request line and headers have arrived. */
+	/** Time allowed for receiving the request line and headers. */
 	readonly headersMs?: number | undefined;
-	/** Until the whole request has arrived. */
+	/** Time allowed for receiving the whole request. */
 	readonly requestMs?: number | undefined;
-	/** Between two pieces of an answer, while its client does not read. */
+	/** Time allowed between two chunks of a response while the client is not reading. */
 	readonly answerMs?: number | undefined;
-	/** Between two requests on one connection. */
+	/** Time allowed between two requests on one connection. */
 	readonly keepAliveMs?: number | undefined;
 }
 
@@ -69,12 +76,14 @@ const storedBytesMax = 2 * 1024 * 1024;
 export function httpSettings(given: Fragment, warn: (text: string) => void): HttpSettings {
 	const { http_config: http = {}, limits = {}, telemetry: { certificate = {} } = {} } = given;
 	const { max_header_bytes: headerBytes = 0 } = http;
+
 	for (const key of ["kv_max_value_size", "txn_max_req_len"] as const) {
 		if ((limits[key] ?? 0) <= storedBytesMax) continue;
 		warn(
-			`limits.${key}: ${limits[key]} has no full effect, because disco stores at most ${storedBytesMax} bytes (2 MiB) in one write and answers 413 to larger ones; compress or split larger values`,
+			`limits.${key}: ${limits[key]} cannot take full effect, because disco stores at most ${storedBytesMax} bytes (2 MiB) in one write and returns 413 for larger writes; compress or split larger values`,
 		);
 	}
+
 	const headers = responseHeaders(http.response_headers ?? {}, warn);
 	return {
 		responseHeaders: headers,
@@ -100,7 +109,10 @@ export function httpSettings(given: Fragment, warn: (text: string) => void): Htt
 	};
 }
 
-/** Returns the time limits. 0 keeps the server's own limit, because a server without any limit would collect abandoned connections. */
+/**
+ * Returns the time limits. A value of 0 keeps the HTTP server's default, because abandoned connections would pile up
+ * without any limit.
+ */
 function timeLimits(http: NonNullable<Fragment["http_config"]>): HttpTimeLimits {
 	return {
 		headersMs: http.read_header_timeout || undefined,

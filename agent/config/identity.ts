@@ -7,24 +7,33 @@ import { mergeFragments } from "./merge.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import type { TlsConfig } from "./tls.ts";
 
-/** Returns the identity in the configured data folder, if it belongs to a cluster that `disco cluster init` created. */
+/**
+ * Returns the identity in the configured data directory, if it belongs to a cluster that `disco cluster init` created.
+ */
 export function configuredIdentity(given: Fragment, dev: boolean): Identity | undefined {
 	return dev || given.data_dir === undefined || given.data_dir === "" ? undefined : readIdentity(given.data_dir);
 }
 
-/** Puts what the identity says below the user's configuration. Warns if that differs in a way that separates the agent from its cluster. */
+/**
+ * Merges the identity's settings into the user's configuration, which takes precedence. Warns if the two differ in a
+ * way that would cut the agent off from its cluster.
+ */
 export function withIdentity(given: Fragment, identity: Identity | undefined, warn: (text: string) => void): Fragment {
 	if (identity === undefined) return given;
 	const { datacenter, domain, node, nodeId, kind, gossipKey, join: addresses, founding, stage, primary } = identity;
+
 	const file = join("cluster", "identity.json");
 	if (given.datacenter !== undefined && given.datacenter !== datacenter)
-		warn(`datacenter: "${given.datacenter}" differs from "${datacenter}" in ${file} of the data directory; remove it`);
+		warn(
+			`datacenter: "${given.datacenter}" differs from "${datacenter}" in the data directory's ${file}; remove datacenter`,
+		);
 	if (given.node_name !== undefined && given.node_name !== node)
 		warn(
-			`node_name: "${given.node_name}" differs from "${node}" in ${file} of the data directory, for which the agent's token is valid; remove it`,
+			`node_name: "${given.node_name}" differs from "${node}" in the data directory's ${file}, and the agent's token is valid only for that name; remove node_name`,
 		);
 	if (given.encrypt !== undefined && given.encrypt !== gossipKey)
-		warn(`encrypt: the key differs from the one in ${file} of the data directory; remove it`);
+		warn(`encrypt: the key differs from the one in the data directory's ${file}; remove encrypt`);
+
 	const below: Fragment = {
 		datacenter,
 		domain,
@@ -33,7 +42,7 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 		server: kind === "server",
 		encrypt: gossipKey,
 		...(stage === undefined || given.encrypt !== undefined ? {} : gossipIn(stage)),
-		// The web UI is served only where the API is, and shows only what the user's token may read.
+		// Enabling the web UI is safe: it is served only where the API is, and shows only what the user's token may read.
 		...(stage === undefined ? { ui_config: { enabled: true } } : {}),
 		...(stage === undefined ? { backup: { enabled: true } } : {}),
 		retry_join: [...addresses],
@@ -42,19 +51,20 @@ export function withIdentity(given: Fragment, identity: Identity | undefined, wa
 		...(founding === undefined || stage !== undefined ? {} : { bootstrap: true }),
 		...(stage === undefined || includesStage(stage, "counted") ? { acl: aclOf(identity) } : {}),
 	};
+
 	return mergeFragments(below, given);
 }
 
 /**
- * Returns the settings for access control. Agents of a formerly open cluster get them only when every connection is encrypted, because they send
- * tokens then.
+ * Returns the access control settings. The agents of a cluster that started out unsecured get them only once every
+ * connection is encrypted, because they make the agents send tokens.
  */
 function aclOf({ tokens, founding, primary }: Identity): NonNullable<Fragment["acl"]> {
 	return {
 		enabled: true,
 		default_policy: "deny",
 		enable_token_persistence: true,
-		// Copies of all tokens let this datacenter work without the primary one.
+		// Replicating all tokens lets this datacenter work without the primary datacenter.
 		...(primary === undefined ? {} : { enable_token_replication: true }),
 		tokens: {
 			agent: tokens.agent,
@@ -65,7 +75,9 @@ function aclOf({ tokens, founding, primary }: Identity): NonNullable<Fragment["a
 	};
 }
 
-/** Returns whether gossip is encrypted in a stage. Every agent has the key before the first one uses it. */
+/**
+ * Returns the gossip encryption settings for a stage. Every agent receives the key before any agent starts to use it.
+ */
 function gossipIn(stage: ClusterStage): Fragment {
 	return {
 		encrypt_verify_outgoing: includesStage(stage, "used"),
@@ -74,8 +86,9 @@ function gossipIn(stage: ClusterStage): Fragment {
 }
 
 /**
- * Turns access control on if a formerly open cluster has reached that stage, whatever the files say: they are from the time before. Only
- * if they (`given`) deny by default, refusals are not merely counted.
+ * Turns access control on once a cluster that started out unsecured has reached the "counted" stage. This overrides the
+ * configuration files, because they predate that change. Until the "enforced" stage, denials are only counted, unless
+ * the files (`given`) already deny by default.
  */
 export function aclWithIdentity(acl: AclConfig, identity: Identity | undefined, given: Fragment["acl"]): AclConfig {
 	const { stage } = identity ?? {};
@@ -88,8 +101,9 @@ const httpsPort = 8501;
 const loopback = /^(?:127\.|::1$)/;
 
 /**
- * Returns the addresses of the API in a cluster that `disco cluster init` created: plain HTTP only on loopback and Unix sockets, and HTTPS on all
- * other client addresses. Addresses and ports in the configuration have priority. In a formerly open cluster, programs use the addresses that exist.
+ * Returns the API's addresses in a cluster that `disco cluster init` created: plain HTTP only on loopback and Unix
+ * sockets, and HTTPS on all other client addresses. Explicitly configured addresses and ports take precedence. A
+ * cluster that started out unsecured keeps its addresses, because programs already use them.
  */
 export function apiWithIdentity(
 	api: Pick<RuntimeConfig, "http" | "https">,
@@ -98,9 +112,11 @@ export function apiWithIdentity(
 ): Pick<RuntimeConfig, "http" | "https"> {
 	const { http, https } = api;
 	if (identity === undefined || identity.stage !== undefined) return api;
+
 	const isLocal = (address: string) => loopback.test(address) || address.startsWith("unix:");
 	const local = http.addresses.filter(isLocal);
 	const remote = https.addresses.filter((address) => !isLocal(address));
+
 	const isHttpGiven = (addresses.http ?? "") !== "" || http.addresses.length === 0;
 	const isHttpsGiven = (addresses.https ?? "") !== "" || ports.https !== undefined;
 	return {
@@ -109,18 +125,26 @@ export function apiWithIdentity(
 	};
 }
 
-/** Secures the API with the identity's certificate, and the connections between agents, unless the configuration has certificates for them. */
+/**
+ * Secures the API and the connections between agents with the identity's certificate, unless the configuration provides
+ * certificates for them.
+ */
 export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined): TlsConfig {
 	if (identity === undefined) return given;
+
 	const { certFile, caFile, caFolder } = given.https;
 	const hasOwn = certFile !== "" || caFile !== "" || caFolder !== "";
 	const tls = hasOwn ? given : { ...given, https: { ...given.https, texts: textsOf(identity) } };
+
 	const { internalRpc } = tls;
 	const { stage } = identity;
 	if (stage !== undefined) return { ...tls, internalRpc: tlsIn(stage, internalRpc, identity) };
-	// Files without any `verify_*` are meant for the API (`tls.defaults`). Using them here would open the server port to everyone.
+
+	// Certificates without any `verify_*` setting are meant for the API (`tls.defaults`). Using them here would open the
+	// server port to everyone.
 	const verifies = internalRpc.verifyIncoming || internalRpc.verifyOutgoing;
 	if (verifies && (internalRpc.certFile !== "" || internalRpc.caFile !== "")) return tls;
+
 	return {
 		...tls,
 		internalRpc: {
@@ -137,14 +161,17 @@ export function tlsWithIdentity(given: TlsConfig, identity: Identity | undefined
 	};
 }
 
-/** New agents recognise the cluster by its authority, so the certificate comes with it. */
+/**
+ * Returns the identity's PEM data. The certificate chain includes the CA, because new agents recognize the cluster by
+ * it.
+ */
 function textsOf({ authorities, certificate, privateKey }: Identity) {
 	return { ca: authorities, cert: certificate + authorities.join(""), key: privateKey };
 }
 
 /**
- * Returns the TLS settings of a formerly open cluster. The checks in the configuration stay on, and its authority stays trusted, because
- * other agents may still have certificates of that one.
+ * Returns the internal RPC TLS settings of a cluster that started out unsecured. The configured `verify_*` settings
+ * stay on, and the configured CA stays trusted, because other agents may still use certificates that it issued.
  */
 function tlsIn(stage: ClusterStage, own: TlsConfig["internalRpc"], identity: Identity): TlsConfig["internalRpc"] {
 	const isUsed = includesStage(stage, "used");

@@ -65,7 +65,7 @@ it("uses the addresses of interfaces, unless flags name others", () => {
 });
 
 it("explains a missing interface and a folder that it cannot write to", () => {
-	expect(() => load([], { CONSUL_BIND_INTERFACE: "eth0" })).toThrow(/"eth0".*write one of eth1/);
+	expect(() => load([], { CONSUL_BIND_INTERFACE: "eth0" })).toThrow(/"eth0".*use one of eth1/);
 	expect(() => load([], { CONSUL_DATA_DIR: "/opt/consul" })).toThrow("chown -R");
 });
 

@@ -4,42 +4,48 @@ import { addressText, type InterfaceAddress, interfaceAddresses } from "../../li
 import { DiscoError } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
-// The conventions of Consul's official image. They apply only if images/consul/ has set DISCO_IMAGE_COMMAND to the first word of the
-// container's command: `agent` or `consul`.
+// The conventions of Consul's official image. They apply only if images/consul/ has set DISCO_IMAGE_COMMAND to the
+// first word of the container's command: `agent` or `consul`.
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** The files and folders of a configuration, in the order in which they are read. */
+/** The configuration's files and directories, in the order in which they are read. */
 interface ConfigSources {
 	readonly paths: readonly string[];
-	/** The text of `CONSUL_LOCAL_CONFIG`, and the file to which Consul's image writes it. We write nothing, because the folder is often read-only. */
+	/**
+	 * The text of `CONSUL_LOCAL_CONFIG`, and the file to which Consul's image writes it. disco does not write the file,
+	 * because the directory is often read-only.
+	 */
 	readonly local?: { readonly path: string; readonly text: string };
 }
 
-/** Returns the sources of a configuration. `named` has the paths of `-config-file` and `-config-dir`. */
+/** Returns the sources of the configuration. `flagPaths` holds the values of `-config-file` and `-config-dir`. */
 export function configSources(named: readonly string[], env: Variables): ConfigSources {
 	const command = env["DISCO_IMAGE_COMMAND"];
 	if (!command) return { paths: named };
+
 	const dir = resolve(env["CONSUL_CONFIG_DIR"] || "/consul/config");
 	const text = env["CONSUL_LOCAL_CONFIG"];
 	const local = text ? { local: { path: join(dir, "local.json"), text } } : {};
-	// Consul's image does not read the folder for `consul agent`, so such a command may choose one of several files in it.
+
+	// Consul's image does not read the directory when the command is `consul agent`, so that command can pick one of
+	// several files in it.
 	if (command === "consul" && named.length > 0) return { paths: named, ...local };
 	const own = existsSync(dir) ? dir : local.local?.path;
 	return { paths: own === undefined ? named : [own, ...named.filter((path) => resolve(path) !== own)], ...local };
 }
 
-/** What the conventions need to know about the machine. */
+/** The facts about the machine that the image's conventions depend on. */
 export interface ImageHost {
 	readonly env: Variables;
 	readonly interfaceAddresses?: readonly InterfaceAddress[];
-	/** Returns whether the agent can create its files in a folder, and whether they outlast the container. */
+	/** Returns whether the agent can create files in a directory, and whether those files outlive the container. */
 	readonly dirFacts?: (path: string) => { readonly isWritable: boolean; readonly isInVolume: boolean };
 }
 
 /**
- * Returns the settings that Consul's image passes as flags. `files` are the configuration's files, which they override, and `flags` the
- * settings of the command line, which override them. Error: `CONFIG_INVALID`.
+ * Returns the settings that Consul's image passes as flags. They override the configuration files (`files`) and are
+ * overridden by the command line (`flags`). Fails with `CONFIG_INVALID`.
  */
 export function imageFragment(
 	{
@@ -51,10 +57,13 @@ export function imageFragment(
 	warn: (text: string) => void,
 ): Fragment {
 	if (!host.env["DISCO_IMAGE_COMMAND"]) return {};
+
 	const bind = interfaceAddress("CONSUL_BIND_INTERFACE", host);
 	const client = interfaceAddress("CONSUL_CLIENT_INTERFACE", host);
+
 	const needsDir = !dev && !flags.some((fragment) => fragment.data_dir);
 	const configured = files.findLast((fragment) => fragment.data_dir)?.data_dir;
+
 	return {
 		...(bind === undefined ? {} : { bind_addr: bind }),
 		...(client === undefined ? {} : { client_addr: client }),
@@ -65,17 +74,23 @@ export function imageFragment(
 function interfaceAddress(variable: string, host: ImageHost): string | undefined {
 	const wanted = host.env[variable];
 	if (!wanted) return undefined;
+
 	const all = (host.interfaceAddresses ?? interfaceAddresses()).filter(({ version }) => version === 4);
 	const found = all.find(({ name }) => name === wanted);
 	if (found !== undefined) return addressText(found);
+
 	const names = [...new Set(all.map(({ name }) => name))].join(", ");
 	throw new DiscoError(
 		"CONFIG_INVALID",
-		`${variable}: no interface "${wanted}" has an IPv4 address; write one of ${names}`,
+		`${variable}: there is no interface "${wanted}" with an IPv4 address; use one of ${names}`,
 	);
 }
 
-/** Consul's image ignores `data_dir` in files, so they often name a folder that cannot work. One in a volume may have disco's state. */
+/**
+ * Chooses the data directory. Consul's image ignores `data_dir` in files, so they often specify a directory that cannot
+ * work. The configured directory is used only if it is writable and in a volume, where it may already hold disco's
+ * state.
+ */
 function dataDir(
 	configured: string | undefined,
 	{ env, dirFacts = factsOf }: ImageHost,
@@ -86,11 +101,13 @@ function dataDir(
 		const { isWritable, isInVolume } = dirFacts(configured);
 		if (isWritable && isInVolume) return configured;
 	}
+
 	const dir = chosen || "/consul/data";
 	if (!dirFacts(dir).isWritable) {
-		const advice = `give the mounted directory to the container's user with chown -R ${process.getuid?.()}, or use a named volume`;
+		const advice = `make the container's user the owner of the mounted directory with chown -R ${process.getuid?.()}, or use a named volume`;
 		throw new DiscoError("CONFIG_INVALID", `cannot write to the data directory ${dir}; ${advice}`);
 	}
+
 	if (configured !== undefined && resolve(configured) !== resolve(dir))
 		warn(`data_dir: ${dir} is used instead of ${configured}, as in Consul's image; choose another one with -data-dir`);
 	return dir;
@@ -100,6 +117,7 @@ function factsOf(path: string) {
 	let existing = resolve(path);
 	while (!existsSync(existing)) existing = dirname(existing);
 	const isInVolume = statSync(existing).dev !== statSync("/").dev;
+
 	try {
 		accessSync(existing, constants.W_OK);
 		return { isWritable: true, isInVolume };

@@ -1,13 +1,17 @@
 import type { Fragment } from "./keys.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
-/** Default and minimum of the time between two attempts to join. Shorter intervals would keep the agent busy with nothing else. */
+/**
+ * The default and minimum time between two join attempts. With a shorter interval, the agent would do nothing but
+ * retry.
+ */
 const retryIntervalMsDefault = 30_000;
 const retryIntervalMsMin = 100;
 
-/** Returns the agents to join, of this datacenter and of others. */
+/** Returns the settings for joining agents in this datacenter and in others. */
 export function joinConfig(given: Fragment): Pick<RuntimeConfig, "join" | "joinWan"> {
 	const retryIntervalMs = (configured = retryIntervalMsDefault) => Math.max(retryIntervalMsMin, configured);
+
 	return {
 		join: {
 			start: given.start_join ?? [],

@@ -19,7 +19,7 @@ import {
 	wordOrTexts,
 } from "./strict-fields.ts";
 
-/** Accepts any value, and returns plain data without members that are `null`. */
+/** Accepts any value, and returns it as plain data with all `null` members removed. */
 const any: Field<unknown> = { decode: (entries, path) => withoutNull(field.any.decode(entries, path)) };
 
 function withoutNull(value: unknown): unknown {
@@ -32,7 +32,7 @@ function withoutNull(value: unknown): unknown {
 	);
 }
 
-/** Refuses `ports.rpc` (8400 in Consul before 0.8) with advice, because old files may still have it. */
+/** Rejects `ports.rpc` (8400 in Consul before 0.8) with a hint, because old files may still set it. */
 const previousRpcPort: Field<number> = {
 	decode(entries, path) {
 		const { value } = entries.at(-1) as ConfigEntry;
@@ -46,7 +46,7 @@ const checkFieldTypes = {
 	integer: int,
 	duration: checkDurationMs,
 	texts,
-	/** `checkFieldsOf` decodes it, because HCL has several ways to write it. */
+	/** Decoded later by `toCheckFields`, because HCL has several ways to write it. */
 	header: any,
 } as const;
 
@@ -64,7 +64,7 @@ export const checkFields = Object.fromEntries(
 	),
 ) as CheckKeys;
 
-/** The location of a node or service, for clients that prefer near instances. */
+/** The location of a node or service, for clients that prefer nearby instances. */
 const localityFields = { region: text, zone: text } satisfies Fields;
 
 /** Names in the API that differ from the key in the file by more than underscores and case. */
@@ -99,7 +99,7 @@ export const serviceFields = {
 	connect: block({ native: bool, proxy: any, sidecar_service: block(commonServiceFields) }),
 } satisfies Fields;
 
-/** The fields of a watch in a file. `agent/watch` checks which of them belong together. */
+/** The fields of a watch in a file. `agent/watch` checks which combinations are valid. */
 export const watchFields = {
 	type: text,
 	key: text,
@@ -143,8 +143,9 @@ const olderKeys = {
 } satisfies Fields;
 
 /**
- * Keys whose functions disco does not have, or has without a setting (service mesh, enterprise edition, cloud services, another
- * log store). They are accepted with a warning, so that existing files of Consul up to 2.1 can be read.
+ * Keys for features that disco lacks or that need no setting in disco (service mesh, enterprise edition, cloud
+ * services, another log store). They are accepted with a warning, so that existing files for Consul up to 2.1 still
+ * load.
  */
 export const keysWithoutEffect = {
 	/** Used by Consul 0.8 to 1.3. */
@@ -216,7 +217,8 @@ const tlsFields = {
 } satisfies Fields;
 
 /**
- * All keys that a configuration file may have: Consul's, and disco's own. Other keys are refused. Durations are converted to milliseconds.
+ * Every key that a configuration file may contain, both Consul's and disco's own. Other keys are rejected. Durations
+ * are converted to milliseconds.
  */
 export const keys = {
 	acl: block({
@@ -298,7 +300,7 @@ export const keys = {
 	check_output_max_size: intBetween(
 		1,
 		Number.MAX_SAFE_INTEGER,
-		"a whole number above 0; discard_check_output keeps no output",
+		"a whole number above 0; to keep no output, set discard_check_output",
 	),
 	check_update_interval: durationMs,
 	checks: blocks(checkFields, otherCheckNames),
@@ -343,7 +345,9 @@ export const keys = {
 	enable_script_checks: bool,
 	enable_syslog: bool,
 	encrypt: text,
-	/** Where the servers keep their log: `raft` (default), or the address of etcd. This key and those below exist only in disco. */
+	/**
+	 * Where the servers keep their log: `raft` (default), or the address of etcd. The `engine*` keys exist only in disco.
+	 */
 	engine: text,
 	engine_lease: durationMs,
 	engine_password_file: text,
@@ -383,7 +387,7 @@ export const keys = {
 		rpc_max_burst: int,
 		rpc_max_conns_per_client: int,
 		rpc_rate: number,
-		/** The quota of the state. This key exists only in disco. */
+		/** The size quota for the state. This key exists only in disco. */
 		state_max_bytes: count,
 		txn_max_req_len: count,
 	}),

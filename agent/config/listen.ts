@@ -3,7 +3,7 @@ import { parseAddresses } from "./addresses.ts";
 import type { Fragment } from "./keys.ts";
 import type { ListenConfig, RuntimeConfig } from "./runtime-config.ts";
 
-/** Returns the addresses for HTTP and DNS that have none of their own (`client_addr`). Fails with `CONFIG_INVALID`. */
+/** Returns the addresses that HTTP and DNS listen on by default (`client_addr`). Fails with `CONFIG_INVALID`. */
 export function clientAddresses({ client_addr: given }: Fragment, warn: (text: string) => void): readonly string[] {
 	if (given !== "") return parseAddresses("client_addr", given ?? "127.0.0.1");
 	warn("client_addr is empty, so HTTP and DNS are off");
@@ -16,21 +16,23 @@ export function listenConfig(
 	defaultAddresses: readonly string[],
 ): Pick<RuntimeConfig, "http" | "https" | "dnsListen" | "ports"> {
 	for (const [key, port] of Object.entries(ports)) {
-		if ((port ?? -1) > 65535)
-			throw invalid(`ports.${key}: ${port} is not a port; write 1 to 65535, or -1 to switch it off`);
+		if ((port ?? -1) > 65535) throw invalid(`ports.${key}: ${port} is not a port; use 1 to 65535, or -1 to disable it`);
 	}
+
 	const addressesOf = (key: keyof typeof addresses) => {
 		const text = addresses[key] ?? "";
 		return text === "" ? defaultAddresses : parseAddresses(`addresses.${key}`, text);
 	};
-	// disco has no such interface, but the addresses must be valid.
+
+	// disco does not listen for gRPC, but these addresses must still be valid.
 	for (const key of ["grpc", "grpc_tls"] as const) addressesOf(key);
 	if (/(?:^|\s)unix:/.test(addresses.dns ?? "")) {
-		throw invalid("addresses.dns: DNS does not work over Unix sockets; write IP addresses");
+		throw invalid("addresses.dns: DNS does not work over Unix sockets; use IP addresses");
 	}
+
 	const listen = (key: "http" | "https" | "dns", portDefault: number): ListenConfig => ({
 		addresses: addressesOf(key),
-		// Like a negative number, 0 switches the interface off.
+		// 0 disables the interface, as a negative number does.
 		port: (ports[key] ?? portDefault) || -1,
 	});
 	return {

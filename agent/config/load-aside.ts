@@ -4,7 +4,7 @@ import { deepFreeze, type HostFacts, loadAgentConfig } from "./load-config.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 import type { LoadQuestion, LoadResponse } from "./thread.ts";
 
-/** Larger configurations are read in a thread of their own, so that they do not delay requests. */
+/** Larger configurations are loaded in a worker thread, so that they do not delay requests. */
 const smallBytesMax = 16 * 1024;
 
 /** Works like `loadAgentConfig`, but does not block this thread if the files are large. `bytes` is their total size. */
@@ -15,6 +15,7 @@ export async function loadAgentConfigAside(
 ): Promise<RuntimeConfig | undefined> {
 	const program = bytes > smallBytesMax ? threadProgram("disco.config-thread.mjs") : undefined;
 	if (program === undefined) return loadAgentConfig(args, host);
+
 	const workerData: LoadQuestion = { args, host: { ...host, env: { ...host.env } } };
 	const response = await answerOfThread<LoadResponse>(program, { workerData });
 	if ("code" in response) throw new DiscoError(response.code, response.message);

@@ -212,7 +212,7 @@ describe("agent configuration", () => {
 		[["-dev", "-hcl", "frob = 1"], /-hcl:1:1: unknown key "frob"/],
 		[["-dev", "-hcl", "a {"], /-hcl:1:/],
 		[["dev"], /unexpected argument "dev": .* \(did you mean -dev\?\)/],
-		[["-dev", "-config-file="], /path of the configuration is empty/],
+		[["-dev", "-config-file="], /configuration path is empty/],
 		[["-dev", "-config-file=none.hcl"], /none\.hcl: it does not exist/],
 		[["-dev", "-config-format=yaml"], /-config-format: "yaml"/],
 	])("refuses %j in one line that says what and where", (args, text) => {
@@ -243,9 +243,9 @@ describe("types, as the reference takes them", () => {
 	it.each([
 		["server = 1", "server: 1 is not true or false"],
 		['server = "true"', 'server: "true" is not true or false'],
-		["datacenter = 7", 'datacenter: 7 is not a string; write "7"'],
+		["datacenter = 7", 'datacenter: 7 is not a string; use "7"'],
 		['ports { http = "8500" }', 'ports.http: "8500" is not a whole number'],
-		['recursors = "10.0.0.2"', 'recursors: "10.0.0.2" is not a list of strings; write ["10.0.0.2"]'],
+		['recursors = "10.0.0.2"', 'recursors: "10.0.0.2" is not a list of strings; use ["10.0.0.2"]'],
 		["check_update_interval = 10", "check_update_interval: 10 is not a duration"],
 		['http_config { allow_write_http_from = ["10.0.0.1"] }', "is not a network such as 10.0.0.0/8"],
 		["node_meta { a = 1 }", "node_meta.a: 1 is not a string"],
@@ -286,7 +286,7 @@ describe("types, as the reference takes them", () => {
 	it("takes the script of an older file with the line to write instead, unless it shall be compatible", () => {
 		const text = 'check { name = "disk" script = "df | grep sda" interval = "10s" }';
 		expect(load(["-dev", "-hcl", text]).warnings).toEqual([
-			'check disk: the "script" field is deprecated; write args = ["/bin/sh", "-c", "df | grep sda"]',
+			'check disk: the "script" field is deprecated; use args = ["/bin/sh", "-c", "df | grep sda"]',
 		]);
 		expect(() => load(["-dev", "-compat", "-hcl", text])).toThrow("invalid config key script");
 	});

@@ -40,22 +40,24 @@ import { socketPermissions } from "./unix-sockets.ts";
 import { checkLaterFaults } from "./unusable-values.ts";
 import { unusedKeyWarnings } from "./unused-keys.ts";
 
-/** Facts about the machine. They are arguments, so that tests do not depend on the machine. */
+/** Facts about the machine. They are passed in so that tests do not depend on the machine that they run on. */
 export interface HostFacts extends Pick<ImageHost, "dirFacts"> {
 	readonly hostName: string;
 	readonly env: Readonly<Record<string, string | undefined>>;
 	/** IPv4 addresses of the machine's interfaces, private ones first. */
 	readonly addresses?: readonly string[];
-	/** All addresses of the machine, for templates in addresses. */
+	/** All addresses of the machine, for expanding address templates. */
 	readonly interfaceAddresses?: readonly InterfaceAddress[];
 }
 
 /**
- * Combines flags, files and defaults into one frozen configuration. Later sources override earlier ones: defaults, the defaults of `-dev`,
- * `-config-file` and `-config-dir` in the order of the command line, the conventions of the image, other flags, `-hcl`.
+ * Combines flags, files and defaults into one frozen configuration. Later sources override earlier ones, in this order:
+ * the defaults, the `-dev` defaults, `-config-file` and `-config-dir` in command-line order, the conventions of
+ * Consul's image, the other flags, and `-hcl`.
  *
- * Fails with `FLAG_*` (lib/flags), `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`, `CONFIG_UNREADABLE` or `CONFIG_INVALID`.
- * Each message says where the fault is, what is wrong, and what would be right. Returns undefined if the arguments ask for help.
+ * Fails with `FLAG_*` (lib/flags), `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`, `CONFIG_UNREADABLE`
+ * or `CONFIG_INVALID`. Each message says where the mistake is, what is wrong, and how to fix it. Returns undefined if
+ * the arguments ask for help.
  */
 export function loadAgentConfig(args: readonly string[], host: HostFacts): RuntimeConfig | undefined {
 	const parsed = parseFlags(args, agentFlags);
@@ -65,13 +67,16 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 		const advice = Object.hasOwn(agentFlags, argument) ? ` (did you mean -${argument}?)` : "";
 		throw new DiscoError("CONFIG_INVALID", `unexpected argument "${argument}": agent accepts only options${advice}`);
 	}
+
 	const format = parsed.values["config-format"];
 	if (format !== undefined && format !== "hcl" && format !== "json") {
-		throw new DiscoError("CONFIG_INVALID", `option -config-format: "${format}" is unknown; write hcl or json`);
+		throw new DiscoError("CONFIG_INVALID", `option -config-format: "${format}" is unknown; use hcl or json`);
 	}
+
 	const warnings: string[] = [];
 	const warn = (text: string) => warnings.push(text);
 	const compat = parsed.values.compat ?? host.env["DISCO_COMPAT"] === "1";
+
 	const { paths, local } = configSources(namedPaths(parsed.inOrder), host.env);
 	const reader = createConfigReader({ format, compat, warn, local });
 	const files = paths.flatMap((path) => reader.readPath(path));
@@ -80,22 +85,24 @@ export function loadAgentConfig(args: readonly string[], host: HostFacts): Runti
 		...(parsed.values.hcl ?? []).map((text) => reader.readText(text, "-hcl")),
 	];
 	reader.finish();
+
 	const dev = parsed.values.dev ?? false;
 	const layers = [...files, imageFragment({ files, flags, dev }, host, warn), ...flags];
 	const modern = layers.map((layer) => withoutOlderKeys(layer, warn));
 	const merged = modern.reduce(mergeFragments, dev ? { ...devDefaults, ui_config: { enabled: true } } : {});
 	const identity = configuredIdentity(merged, dev);
+
 	return buildConfig(withIdentity(merged, identity, warn), {
 		dev,
 		compat,
 		host,
 		warnings,
 		identity,
-		ownAcl: merged.acl,
+		configuredAcl: merged.acl,
 	});
 }
 
-/** Returns the files and folders that `loadAgentConfig` reads. */
+/** Returns the files and directories that `loadAgentConfig` reads. */
 export function configPaths(args: readonly string[], env: HostFacts["env"]): readonly string[] {
 	return configSources(namedPaths(parseFlags(args, agentFlags).inOrder), env).paths;
 }
@@ -105,14 +112,15 @@ function namedPaths(options: readonly { readonly name: string; readonly text: st
 }
 
 /**
- * Checks fragments as an agent would when it starts with them. Files are often checked on another machine than the one that uses them, so
- * addresses that this machine does not have are not an error. Fails like `loadAgentConfig`.
+ * Validates fragments as an agent would at startup. Files are often validated on a different machine from the one that
+ * uses them, so an address that this machine lacks is not an error. Fails like `loadAgentConfig`.
  */
 export function validateFragments(fragments: readonly Fragment[], host: HostFacts): RuntimeConfig {
 	const warnings: string[] = [];
 	const modern = fragments.map((fragment) => withoutOlderKeys(fragment, (text) => warnings.push(text)));
 	const compat = host.env["DISCO_COMPAT"] === "1";
 	const addresses = host.addresses ?? hostAddresses();
+
 	return buildConfig(modern.reduce(mergeFragments, {}), {
 		dev: false,
 		compat,
@@ -122,7 +130,10 @@ export function validateFragments(fragments: readonly Fragment[], host: HostFact
 	});
 }
 
-/** The defaults of `-dev`. All other sources override them. It also enables the web UI, unless the user has another one. */
+/**
+ * The `-dev` defaults, which every other source overrides. `-dev` also enables the web UI, unless the user configures
+ * otherwise.
+ */
 const devDefaults: Fragment = {
 	bind_addr: "127.0.0.1",
 	log_level: "debug",
@@ -135,21 +146,26 @@ interface BuildOptions {
 	readonly compat: boolean;
 	readonly host: HostFacts;
 	readonly warnings: string[];
-	/** The identity in the data folder. */
+	/** The identity in the data directory. */
 	readonly identity?: Identity | undefined;
-	/** Access control in the user's files, without the identity's. */
-	readonly ownAcl?: Fragment["acl"];
-	/** Whether every template in an address must select an address of this machine (default: true). */
+	/** The `acl` block from the user's configuration, before the identity's settings are merged in. */
+	readonly configuredAcl?: Fragment["acl"];
+	/** Whether every address template must match an address of this machine (default: true). */
 	readonly needsAddresses?: boolean;
 }
 
+/**
+ * Validates the merged settings and turns them into the runtime configuration, with defaults for everything that is not
+ * set.
+ */
 function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
-	const { dev, compat, host, warnings, identity, ownAcl, needsAddresses = true } = options;
+	const { dev, compat, host, warnings, identity, configuredAcl, needsAddresses = true } = options;
 	const warn = (text: string) => void warnings.push(text);
 	const given = withShortFormsExpanded(
 		withAddressesExpanded(merged, host.interfaceAddresses, needsAddresses ? undefined : warn),
 	);
-	// If a configuration has several faults, users see the one that is found first in this order.
+
+	// The order of these steps decides which error users see if a configuration has several.
 	const cluster = clusterConfig(given);
 	const role = roleConfig(given, { dev, readReplica: cluster.readReplica });
 	const bindAddress = singleAddress("bind_addr", given.bind_addr || "0.0.0.0");
@@ -160,11 +176,13 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		identity?.founding === undefined && (given.bootstrap === true || (given.bootstrap_expect ?? 0) > 0);
 	const engine = engineConfig(given, { dev, datacenter, isBootstrapSet, warn });
 	const client = clientAddresses(given, warn);
+
 	checkContradictions(given);
 	checkLaterFaults(given, warn);
 	const listening = listenConfig(given, client);
 	acceptScriptTexts(given, compat, warn);
 	for (const warning of unusedKeyWarnings(given)) warn(warning);
+
 	const config: RuntimeConfig = {
 		dev,
 		compat,
@@ -216,22 +234,28 @@ function buildConfig(merged: Fragment, options: BuildOptions): RuntimeConfig {
 		checks: [...(given.check ?? []), ...(given.checks ?? [])],
 		watches: given.watches ?? [],
 		remoteExec: !(given.disable_remote_exec ?? true),
-		acl: aclWithIdentity(aclConfig(given, warn), identity, ownAcl),
+		acl: aclWithIdentity(aclConfig(given, warn), identity, configuredAcl),
 		warnings: [...warnings],
 	};
+
 	checkListening(config);
 	if (engine !== undefined) checkEngineLimits(config.httpSettings);
 	return deepFreeze({ ...config, warnings: [...config.warnings, ...opennessWarnings(config)] });
 }
 
-/** An agent that cannot recognise servers does not ask them, because it would send its token to anyone. */
+/**
+ * Returns the `auto_encrypt` settings of a client agent. Without a CA the feature stays off, because an agent that
+ * cannot verify the servers could send its token to anyone.
+ */
 function autoEncryptConfig(given: Fragment, warn: (text: string) => void): RuntimeConfig["autoEncrypt"] {
 	const { auto_encrypt: auto, tls } = given;
 	if (auto?.tls !== true) return undefined;
+
 	const { ca_file: file = "", ca_path: dir = "" } = { ...tls?.defaults, ...tls?.internal_rpc };
 	if (file !== "" || dir !== "") return { dnsNames: auto.dns_san ?? [], ipAddresses: auto.ip_san ?? [] };
+
 	warn(
-		"auto_encrypt.tls: has no effect, because the agent cannot recognise the servers without an authority; set tls.internal_rpc.ca_file",
+		"auto_encrypt.tls: has no effect, because the agent cannot verify the servers without a CA; set tls.internal_rpc.ca_file",
 	);
 	return undefined;
 }
@@ -244,7 +268,7 @@ export function deepFreeze<Value>(value: Value): Value {
 	return value;
 }
 
-/** Returns a path with one slash at both ends, as in Consul. */
+/** Returns the path with exactly one leading and one trailing slash, as in Consul. */
 function withSlashes(path: string): string {
 	const elements = path.split("/").filter((element) => element !== "");
 	return elements.length === 0 ? "/" : `/${elements.join("/")}/`;

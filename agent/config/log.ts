@@ -20,10 +20,12 @@ export function logConfig(given: Fragment): RuntimeConfig["log"] {
 	const ofModules = Object.entries(given.log_levels ?? {}).map(
 		([name, text]) => [moduleName(name), levelOf(`log_levels.${name}`, text)] as const,
 	);
+
 	const { syslog_facility: facility = "LOCAL0" } = given;
 	if (!/^(?:KERN|USER|MAIL|DAEMON|AUTH|SYSLOG|LPR|NEWS|UUCP|CRON|AUTHPRIV|FTP|LOCAL[0-7])$/i.test(facility)) {
-		throw invalid(`syslog_facility: "${facility}" is unknown; write a facility of syslog such as DAEMON or LOCAL0`);
+		throw invalid(`syslog_facility: "${facility}" is unknown; use a syslog facility such as DAEMON or LOCAL0`);
 	}
+
 	return {
 		level,
 		ofModules: new Map(ofModules),
@@ -48,13 +50,17 @@ function formatOf({ log_format: text = "", log_json: isJson = false }: Fragment)
 	}
 }
 
-/** Returns the settings of the log file, or undefined if there is none. A path that ends with a slash is a folder, as in Consul. */
+/**
+ * Returns the log file settings, or undefined if no file is configured. As in Consul, a path that ends with a slash is
+ * a directory.
+ */
 function logFile(given: Fragment): LogFileConfig | undefined {
 	const { log_file: path = "", log_rotate_bytes: sizeBytesMax = 0, log_rotate_max_files: filesMax = 0 } = given;
 	const ageMsMax = given.log_rotate_duration ?? logAgeMsDefault;
 	if (path === "") return undefined;
-	if (sizeBytesMax < 0) throw invalid(`log_rotate_bytes: ${sizeBytesMax} is negative; write a size, or 0 for any`);
-	if (ageMsMax <= 0) throw invalid("log_rotate_duration must be longer than 0; write a duration such as 24h");
+	if (sizeBytesMax < 0)
+		throw invalid(`log_rotate_bytes: ${sizeBytesMax} is negative; use a size in bytes, or 0 for no limit`);
+	if (ageMsMax <= 0) throw invalid("log_rotate_duration must be greater than 0; use a duration such as 24h");
 	return { path: path.endsWith("/") ? `${resolve(path)}/disco.log` : resolve(path), sizeBytesMax, ageMsMax, filesMax };
 }
 

@@ -1,8 +1,8 @@
 import type { Fragment } from "./keys.ts";
 
 /**
- * Merges two fragments by Consul's rules. Scalars of `above` replace those of `below`, lists are appended, and maps and blocks are merged
- * key by key.
+ * Merges two fragments by Consul's rules. Scalars in `override` replace those in `base`, lists are appended, and maps
+ * and blocks are merged key by key.
  */
 export function mergeFragments(below: Fragment, above: Fragment): Fragment {
 	return mergeValues(below, above) as Fragment;
@@ -11,6 +11,7 @@ export function mergeFragments(below: Fragment, above: Fragment): Fragment {
 function mergeValues(below: unknown, above: unknown): unknown {
 	if (Array.isArray(below) && Array.isArray(above)) return [...(below as unknown[]), ...(above as unknown[])];
 	if (!isRecord(below) || !isRecord(above)) return above;
+
 	const merged: Record<string, unknown> = { ...below };
 	for (const [key, value] of Object.entries(above)) {
 		merged[key] = Object.hasOwn(below, key) ? mergeValues(below[key], value) : value;

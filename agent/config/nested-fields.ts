@@ -1,9 +1,12 @@
 import { type ConfigEntry, type Decoded, type Field, type Fields, field } from "../../lib/hcl/index.ts";
 
-/** A field whose value is an object (or several) with its own table of keys, so that the keys can be checked before decoding. */
+/**
+ * A field whose value is an object (or several) with its own table of keys, so that the keys can be checked before
+ * decoding.
+ */
 export interface NestedField<Value> extends Field<Value> {
 	readonly schema: Fields;
-	/** Maps other spellings in lower case to the key. */
+	/** Maps alternative spellings, in lower case, to the schema's key. */
 	readonly aliases: ReadonlyMap<string, string>;
 }
 
@@ -13,8 +16,9 @@ export function block<const Schema extends Fields>(schema: Schema): NestedField<
 }
 
 /**
- * Defines any number of blocks, or a list of objects. Their keys may also be spelt as in the HTTP API (`TLSSkipVerify` for
- * `tls_skip_verify`), because Consul accepts this for some keys of checks, and people copy definitions from one place to the other.
+ * Defines any number of blocks, or a list of objects. Their keys may also be spelled as in the HTTP API
+ * (`TLSSkipVerify` for `tls_skip_verify`), because Consul accepts this for some check keys, and people copy definitions
+ * between the API and files.
  */
 export function blocks<const Schema extends Fields>(
 	schema: Schema,

@@ -6,23 +6,30 @@ const nameLengthMax = 128;
 /** Maximum length of a label in a DNS name (RFC 1035). */
 const labelBytesMax = 63;
 
-/** Returns the node's name without surrounding blanks, which come from pasting. Fails with `CONFIG_INVALID`. */
+/** Returns the node name, trimmed because pasted names often include whitespace. Fails with `CONFIG_INVALID`. */
 export function nodeName(given: string | undefined, hostName: string, warn: (text: string) => void): string {
 	const name = (given || hostName).trim();
 	const shown = name.length > 40 ? `${name.slice(0, 40)}...` : name;
 	if (name === "" || name.length > nameLengthMax) {
-		throw invalid(`node_name: ${JSON.stringify(shown)} has ${name.length} characters; write 1 to ${nameLengthMax}`);
+		throw invalid(
+			`node_name: ${JSON.stringify(shown)} must be 1 to ${nameLengthMax} characters long (got ${name.length})`,
+		);
 	}
-	const why = /[^\p{L}\p{M}\p{N}._-]/u.test(name)
-		? "it has characters other than letters, digits, dots, hyphens and underscores"
-		: name.split(".").some((label) => label === "" || Buffer.byteLength(label) > labelBytesMax)
-			? `a part between its dots is empty or longer than ${labelBytesMax} bytes`
-			: undefined;
-	if (why !== undefined) warn(`node_name: DNS will not find ${JSON.stringify(name)}, because ${why}`);
+
+	const problem = describeDnsProblem(name);
+	if (problem !== undefined) warn(`node_name: DNS will not find ${JSON.stringify(name)}, because ${problem}`);
 	return name;
 }
 
-/** Returns the node ID in lower case, or an empty text if none is configured. Fails with `CONFIG_INVALID`. */
+function describeDnsProblem(name: string): string | undefined {
+	if (/[^\p{L}\p{M}\p{N}._-]/u.test(name))
+		return "it has characters other than letters, digits, dots, hyphens and underscores";
+	if (name.split(".").some((label) => label === "" || Buffer.byteLength(label) > labelBytesMax))
+		return `a part between its dots is empty or longer than ${labelBytesMax} bytes`;
+	return undefined;
+}
+
+/** Returns the node ID in lower case, or an empty string if none is configured. Fails with `CONFIG_INVALID`. */
 export function nodeId(given: string | undefined): string {
 	const id = (given ?? "").trim().toLowerCase();
 	if (id !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(id)) {
@@ -35,12 +42,15 @@ export function nodeId(given: string | undefined): string {
 export function datacenterName(given = "dc1"): string {
 	const name = given.toLowerCase();
 	if (/^[a-z0-9_-]+$/.test(name)) return name;
-	throw invalid(`datacenter: "${name}" has other characters than letters, digits, hyphens and underscores`);
+	throw invalid(`datacenter: "${name}" may contain only letters, digits, hyphens and underscores`);
 }
 
-/** Returns the locality, or undefined if it is empty. Fails with `CONFIG_INVALID` for a zone without a region, as Consul does. */
+/**
+ * Returns the locality, or undefined if it is empty. Fails with `CONFIG_INVALID` for a zone without a region, as Consul
+ * does.
+ */
 export function nodeLocality({ region = "", zone = "" }: Fragment["locality"] = {}): RuntimeConfig["locality"] {
-	if (region === "" && zone !== "") throw invalid("locality.region is missing: a zone belongs to a region; give both");
+	if (region === "" && zone !== "") throw invalid("locality.region is missing: a zone belongs to a region; set both");
 	return region === "" ? undefined : { region, zone };
 }
 

@@ -31,10 +31,13 @@ const replacedBy: Readonly<Partial<Record<keyof Fragment, string>>> = {
 	verify_server_hostname: "tls.internal_rpc.verify_server_hostname",
 };
 
-/** The reason for keys that Consul accepts, too, but replaces with its own values. */
-const internal = "has no effect; disco sets it itself";
+/** The warning for keys that Consul also accepts but overwrites with its own values. */
+const internal = "has no effect; disco sets it internally";
 
-/** Reasons for keys without effect that do not belong to the service mesh, the enterprise edition or cloud services. */
+/**
+ * Warnings for the keys without effect. Keys that are missing here belong to the service mesh, the enterprise edition
+ * or cloud services.
+ */
 const reasonsWithoutEffect: Readonly<Record<string, string>> = {
 	acl_enforce_version_8: "is deprecated and has no effect; remove it",
 	ae_interval: internal,
@@ -51,7 +54,7 @@ const reasonsWithoutEffect: Readonly<Record<string, string>> = {
 	revision: internal,
 	segment_limit: internal,
 	segment_name_limit: internal,
-	server_rejoin_age_max: "has no effect; disco's servers may rejoin after any time",
+	server_rejoin_age_max: "has no effect; disco's servers may rejoin no matter how long they were gone",
 	sync_coordinate_interval_min: internal,
 	sync_coordinate_rate_target: internal,
 	version: internal,
@@ -60,12 +63,13 @@ const reasonsWithoutEffect: Readonly<Record<string, string>> = {
 };
 
 /**
- * Replaces older spellings with the current keys. If both are set, the current key takes precedence. `warn` gets a line for each older
- * spelling, and for each key that is accepted but has no effect in disco.
+ * Replaces older spellings with the current keys. If both are set, the current key takes precedence. Calls `warn` for
+ * each older spelling, and for each key that is accepted but has no effect in disco.
  */
 export function withoutOlderKeys(given: Fragment, warn: (text: string) => void): Fragment {
 	let modern: Record<string, unknown> = {};
 	const rest: Record<string, unknown> = {};
+
 	for (const [key, value] of Object.entries(given)) {
 		const path = Object.hasOwn(replacedBy, key) ? replacedBy[key as keyof Fragment] : undefined;
 		if (path !== undefined) {
@@ -73,10 +77,11 @@ export function withoutOlderKeys(given: Fragment, warn: (text: string) => void):
 			modern = mergeFragments(modern, nested(path.split("."), modernValue(key, value))) as Record<string, unknown>;
 		} else if (Object.hasOwn(keysWithoutEffect, key)) {
 			warn(
-				`${key}: ${reasonsWithoutEffect[key] ?? "has no effect; disco has no service mesh, enterprise functions or cloud services"}`,
+				`${key}: ${reasonsWithoutEffect[key] ?? "has no effect; disco has no service mesh, enterprise features or cloud services"}`,
 			);
 		} else rest[key] = value;
 	}
+
 	return withoutOlderTokens(mergeFragments(modern, rest), warn);
 }
 
@@ -87,11 +92,12 @@ function withoutOlderTokens(given: Fragment, warn: (text: string) => void): Frag
 		([, value]) => value !== undefined,
 	);
 	if (older.length === 0) return given;
+
 	for (const [name] of older) warn(`the older spelling of "acl.tokens.${name}" is deprecated; use that name`);
 	return { ...given, acl: { ...given.acl, tokens: { ...Object.fromEntries(older), ...tokens } } };
 }
 
-/** Converts the value of `tls_min_version`, which had older spellings, too. Other values stay unchanged. */
+/** Converts the older spellings of `tls_min_version` values. All other values are returned unchanged. */
 function modernValue(key: string, value: unknown): unknown {
 	return key === "tls_min_version" && typeof value === "string" ? (olderTlsVersions[value] ?? value) : value;
 }

@@ -19,6 +19,8 @@ it("warns if a server of a secure cluster does not verify other agents", () => {
 		const config = load(`tls { internal_rpc { ca_file = "a" cert_file = "b" key_file = "c" ${more} } }`);
 		return opennessWarnings({ ...config, identity: { kind: "server" } as Identity });
 	};
-	expect(warnings("verify_outgoing = true")).toEqual([expect.stringContaining("the server port accepts everyone")]);
+	expect(warnings("verify_outgoing = true")).toEqual([
+		expect.stringContaining("the server port accepts unauthenticated connections"),
+	]);
 	expect(warnings("verify_incoming = true")).toEqual([]);
 });

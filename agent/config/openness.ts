@@ -1,6 +1,9 @@
 import type { RuntimeConfig } from "./runtime-config.ts";
 
-/** Returns a warning for each protection that the configuration seems to ask for, but that is off because another setting is missing. */
+/**
+ * Returns a warning for each protection that the configuration seems to ask for but that is off because another setting
+ * is missing.
+ */
 export function opennessWarnings({
 	acl,
 	autoEncrypt,
@@ -10,18 +13,22 @@ export function opennessWarnings({
 	tls,
 }: Pick<RuntimeConfig, "acl" | "autoEncrypt" | "https" | "identity" | "server" | "tls">): readonly string[] {
 	const warnings: string[] = [];
+
 	if (!acl.enabled && acl.defaultPolicy === "deny")
 		warnings.push(
 			'acl.default_policy: "deny" has no effect, so this agent allows every request; set acl.enabled = true',
 		);
+
 	const isSecure = identity !== undefined && identity.stage === undefined;
 	if (isSecure && server && !tls.internalRpc.verifyIncoming)
 		warnings.push(
-			"tls.internal_rpc: these settings replace the cluster's, and the server port accepts everyone; set verify_incoming = true, or move them to tls.https",
+			"tls.internal_rpc: these settings replace the cluster's, so the server port accepts unauthenticated connections; set verify_incoming = true, or move them to tls.https",
 		);
+
 	if (https.port >= 0 && tls.https.certFile === "" && tls.https.texts === undefined && autoEncrypt === undefined)
 		warnings.push(
 			"ports.https: every HTTPS connection fails, because the agent has no certificate; set cert_file and key_file in tls.https",
 		);
+
 	return warnings;
 }

@@ -1,7 +1,7 @@
 import { validateHeaderName, validateHeaderValue } from "node:http";
 import { DiscoError } from "../../lib/errors.ts";
 
-/** Headers that describe one answer or its connection. The agent always sets them itself. */
+/** Headers that describe a single response or its connection. The agent always sets them itself. */
 const ownHeaders: ReadonlySet<string> = new Set([
 	"connection",
 	"content-encoding",
@@ -13,9 +13,9 @@ const ownHeaders: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Returns the headers of `http_config.response_headers` with their names spelt as Consul sends them (`X-Frame-Options`). Headers that the
- * agent sets itself are left out with a warning. Fails with `CONFIG_INVALID`, naming the header, if HTTP cannot carry it, because the
- * agent could then not answer any request.
+ * Returns the headers in `http_config.response_headers`, with their names spelled as Consul sends them
+ * (`X-Frame-Options`). Headers that the agent sets itself are dropped with a warning. Fails with `CONFIG_INVALID` for a
+ * header that is not valid in HTTP, because the agent could then not respond to any request.
  */
 export function responseHeaders(
 	given: Readonly<Record<string, string>>,
@@ -27,10 +27,12 @@ export function responseHeaders(
 		if (problem !== undefined) {
 			throw new DiscoError("CONFIG_INVALID", `http_config.response_headers: ${JSON.stringify(name)} ${problem}`);
 		}
+
 		if (ownHeaders.has(name.toLowerCase())) {
 			warn(`http_config.response_headers: ${name} is ignored, because the agent sets this header itself`);
 		} else headers[canonicalName(name)] = value.trim();
 	}
+
 	return headers;
 }
 
@@ -40,14 +42,16 @@ function problemOf(name: string, value: string): string | undefined {
 	} catch {
 		return "is not a valid header name; use letters, digits and hyphens";
 	}
+
 	try {
 		validateHeaderValue(name, value.trim());
 	} catch {
-		return "has a value that is not possible in HTTP; write printable ASCII characters on one line";
+		return "has a value that is not valid in HTTP; use printable ASCII characters on one line";
 	}
+
 	return /^[\t -~]*$/.test(value.trim())
 		? undefined
-		: "has a value with characters outside of ASCII, which HTTP does not allow; write ASCII characters";
+		: "has a value with characters outside of ASCII, which HTTP does not allow; use only ASCII characters";
 }
 
 /** Converts `x-frame-options` to `X-Frame-Options`. */

@@ -3,14 +3,18 @@ import { usesRaft } from "./engine.ts";
 import type { Fragment } from "./keys.ts";
 import type { RuntimeConfig } from "./runtime-config.ts";
 
-/** Returns whether the agent is a server, and how its cluster starts. Fails with `CONFIG_INVALID` for contradictions. */
+/**
+ * Returns whether the agent is a server, and how its cluster is bootstrapped. Fails with `CONFIG_INVALID` if the
+ * settings conflict.
+ */
 export function roleConfig(
 	given: Fragment,
 	{ dev, readReplica }: { readonly dev: boolean; readonly readReplica: boolean },
 ): Pick<RuntimeConfig, "server" | "bootstrap" | "bootstrapExpect"> {
 	const server = given.server ?? false;
 	const expect = given.bootstrap_expect ?? 0;
-	if (expect < 0) throw invalid(`bootstrap_expect: ${expect} is negative; write the number of servers`);
+
+	if (expect < 0) throw invalid(`bootstrap_expect: ${expect} is negative; set it to the number of servers`);
 	if (dev && expect > 1) {
 		throw invalid(
 			`bootstrap_expect: ${expect} servers cannot form a cluster with -dev, which runs one server in memory; remove -dev`,
@@ -19,17 +23,21 @@ export function roleConfig(
 	if (given.bootstrap === true && expect > 1) {
 		throw invalid("bootstrap and bootstrap_expect are both set; remove one");
 	}
+
 	if (!server && given.bootstrap === true) {
 		throw invalid("bootstrap works only on servers; set server = true (-server)");
 	}
 	if (!server && expect > 0) throw invalid("bootstrap_expect works only on servers; set server = true (-server)");
+
 	if (!dev && (given.data_dir ?? "") === "" && (!server || usesRaft(given))) {
 		throw invalid(
 			"data_dir is missing; set a directory for the data (-data-dir), or run disco agent -dev to try disco in memory",
 		);
 	}
-	// With another engine, the servers need no agreement about the first leader.
+
+	// With another engine, the servers do not have to agree on a first leader.
 	if (server && !usesRaft(given)) return { server, bootstrap: false, bootstrapExpect: 0 };
+
 	// Consul treats `bootstrap_expect = 1` as `bootstrap`.
 	const bootstrap = given.bootstrap === true || expect === 1;
 	if (readReplica && bootstrap) {

@@ -14,7 +14,7 @@ import type { CheckDefinition, ServiceDefinition, WatchFields } from "./keys.ts"
 import type { TlsConfig } from "./tls.ts";
 import type { UiMetricsConfig } from "./ui-metrics.ts";
 
-/** The addresses and the port on which one interface listens. Port -1 switches it off. */
+/** The addresses and the port that one interface listens on. Port -1 disables it. */
 export interface ListenConfig {
 	readonly addresses: readonly string[];
 	readonly port: number;
@@ -31,21 +31,22 @@ export interface TelemetryConfig {
 		readonly rules: readonly { readonly prefix: string; readonly isShown: boolean }[];
 		readonly isShownDefault: boolean;
 	};
-	/** A value above 0 allows Prometheus' format. */
+	/** A value above 0 enables the Prometheus format. */
 	readonly prometheusRetentionMs: number;
-	/** Programs to which the agent sends its metrics. */
+	/** The collectors that the agent pushes its metrics to. */
 	readonly destinations: readonly Destination[];
 }
 
 /** Agents to join after the agent has started. */
 export interface JoinConfig {
 	/**
-	 * Addresses of `-join`. They are retried like those in `retry`. With `-compat` they are tried once, and the agent stops if that fails.
+	 * The addresses from `-join`. They are retried like those in `retry`. With `-compat` they are tried only once, and
+	 * the agent exits if that fails.
 	 */
 	readonly start: readonly string[];
-	/** Addresses that are tried until one of them is joined. */
+	/** Addresses that are retried until the agent has joined one of them. */
 	readonly retry: readonly string[];
-	/** The agent stops after this many failed attempts. 0: never. */
+	/** The agent exits after this many failed attempts. 0 means no limit. */
 	readonly retryMax: number;
 	readonly retryIntervalMs: number;
 }
@@ -54,20 +55,20 @@ export interface JoinConfig {
 export interface LogFileConfig {
 	/** Absolute path. */
 	readonly path: string;
-	/** Size at which a new file is started. 0: any size. */
+	/** The size at which a new file is started. 0 means no limit. */
 	readonly sizeBytesMax: number;
 	readonly ageMsMax: number;
-	/** Number of old files to keep. 0: all; below 0: none. */
+	/** The number of old files to keep. 0 keeps all of them, and a negative number keeps none. */
 	readonly filesMax: number;
 }
 
-/** A log of writes, and when it is rotated. */
+/** The audit log, which records writes, and when it is rotated. */
 export interface AuditFileConfig extends LogFileConfig {
 	/** The permissions of the files. */
 	readonly mode: number;
 }
 
-/** The complete configuration of an agent, checked and frozen. Times are in milliseconds. */
+/** An agent's complete configuration, validated and frozen. Times are in milliseconds. */
 export interface RuntimeConfig {
 	/** Whether the agent is a development server that keeps all data in memory. */
 	readonly dev: boolean;
@@ -77,10 +78,13 @@ export interface RuntimeConfig {
 	readonly bootstrapExpect: number;
 	/** Undefined if the servers replicate their log themselves. */
 	readonly engine: EtcdEngineConfig | undefined;
-	/** Absolute path. Empty if no folder is configured, which only `-dev` and servers with another engine allow. */
+	/**
+	 * An absolute path. Empty if no directory is configured, which is allowed only with `-dev` or on servers that use
+	 * another engine.
+	 */
 	readonly dataDir: string;
 	readonly nodeName: string;
-	/** Empty if the ID has to be read from the data folder, or created. */
+	/** Empty if the ID has to be read from the data directory or generated. */
 	readonly nodeId: string;
 	readonly nodeMeta: Readonly<Record<string, string>>;
 	/** In lower case. */
@@ -89,7 +93,7 @@ export interface RuntimeConfig {
 	readonly bindAddress: string;
 	readonly advertiseAddress: string;
 	readonly advertiseWanAddress: string;
-	/** Addresses of the node in the catalog by their tag: `lan`, `lan_ipv4`, `wan` and others. */
+	/** The node's addresses in the catalog, by tag: `lan`, `lan_ipv4`, `wan` and others. */
 	readonly taggedAddresses: Readonly<Record<string, string>>;
 	/** Region and zone of the machine, or undefined if `locality` is not set. */
 	readonly locality: { readonly region: string; readonly zone: string } | undefined;
@@ -99,12 +103,18 @@ export interface RuntimeConfig {
 	/** Owner and mode of the Unix sockets among `http` and `https`. */
 	readonly socketPermissions: SocketPermissions;
 	readonly httpSettings: HttpSettings;
-	/** Set if the data folder belongs to a cluster that `disco cluster init` created. It has secrets: never show it. */
+	/**
+	 * Set if the data directory belongs to a cluster that `disco cluster init` created. It contains secrets, so never log
+	 * or display it.
+	 */
 	readonly identity: Identity | undefined;
 	readonly tls: TlsConfig;
-	/** Set if this client agent gets its certificate from the servers (`auto_encrypt.tls`): further names for it. */
+	/**
+	 * Set if this client agent gets its certificate from the servers (`auto_encrypt.tls`). Lists additional names for the
+	 * certificate.
+	 */
 	readonly autoEncrypt: { readonly dnsNames: readonly string[]; readonly ipAddresses: readonly string[] } | undefined;
-	/** Whether this server gives certificates to client agents (`auto_encrypt.allow_tls`). */
+	/** Whether this server issues certificates to client agents (`auto_encrypt.allow_tls`). */
 	readonly givesCertificates: boolean;
 	readonly dnsListen: ListenConfig;
 	readonly ports: {
@@ -112,20 +122,20 @@ export interface RuntimeConfig {
 		readonly serfLan: number;
 		readonly serfWan: number;
 	};
-	/** Whether a gossip key is configured. The banner shows it. */
+	/** Whether a gossip key is configured, as shown in the startup banner. */
 	readonly encrypted: boolean;
 	readonly gossip: GossipConfig;
 	readonly cluster: ClusterConfig;
 	readonly dns: DnsConfig;
 	/** Whether the agent measures and shares network coordinates. */
 	readonly coordinates: boolean;
-	/** Whether HTTPS, gRPC and HTTP/2 checks use the agent's certificate and trust its authority. */
+	/** Whether HTTPS, gRPC and HTTP/2 checks use the agent's certificate and trust its CA. */
 	readonly agentTlsForChecks: boolean;
 	readonly scriptChecks: { readonly api: boolean; readonly file: boolean };
 	readonly checkOutputSizeBytesMax: number;
 	readonly checkUpdateIntervalMs: number;
 	readonly discardCheckOutput: boolean;
-	/** Minimum time after which the service of a critical check is removed. */
+	/** The minimum time that a check must be critical before its service is deregistered. */
 	readonly deregisterAfterMsMin: number;
 	readonly log: {
 		readonly level: LogLevel;
@@ -135,15 +145,15 @@ export interface RuntimeConfig {
 		/** Undefined if the agent does not log to syslog. */
 		readonly syslogFacility: string | undefined;
 	};
-	/** The file that records all writes over HTTP (`audit`). Undefined if there is none. */
+	/** The file that records all writes over HTTP (`audit`). Undefined if auditing is off. */
 	readonly audit: AuditFileConfig | undefined;
 	/** Undefined on client agents, and if backups are off. */
 	readonly backup: BackupConfig | undefined;
-	/** The receivers in `DISCO_NOTIFY` at the start. Their URLs are secrets. */
+	/** The receivers that `DISCO_NOTIFY` listed at startup. Their URLs are secrets. */
 	readonly notify: readonly Receiver[];
 	/**
-	 * The smallest healthy part of a service's instances. If most fail at the same time, the last healthy ones stay in answers of servers. 0
-	 * switches this off.
+	 * The smallest fraction of a service's instances that servers report as healthy. If most instances fail at the same
+	 * time, the last healthy ones stay in the results. 0 disables this protection.
 	 */
 	readonly protect: number;
 	/** Whether to reload the configuration when a file changes. */
@@ -151,16 +161,22 @@ export interface RuntimeConfig {
 	/** Empty if no PID file is configured. */
 	readonly pidFile: string;
 	readonly ui: boolean;
-	/** Folder to serve instead of disco's web UI. Empty if none is configured. */
+	/** A directory to serve instead of disco's web UI. Empty if none is configured. */
 	readonly uiDir: string;
 	/** Path of the web UI, with a slash at both ends (`ui_config.content_path`). */
 	readonly uiPath: string;
-	/** Templates of links to dashboards, by what they are for: `service`, `instance`, `node` (`ui_config.dashboard_url_templates`). */
+	/**
+	 * URL templates for dashboard links, by subject: `service`, `instance` or `node`
+	 * (`ui_config.dashboard_url_templates`).
+	 */
 	readonly uiDashboards: Readonly<Record<string, string>>;
-	/** Whether the web UI offers no writes (`ui_config.read_only`). */
+	/** Whether the web UI is read-only (`ui_config.read_only`). */
 	readonly uiReadOnly: boolean;
 	readonly uiMetrics: UiMetricsConfig;
-	/** How many revisions to keep for the keys below each prefix. Undefined keeps the rules that the servers have, or sets the default. */
+	/**
+	 * How many revisions to keep for the keys under each prefix. If undefined, the servers keep their current rules or
+	 * use the default.
+	 */
 	readonly kvHistory: readonly { readonly prefix: string; readonly revisionsMax: number }[] | undefined;
 	readonly telemetry: TelemetryConfig;
 	readonly leaveOnTerminate: boolean;

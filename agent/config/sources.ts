@@ -8,26 +8,28 @@ import { withKnownKeys } from "./unknown-keys.ts";
 
 type Format = "hcl" | "json";
 
-/** Larger files are refused, because they contain data and not a configuration. */
+/** Larger files are rejected, because they are almost certainly data rather than configuration. */
 const fileBytesMax = 16 * 1024 * 1024;
 
 export interface ReaderOptions {
-	/** The syntax of every file. Undefined: detected from each file's content. */
+	/** The syntax of all files. If undefined, it is detected from each file's content. */
 	readonly format: Format | undefined;
-	/** Whether to skip files that were named explicitly if their names end in neither `.hcl` nor `.json`, as Consul 1.14 does. */
+	/** Whether to skip an explicitly listed file unless its name ends in `.hcl` or `.json`, as Consul 1.14 does. */
 	readonly compat: boolean;
 	readonly warn: (text: string) => void;
-	/** A text that is read as if it was the file at this absolute path (`CONSUL_LOCAL_CONFIG`). */
+	/** Text that is read as if it were the file at this absolute path (`CONSUL_LOCAL_CONFIG`). */
 	readonly local?: { readonly path: string; readonly text: string } | undefined;
 }
 
 /** Reads all sources of one configuration. */
 export interface ConfigReader {
-	/** Reads a file, or the files of a folder in the order of their names. Fails with `CONFIG_UNREADABLE`. */
+	/** Reads a file, or the files in a directory sorted by name. Fails with `CONFIG_UNREADABLE`. */
 	readPath(path: string): readonly Fragment[];
-	/** Reads HCL from the command line. `source` names it in errors. */
+	/** Reads HCL from the command line. `source` identifies it in errors. */
 	readText(text: string, source: string): Fragment;
-	/** Fails if any source had a fault. One error lists all unknown keys, and the first invalid value of each file. */
+	/**
+	 * Fails if any source was invalid. A single error lists all unknown keys and the first invalid value of each file.
+	 */
 	finish(): void;
 }
 
@@ -48,11 +50,9 @@ export function createConfigReader({ format, compat, warn, local }: ReaderOption
 	return {
 		readPath(path) {
 			if (path.trim() === "") {
-				throw new DiscoError(
-					"CONFIG_UNREADABLE",
-					"a path of the configuration is empty; check -config-file and -config-dir",
-				);
+				throw new DiscoError("CONFIG_UNREADABLE", "a configuration path is empty; check -config-file and -config-dir");
 			}
+
 			return filesOf(path, { format, compat, warn, local }).map((file) => {
 				if (file === local?.path) return read(() => parseText(local.text, undefined, "CONSUL_LOCAL_CONFIG"));
 				const text = readText(file);
@@ -69,7 +69,7 @@ export function createConfigReader({ format, compat, warn, local }: ReaderOption
 	};
 }
 
-/** Reads a single file or folder. Fails with the errors of `ConfigReader`. */
+/** Reads a single file or directory. Fails with the same errors as `ConfigReader`. */
 export function readFragments(
 	path: string,
 	format: Format | undefined,
@@ -81,7 +81,10 @@ export function readFragments(
 	return fragments;
 }
 
-/** Parses JSON or HCL. The content decides which, unless `format` is set. An empty text and `null` are an empty configuration. */
+/**
+ * Parses JSON or HCL. The syntax is detected from the content unless `format` is set. An empty string or `null` is an
+ * empty configuration.
+ */
 function parseText(text: string, format: Format | undefined, source: string): ConfigObject {
 	if (["", "null"].includes(text.trim()))
 		return { kind: "object", entries: [], at: { file: source, line: 1, column: 1 } };
@@ -92,12 +95,14 @@ function filesOf(path: string, { format, compat, warn, local }: ReaderOptions): 
 	if (local !== undefined && resolve(path) === local.path) return [local.path];
 	if (local !== undefined && resolve(path) === dirname(local.path))
 		return [...new Set([...filesOf(dirname(local.path), { format, compat, warn }), local.path])].sort();
+
 	try {
 		if (!statSync(path).isDirectory()) {
 			if (!compat || format !== undefined || hasKnownEnding(path)) return [path];
 			warn(`${path} is skipped: its name does not end in .hcl or .json; rename it, or set -config-format`);
 			return [];
 		}
+
 		return readdirSync(path)
 			.sort()
 			.map((name) => join(path, name))
@@ -108,27 +113,31 @@ function filesOf(path: string, { format, compat, warn, local }: ReaderOptions): 
 }
 
 /**
- * Returns whether a file in a folder belongs to the configuration. Hidden files belong to it if their names have the right ending, as in
- * Consul.
+ * Returns whether a file in a directory is part of the configuration. As in Consul, hidden files count if they have the
+ * right extension.
  */
 function isConfigFile(file: string, format: Format | undefined, warn: (text: string) => void): boolean {
 	const name = file.slice(file.lastIndexOf("/") + 1);
 	const found = statSync(file, { throwIfNoEntry: false });
 	if (found === undefined) {
-		// While a file is being edited, Emacs keeps such a link next to it, which points to a user and a machine instead of a file.
+		// While a file is being edited, Emacs keeps a lock next to it: a symlink that points to a user and a host instead
+		// of a file.
 		if (name.startsWith(".#")) return false;
 		throw new Error(`${file} is a link to ${linkTarget(file)}, which does not exist; delete the link`);
 	}
 	if (found.isDirectory()) return false;
-	const why = !found.isFile()
-		? "it is not a regular file"
-		: name.startsWith("._")
-			? "macOS stores attributes of another file in it"
-			: format === undefined && !hasKnownEnding(name)
-				? "its name does not end in .hcl or .json; rename it, or set -config-format"
-				: undefined;
-	if (why !== undefined) warn(`${file} is skipped: ${why}`);
-	return why === undefined;
+
+	const reason = reasonToSkip(name, found.isFile(), format);
+	if (reason !== undefined) warn(`${file} is skipped: ${reason}`);
+	return reason === undefined;
+}
+
+function reasonToSkip(name: string, isRegularFile: boolean, format: Format | undefined): string | undefined {
+	if (!isRegularFile) return "it is not a regular file";
+	if (name.startsWith("._")) return "macOS stores attributes of another file in it";
+	if (format === undefined && !hasKnownEnding(name))
+		return "its name does not end in .hcl or .json; rename it, or set -config-format";
+	return undefined;
 }
 
 function linkTarget(file: string): string {

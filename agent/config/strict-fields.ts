@@ -3,8 +3,9 @@ import { tryParseDurationMs } from "../../lib/duration.ts";
 import { type ConfigNode, type Field, field, invalidValue } from "../../lib/hcl/index.ts";
 
 /**
- * Defines a value of the agent's configuration. Its type must be right, because Consul does not convert texts to numbers or numbers to
- * texts. A list with one element counts as that element. (The fields of `lib/hcl` are as lenient as consul-template.)
+ * Defines a configuration field whose value must have exactly the right type, because Consul does not convert between
+ * strings and numbers. A list with one element counts as that element. (The fields in `lib/hcl`, by contrast, are as
+ * lenient as consul-template.)
  */
 function strict<Value>(decode: (node: ConfigNode) => Value | undefined, wanted: string): Field<Value> {
 	return field.custom((node, path) => {
@@ -15,11 +16,13 @@ function strict<Value>(decode: (node: ConfigNode) => Value | undefined, wanted: 
 	});
 }
 
-/** Returns how to write the value if only its quotes are wrong. */
+/** Returns a hint with the correct spelling if adding or removing quotes would make the value valid. */
 function quotesAdvice(node: ConfigNode | undefined, decode: (node: ConfigNode) => unknown): string {
 	const other = node && withOtherQuotes(node);
 	if (other === undefined || decode(other) === undefined) return "";
-	return `; write ${other.kind === "string" ? JSON.stringify(other.value) : other.kind === "number" ? other.text : other.value}`;
+
+	if (other.kind === "string") return `; use ${JSON.stringify(other.value)}`;
+	return `; use ${other.kind === "number" ? other.text : other.value}`;
 }
 
 function withOtherQuotes(node: ConfigNode): (ConfigNode & { readonly kind: "string" | "number" | "bool" }) | undefined {
@@ -27,6 +30,7 @@ function withOtherQuotes(node: ConfigNode): (ConfigNode & { readonly kind: "stri
 	if (node.kind === "number") return { kind: "string", value: node.text, at };
 	if (node.kind === "bool") return { kind: "string", value: String(node.value), at };
 	if (node.kind !== "string") return undefined;
+
 	const text = node.value.trim().toLowerCase();
 	if (text === "true" || text === "false") return { kind: "bool", value: text === "true", at };
 	return /^-?\d+(?:\.\d+)?$/.test(text) ? { kind: "number", value: Number(text), text, at } : undefined;
@@ -45,7 +49,7 @@ export const positive = strict(
 
 export const share = strict(
 	(node) => (node.kind === "number" && node.value >= 0 && node.value < 1 ? node.value : undefined),
-	"a number from 0 to below 1, such as 0.3",
+	"a number that is at least 0 and less than 1, such as 0.3",
 );
 
 export const int = strict(
@@ -63,37 +67,43 @@ export function intBetween(min: number, max: number, wanted: string): Field<numb
 	}, wanted);
 }
 
-/** The values of `performance.front_threads`, which is accepted and has no effect. */
+/** The value of `performance.front_threads`, which is accepted but has no effect. */
 export const frontThreads: Field<number | "auto"> = strict((node) => {
 	if (node.kind === "string") return node.value === "auto" ? "auto" : undefined;
 	const isCount = node.kind === "number" && Number.isSafeInteger(node.value) && node.value >= 0 && node.value <= 64;
 	return isCount ? node.value : undefined;
 }, '"auto" or a whole number from 0 to 64');
 
-/** A duration in Go's syntax, converted to milliseconds. Negative durations are refused, because they have no meaning for any key. */
+/**
+ * A duration in Go's syntax, converted to milliseconds. Negative durations are rejected, because they make no sense for
+ * any key.
+ */
 export const durationMs = strict((node) => {
 	const parsed = node.kind === "string" ? tryParseDurationMs(node.value.trim()) : undefined;
 	return parsed === undefined || parsed < 0 ? undefined : parsed;
 }, 'a duration such as "10s" or "1m30s"');
 
-/** Like `durationMs`, but an empty text means 0, and negative durations are refused later, with an error that names the check. */
+/**
+ * Like `durationMs`, but an empty string means 0, and negative durations are rejected later, with an error that
+ * identifies the check.
+ */
 export const checkDurationMs = strict((node) => {
 	if (node.kind !== "string") return undefined;
 	return node.value === "" ? 0 : tryParseDurationMs(node.value);
 }, 'a duration such as "10s" or "1m30s"');
 
-/** A list of texts. */
+/** A list of strings. */
 export const texts: Field<readonly string[]> = field.custom(textList);
 
 function textList(node: ConfigNode, path: string): readonly string[] {
 	if (node.kind !== "list") {
-		const advice = node.kind === "string" ? `; write [${JSON.stringify(node.value)}]` : ', such as ["a", "b"]';
+		const advice = node.kind === "string" ? `; use [${JSON.stringify(node.value)}]` : ', such as ["a", "b"]';
 		throw invalidValue(node, path, `a list of strings${advice}`);
 	}
 	return node.items.map((item) => text.decode([{ key: path, at: item.at, value: item }], path));
 }
 
-/** A list of texts. A single text counts as a list with one element. */
+/** A list of strings. A single string counts as a list with one element. */
 export const wordOrTexts: Field<readonly string[]> = field.custom((node, path) =>
 	node.kind === "string" ? [node.value] : textList(node, path),
 );
@@ -108,14 +118,14 @@ export const networks: Field<readonly string[]> = field.custom((node, path) => {
 	});
 });
 
-/** Returns whether a text is a network such as `10.0.0.0/8` or `fd00::/8`. */
+/** Returns whether a string is a network such as `10.0.0.0/8` or `fd00::/8`. */
 function isNetwork(given: string): boolean {
 	const match = /^(.+)\/(\d{1,3})$/.exec(given);
 	const family = isIP(match?.[1] ?? "");
 	return family !== 0 && Number(match?.[2]) <= (family === 4 ? 32 : 128);
 }
 
-/** A map of names to texts. Repeated blocks are merged. */
+/** A map of names to strings. Repeated blocks are merged. */
 export const textMap: Field<Readonly<Record<string, string>>> = {
 	decode(entries, path) {
 		const map: Record<string, string> = Object.create(null);

@@ -26,6 +26,7 @@ function destinationsOf(
 	const { otlp_endpoint: otlp, otlp_headers: headers } = telemetry;
 	const gaugeHost = telemetry.disable_hostname === true ? "" : hostname();
 	const tags = telemetry.dogstatsd_tags ?? [];
+
 	const destinations: Destination[] = [];
 	const add = (key: string, address: string) => {
 		try {
@@ -35,26 +36,31 @@ function destinationsOf(
 			throw new DiscoError("TELEMETRY_INVALID", `telemetry.${key}: ${errorMessage(error)}`);
 		}
 	};
+
 	for (const [key, kind] of [
 		["statsd_address", "statsd"],
 		["dogstatsd_addr", "dogstatsd"],
 	] as const) {
 		const address = telemetry[key] ?? "";
 		if (address.startsWith("unix:"))
-			warn(`telemetry.${key} is ignored, because metrics cannot be sent to a unix socket; write HOST:PORT`);
-		// As in Consul, an address without a host is on this machine.
+			warn(`telemetry.${key} is ignored, because metrics cannot be sent to a unix socket; use HOST:PORT`);
+		// As in Consul, an address without a host refers to this machine.
 		else if (address !== "") add(key, `${kind}://${address.startsWith(":") ? "127.0.0.1" : ""}${address}`);
 	}
+
 	if (otlp) add("otlp_endpoint", otlp);
 	return destinations;
 }
 
-/** Parses rules: `+consul.raft` shows metrics with this prefix, `-consul.http` hides them. Other texts are ignored with a warning. */
+/**
+ * Parses filter rules: `+consul.raft` shows metrics with that prefix, and `-consul.http` hides them. Anything else is
+ * ignored with a warning.
+ */
 function metricRules(texts: readonly string[], warn: (text: string) => void): TelemetryConfig["filter"]["rules"] {
 	return texts.flatMap((text) => {
 		const [, sign, prefix] = /^([+-])(.+)$/s.exec(text) ?? [];
 		if (prefix !== undefined) return [{ prefix, isShown: sign === "+" }];
-		warn(`telemetry.prefix_filter: "${text}" is ignored; write + or - and then the beginning of a name`);
+		warn(`telemetry.prefix_filter: "${text}" is ignored; use + or - followed by a metric name prefix`);
 		return [];
 	});
 }

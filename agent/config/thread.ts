@@ -9,7 +9,10 @@ export interface LoadQuestion {
 	readonly host: HostFacts;
 }
 
-/** An error is sent as its fields, because a copy of it would lose its code. */
+/**
+ * The worker thread's result. An error is sent as plain fields, because cloning an `Error` between threads would lose
+ * its code.
+ */
 export type LoadResponse =
 	| { readonly config: RuntimeConfig | undefined }
 	| { readonly code: string; readonly message: string };

@@ -3,7 +3,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type InterfaceTls, type TlsVersion, tlsSuites } from "../../lib/tls/index.ts";
 import type { Fragment } from "./keys.ts";
 
-/** The TLS settings of each interface, after `tls.defaults` was applied. */
+/** The TLS settings of each interface, with `tls.defaults` applied. */
 export interface TlsConfig {
 	readonly https: InterfaceTls;
 	readonly grpc: InterfaceTls;
@@ -21,7 +21,7 @@ const versions: Readonly<Record<string, TlsVersion>> = {
 	TLSv1_3: "TLSv1.3",
 };
 
-/** Maps the values of the older key `tls_min_version` to the current ones. */
+/** Maps the values of the older top-level `tls_min_version` key to their current spellings. */
 export const olderTlsVersions: Readonly<Record<string, string>> = {
 	tls10: "TLSv1_0",
 	tls11: "TLSv1_1",
@@ -30,11 +30,12 @@ export const olderTlsVersions: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the TLS settings. Does not read the files, but checks that the necessary ones are configured, as Consul does. Fails with
- * `CONFIG_INVALID`.
+ * Returns the TLS settings. Does not read the files, but checks that the necessary ones are configured, as Consul does.
+ * Fails with `CONFIG_INVALID`.
  */
 export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsConfig {
 	const { defaults = {}, https = {}, grpc = {}, internal_rpc: internalRpc = {} } = given.tls ?? {};
+
 	for (const [name, { tls_ecdh_curves: curves = [] }] of Object.entries({
 		defaults,
 		https,
@@ -48,23 +49,26 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 			);
 		}
 	}
+
 	for (const [name, block] of Object.entries({ https, grpc })) {
 		if (block.verify_server_hostname === true) {
 			throw invalid(`tls.${name}.verify_server_hostname works only in tls.internal_rpc; move it there`);
 		}
 	}
 	if (grpc.verify_outgoing === true) {
-		throw invalid("tls.grpc.verify_outgoing has no meaning, because agents do not connect over gRPC; remove it");
+		throw invalid("tls.grpc.verify_outgoing has no effect, because agents do not connect over gRPC; remove it");
 	}
-	// In `tls.defaults`, this key applies to connections between agents, the only ones with such names (since Consul 1.17).
+
+	// Since Consul 1.17 this key may be set in `tls.defaults`. Even there, it applies only to connections between agents.
 	const verifyServerHostname = internalRpc.verify_server_hostname ?? defaults.verify_server_hostname ?? false;
 	const rpc = interfaceTls("internal_rpc", internalRpc, defaults);
 	// With `auto_encrypt`, the agent gets its certificate from the servers.
 	const checked = (name: string, tls: InterfaceTls) => requireFiles(name, tls, given.auto_encrypt?.tls === true);
+
 	return {
 		https: checked("https", interfaceTls("https", https, defaults)),
 		grpc: checked("grpc", { ...interfaceTls("grpc", grpc, defaults), verifyOutgoing: false }),
-		// Checking the names in certificates includes checking the certificates.
+		// Verifying the server's host name implies verifying its certificate.
 		internalRpc: {
 			...checked("internal_rpc", { ...rpc, verifyOutgoing: rpc.verifyOutgoing || verifyServerHostname }),
 			verifyServerHostname,
@@ -74,23 +78,26 @@ export function tlsConfig(given: Fragment, warn: (text: string) => void): TlsCon
 
 function interfaceTls(name: string, own: Given, defaults: Given): InterfaceTls {
 	const given = { ...defaults, ...own };
-	/** Returns the full name of a key as it is in the file. */
+	/** Returns the full name of a key, including the block in which the user set it. */
 	const keyOf = (key: keyof Given) =>
 		`tls.${own[key] === undefined && defaults[key] !== undefined ? "defaults" : name}.${key}`;
+
 	const version = given.tls_min_version || "TLSv1_2";
 	const versionMin = Object.hasOwn(versions, version) ? versions[version] : undefined;
 	if (versionMin === undefined) {
 		throw invalid(`${keyOf("tls_min_version")}: "${version}" is not one of ${Object.keys(versions).join(", ")}`);
 	}
+
 	const suites = (given.tls_cipher_suites ?? "")
 		.split(",")
 		.map((suite) => suite.trim())
 		.filter((suite) => suite !== "");
 	if (suites.length > 0 && versionMin === "TLSv1.3") {
 		throw invalid(
-			`${keyOf("tls_cipher_suites")}: cannot be set together with tls_min_version = "TLSv1_3"; remove them`,
+			`${keyOf("tls_cipher_suites")}: cannot be set together with tls_min_version = "TLSv1_3"; remove the cipher suites`,
 		);
 	}
+
 	return {
 		caFile: given.ca_file ?? "",
 		caFolder: given.ca_path ?? "",
@@ -101,7 +108,7 @@ function interfaceTls(name: string, own: Given, defaults: Given): InterfaceTls {
 			const openSslName = Object.hasOwn(tlsSuites, suite) ? tlsSuites[suite] : undefined;
 			if (openSslName !== undefined) return openSslName;
 			throw invalid(
-				`${keyOf("tls_cipher_suites")}: "${suite}" is not one of ${Object.keys(tlsSuites).join(", ")}; separate several with commas`,
+				`${keyOf("tls_cipher_suites")}: "${suite}" is not one of ${Object.keys(tlsSuites).join(", ")}; separate multiple suites with commas`,
 			);
 		}),
 		curves: (given.tls_ecdh_curves ?? []).flatMap((curve) => curveOf(curve) ?? []),
@@ -110,7 +117,7 @@ function interfaceTls(name: string, own: Given, defaults: Given): InterfaceTls {
 	};
 }
 
-/** Maps names of curves in Go and in the standards (in lower case, without hyphens) to OpenSSL's names. */
+/** Maps the curve names used by Go and by the standards (in lower case, without hyphens) to OpenSSL's names. */
 const curves: Readonly<Record<string, string>> = {
 	curvep256: "P-256",
 	curvep384: "P-384",
@@ -125,11 +132,14 @@ const curves: Readonly<Record<string, string>> = {
 	x25519mlkem768: "X25519MLKEM768",
 };
 
-/** Returns OpenSSL's name of a curve, or undefined if the name is unknown or this Node's OpenSSL does not support the curve. */
+/**
+ * Returns OpenSSL's name for a curve, or undefined if the name is unknown or Node's OpenSSL does not support the curve.
+ */
 function curveOf(given: string): string | undefined {
 	const key = given.toLowerCase().replaceAll("-", "");
 	const name = Object.hasOwn(curves, key) ? curves[key] : undefined;
 	if (name === undefined) return undefined;
+
 	try {
 		createSecureContext({ ca: [], ecdhCurve: name });
 		return name;
@@ -145,9 +155,10 @@ function requireFiles(name: string, tls: InterfaceTls, getsCertificate: boolean)
 		["verify_outgoing", tls.verifyOutgoing],
 	] as const) {
 		if (isOn && !hasCa) {
-			throw invalid(`tls.${name}.${key}: certificates cannot be verified without an authority; set ca_file or ca_path`);
+			throw invalid(`tls.${name}.${key}: certificates cannot be verified without a CA; set ca_file or ca_path`);
 		}
 	}
+
 	if (tls.verifyIncoming && !getsCertificate && (tls.certFile === "" || tls.keyFile === "")) {
 		throw invalid(`tls.${name}.verify_incoming: the agent needs a certificate; set cert_file and key_file`);
 	}

@@ -1,27 +1,27 @@
 import { DiscoError } from "../../lib/errors.ts";
 import type { Fragment } from "./keys.ts";
 
-/** How the web UI reads metrics of services (`ui_config.metrics_provider` and `metrics_proxy`). */
+/** How the web UI reads service metrics (`ui_config.metrics_provider` and `metrics_proxy`). */
 export interface UiMetricsConfig {
-	/** Name of the code in the web UI that reads them, such as `prometheus`. Empty if none is configured. */
+	/** The name of the web UI's metrics provider, such as `prometheus`. Empty if none is configured. */
 	readonly provider: string;
-	/** JSON object for this code. Empty if none is configured. */
+	/** The provider's options as a JSON object. Empty if none are configured. */
 	readonly optionsJson: string;
-	/** Undefined if the agent forwards no requests. */
+	/** Undefined if the agent does not proxy metrics requests. */
 	readonly proxy: MetricsProxyConfig | undefined;
 }
 
-/** The server with the metrics, to which the agent forwards requests of the web UI. */
+/** The metrics server to which the agent forwards the web UI's requests. */
 export interface MetricsProxyConfig {
-	/** URL without a slash at the end. */
+	/** The server's URL, without a trailing slash. */
 	readonly baseUrl: string;
-	/** Names and values that are added to each request, such as a password for the server. */
+	/** Headers to add to each request, such as credentials for the server. */
 	readonly headers: readonly (readonly [string, string])[];
-	/** The paths that may be requested, with the path of `baseUrl` or without it. */
+	/** The paths that may be requested, with or without the path of `baseUrl` as a prefix. */
 	readonly allowedPaths: readonly string[];
 }
 
-/** The queries of Prometheus, which are allowed if no other paths are configured. */
+/** Prometheus's query endpoints, which are allowed if no other paths are configured. */
 const queryPaths = ["/api/v1/query", "/api/v1/query_range"];
 
 export function uiMetricsConfig({ ui_config: ui = {} }: Fragment): UiMetricsConfig {
@@ -31,11 +31,13 @@ export function uiMetricsConfig({ ui_config: ui = {} }: Fragment): UiMetricsConf
 			`ui_config.metrics_provider can only contain lowercase alphanumeric, - or _ characters. received: ${JSON.stringify(provider)}`,
 		);
 	}
+
 	if (optionsJson !== "" && !isJsonObject(optionsJson)) {
 		throw invalid(
 			`ui_config.metrics_provider_options_json must be empty or a string containing a valid JSON object. received: ${JSON.stringify(optionsJson)}`,
 		);
 	}
+
 	return { provider, optionsJson, proxy: proxyConfig(ui.metrics_proxy ?? {}) };
 }
 
@@ -52,10 +54,12 @@ function proxyConfig({
 			`ui_config.metrics_proxy.base_url must be a valid http or https URL. received: ${JSON.stringify(url)}`,
 		);
 	}
+
 	const relative = paths.find((path) => !path.startsWith("/"));
 	if (relative !== undefined) {
 		throw invalid(`ui_config.metrics_proxy.path_allowlist: path ${JSON.stringify(relative)} is not an absolute path`);
 	}
+
 	return {
 		baseUrl: url.replace(/\/+$/, ""),
 		headers: headers.map(({ name = "", value = "" }) => [name, value] as const),

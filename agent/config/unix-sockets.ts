@@ -16,10 +16,10 @@ function parseMode(text: string): number {
 	if (!/^[0-7]{3,4}$/.test(text)) {
 		throw new DiscoError(
 			"CONFIG_INVALID",
-			`unix_sockets.mode: "${text}" is not a file mode; write octal digits such as "0660"`,
+			`unix_sockets.mode: "${text}" is not a file mode; use octal digits such as "0660"`,
 		);
 	}
-	// Only permission bits are used, not set-user-ID and similar bits, as in Consul.
+	// As in Consul, only the permission bits are used. Setuid and similar bits are ignored.
 	return Number.parseInt(text, 8) & 0o777;
 }
 
@@ -28,7 +28,7 @@ function idOf(kind: "user" | "group", text: string): number {
 	if (id === undefined) {
 		throw new DiscoError(
 			"CONFIG_INVALID",
-			`unix_sockets.${kind}: ${kind} "${text}" does not exist; write a name or a number`,
+			`unix_sockets.${kind}: ${kind} "${text}" does not exist; use an existing name or a numeric ID`,
 		);
 	}
 	return id;

@@ -12,8 +12,9 @@ import { adviceOnRemovedKey } from "./removed-keys.ts";
 const noAliases: ReadonlyMap<string, string> = new Map();
 
 /**
- * Returns the object without keys that `schema` does not have, and with the schema's spelling of all others. `report` gets a line for each
- * unknown key, so that one attempt shows all of them. `path` names the object in these lines.
+ * Returns the object without the keys that `schema` lacks, and with all other keys spelled as in the schema. Calls
+ * `report` for each unknown key, so that a single run shows all of them. `path` identifies the object in those
+ * messages.
  */
 export function withKnownKeys(
 	object: ConfigObject,
@@ -23,6 +24,7 @@ export function withKnownKeys(
 ): ConfigObject {
 	const names = new Map(Object.keys(schema).map((key) => [key.toLowerCase(), key]));
 	const spelt = new Set(object.entries.map(({ key }) => key.toLowerCase()));
+
 	const entries: ConfigEntry[] = [];
 	for (const given of object.entries) {
 		const entry = knownEntry(given, names, aliases);
@@ -30,8 +32,10 @@ export function withKnownKeys(
 			report(unknownKeyText(given, schema, path));
 			continue;
 		}
-		// If a key is present in several spellings, the usual one takes precedence, as in Consul.
+
+		// If a key is present in several spellings, the canonical one takes precedence, as in Consul.
 		if (given.key.toLowerCase() !== entry.key && spelt.has(entry.key)) continue;
+
 		const nested = schema[entry.key];
 		const inside = path === "" ? entry.key : `${path}.${entry.key}`;
 		const known = (node: ConfigNode): ConfigNode =>
@@ -41,11 +45,12 @@ export function withKnownKeys(
 		const { value } = entry;
 		entries.push({ ...entry, value: value.kind === "list" ? listOf(value, known) : known(value) });
 	}
+
 	return { ...object, entries };
 }
 
 /**
- * Returns the list with `known` applied to each element. Leaves out elements that are `null`, because programs write them for values that
+ * Applies `normalize` to each element of the list. Drops `null` elements, because programs write them for values that
  * were not filled in.
  */
 function listOf(list: ConfigNode & { readonly kind: "list" }, known: (node: ConfigNode) => ConfigNode): ConfigNode {
@@ -59,11 +64,13 @@ function unknownKeyText(entry: ConfigEntry, schema: Fields, path: string): strin
 		const { file, line, column } = entry.at;
 		return `${file}:${line}:${column}: unknown key "${entry.key}": ${advice}`;
 	}
+
 	if (entry.value.kind === "object" && /^(?:service|check)s?$/.test(path)) {
 		const { file, line, column } = entry.at;
 		const name = JSON.stringify(entry.key);
-		return `${file}:${line}:${column}: unknown key ${name} in ${path}; if it is the name, write name = ${name} next to the other keys`;
+		return `${file}:${line}:${column}: unknown key ${name} in ${path}; if it is the name, put name = ${name} next to the other keys`;
 	}
+
 	try {
 		decodeObject({ kind: "object", entries: [entry], at: entry.at }, schema, path);
 	} catch (error) {

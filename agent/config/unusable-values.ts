@@ -10,39 +10,43 @@ const portMax = 65_535;
 const socketPathBytesMax = 107;
 
 /**
- * Refuses values that are well-formed but would fail when the agent uses them, sometimes only hours later. Fails with `CONFIG_INVALID`;
- * `warn` gets the faults that do not stop the agent from working.
+ * Rejects values that are well-formed but would fail when the agent uses them, sometimes only hours later. Fails with
+ * `CONFIG_INVALID`. Problems that do not keep the agent from working are passed to `warn`.
  */
 export function checkLaterFaults(given: Fragment, warn: (text: string) => void): void {
 	const { data_dir: dataDir = "", pid_file: pidFile = "" } = given;
 	if (dataDir !== "" && kindOf(dataDir) === "file")
-		throw invalid(`data_dir: ${dataDir} is a file; write the path of a folder`);
-	if (pidFile !== "" && kindOf(pidFile) === "folder")
-		throw invalid(`pid_file: ${pidFile} is a folder; write the path of a file`);
-	if (pidFile !== "" && kindOf(dirname(resolve(pidFile))) !== "folder") {
-		warn(`pid_file: the folder of ${pidFile} does not exist; create it before the agent starts`);
+		throw invalid(`data_dir: ${dataDir} is a file; specify a directory`);
+	if (pidFile !== "" && kindOf(pidFile) === "directory")
+		throw invalid(`pid_file: ${pidFile} is a directory; specify a file`);
+	if (pidFile !== "" && kindOf(dirname(resolve(pidFile))) !== "directory") {
+		warn(`pid_file: the directory of ${pidFile} does not exist; create it before the agent starts`);
 	}
+
 	for (const key of ["data_dir", "log_file", "pid_file"] as const) {
 		const path = given[key] ?? "";
 		if (/^~(?:\/|$)|\$\{?[A-Za-z_]/.test(path)) {
-			warn(`${key}: ${path} is used as it is, because disco does not replace ~ and variables; write the whole path`);
+			warn(`${key}: ${path} is used literally, because disco does not expand ~ or variables; specify the full path`);
 		}
 	}
+
 	checkDefinitions(given, warn);
 	for (const key of ["start_join", "retry_join", "start_join_wan", "retry_join_wan"] as const) {
 		for (const text of given[key] ?? []) checkJoinAddress(key, text, warn);
 	}
+
 	for (const [key, text] of Object.entries({ ...given.addresses, client_addr: given.client_addr })) {
 		for (const path of text?.match(/(?<=unix:\/\/)\S+/g) ?? []) {
 			if (Buffer.byteLength(path) > socketPathBytesMax) {
-				throw invalid(`${key}: ${path} is longer than ${socketPathBytesMax} bytes, the longest path of a Unix socket`);
+				throw invalid(`${key}: ${path} is longer than ${socketPathBytesMax} bytes, the limit for a Unix socket path`);
 			}
 		}
 	}
+
 	for (const [name, token] of Object.entries(given.acl?.tokens ?? {})) {
 		if (/[^\x21-\x7e]/.test(token))
 			throw invalid(
-				`acl.tokens.${name}: the token has characters that HTTP headers cannot carry, such as blanks or line breaks`,
+				`acl.tokens.${name}: the token contains characters that HTTP headers cannot carry, such as spaces or line breaks`,
 			);
 	}
 }
@@ -50,18 +54,25 @@ export function checkLaterFaults(given: Fragment, warn: (text: string) => void):
 function checkDefinitions(given: Fragment, warn: (text: string) => void): void {
 	const services = [...(given.service ?? []), ...(given.services ?? [])];
 	const checks = [...(given.check ?? []), ...(given.checks ?? [])];
+
 	for (const { name = "", port = 0 } of services) {
 		if (port < 0 || port > portMax) warn(`service ${name}: ${port} is not a port; DNS and HAProxy skip this service`);
 	}
+
 	for (const [kind, definitions] of Object.entries({ service: services, check: checks })) {
 		const seen = new Set<string>();
 		const repeated = new Set<string>();
-		for (const { id, name = "" } of definitions) (seen.has(id || name) ? repeated : seen).add(id || name);
+		for (const { id, name = "" } of definitions) {
+			const key = id || name;
+			if (seen.has(key)) repeated.add(key);
+			else seen.add(key);
+		}
+
 		const [first] = repeated;
 		if (first === undefined) continue;
 		const more = repeated.size === 1 ? "" : ` (and ${repeated.size - 1} more)`;
 		warn(
-			`${kind} ${first}${more} is defined more than once; the last definition counts, so give each an id of its own`,
+			`${kind} ${first}${more} is defined more than once; only the last definition is used, so give each a unique id`,
 		);
 	}
 }
@@ -75,15 +86,16 @@ function checkJoinAddress(key: string, text: string, warn: (text: string) => voi
 		}
 		return;
 	}
+
 	const port = /^(?:\[[^\]]*\]|[^:]*):(\d+)$/.exec(text)?.[1];
 	if (/[\s/]/.test(text) || (port !== undefined && (Number(port) < 1 || Number(port) > portMax))) {
-		throw invalid(`${key}: "${text}" is not the address of an agent; write HOST, HOST:PORT or [IPv6]:PORT`);
+		throw invalid(`${key}: "${text}" is not the address of an agent; use HOST, HOST:PORT or [IPv6]:PORT`);
 	}
 }
 
-function kindOf(path: string): "file" | "folder" | undefined {
+function kindOf(path: string): "file" | "directory" | undefined {
 	try {
-		return statSync(path).isDirectory() ? "folder" : "file";
+		return statSync(path).isDirectory() ? "directory" : "file";
 	} catch {
 		return undefined;
 	}

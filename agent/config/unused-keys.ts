@@ -3,10 +3,13 @@ import type { Fragment } from "./keys.ts";
 const rpcLimitsInUse: ReadonlySet<string> = new Set(["rpc_handshake_timeout", "rpc_max_conns_per_client"]);
 const noGrpc = "disco has no gRPC port";
 
-/** Returns a warning for each key that is accepted so that existing files work, although it changes nothing in disco. */
+/**
+ * Returns a warning for each key that is accepted so that existing files work, although it changes nothing in disco.
+ */
 export function unusedKeyWarnings(given: Fragment): readonly string[] {
 	const { telemetry = {}, limits = {}, performance = {} } = given;
 	const { enabled, cache_duration, exclude_auto_renewable, info_threshold_days } = telemetry.certificate ?? {};
+
 	const unused: readonly (readonly [keys: Readonly<Record<string, unknown>>, reason: string])[] = [
 		[
 			withPrefix("telemetry", telemetry, (key) => /^(?:statsite|circonus)_/.test(key)),
@@ -14,7 +17,7 @@ export function unusedKeyWarnings(given: Fragment): readonly string[] {
 		],
 		[
 			{ "telemetry.enable_host_metrics": telemetry.enable_host_metrics },
-			"disco has no metrics of the machine; use a program such as node_exporter",
+			"disco does not collect host metrics; use a program such as node_exporter",
 		],
 		[
 			withPrefix("telemetry.certificate", { enabled, cache_duration, exclude_auto_renewable, info_threshold_days }),
@@ -39,8 +42,9 @@ export function unusedKeyWarnings(given: Fragment): readonly string[] {
 			noGrpc,
 		],
 		[{ enable_debug: given.enable_debug }, "disco has no Go profiles; disco debug collects diagnostics"],
-		[{ cache: given.cache }, "disco answers from the servers' state and not from a cache"],
+		[{ cache: given.cache }, "disco serves requests from the servers' state, not from a cache"],
 	];
+
 	return unused.flatMap(([keys, reason]) =>
 		Object.entries(keys)
 			.filter(([, value]) => value !== undefined && value !== false)
@@ -48,7 +52,7 @@ export function unusedKeyWarnings(given: Fragment): readonly string[] {
 	);
 }
 
-/** Returns the members of a block by their full names. */
+/** Returns a block's unused members, keyed by their full names. */
 function withPrefix(
 	block: string,
 	members: Readonly<Record<string, unknown>>,

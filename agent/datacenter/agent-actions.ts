@@ -17,22 +17,22 @@ import type { ServiceRecord, WriteOrigin } from "../state/index.ts";
 export interface AgentPool {
 	/** Returns the agent of a node, or undefined if the node has none in this datacenter. */
 	find(node: string): KnownAgent | undefined;
-	/** Asks the agent to fetch its actions. This message may get lost. */
+	/** Asks the agent to fetch its actions. The notification may get lost. */
 	notify(name: string): void;
 }
 
 export interface KnownAgent {
 	readonly name: string;
 	readonly isAlive: boolean;
-	/** False for Consul's agents, which accept no actions from others. */
+	/** False for Consul agents, which do not accept actions from other agents. */
 	readonly isDisco: boolean;
 }
 
-/** Maximum number of actions that wait for their agents. */
+/** The maximum number of actions that may be waiting for their agents. */
 const waitingMax = 1_000;
-/** Time after which an action that no agent has reported about fails. */
+/** An action fails if its agent has not reported a result within this time. */
 const actionMsMax = 15_000;
-/** The agent is notified again after this time, until it fetches the action. */
+/** The agent is notified again at this interval until it fetches the action. */
 const notifyEachMs = 2_000;
 
 interface Waiting {
@@ -43,9 +43,9 @@ interface Waiting {
 }
 
 /**
- * Passes actions on to other agents. The leader keeps an action in memory until the agent has reported its outcome. The agent is only notified
- * through gossip, and fetches the action itself with its own token, so a forged notification has no effect. For nodes without a living agent,
- * the catalog is changed instead.
+ * Relays actions to other agents. The leader keeps an action in memory until the agent reports the result. Gossip only
+ * notifies the agent, which then fetches the action with its own token, so a forged notification has no effect. If a
+ * node has no live agent, the action is applied to the catalog instead.
  */
 export function agentsEndpoints(
 	server: Server,
@@ -69,6 +69,7 @@ export function agentsEndpoints(
 					else reject(error);
 				},
 			};
+
 			waiting.set(id, entry);
 			notifyUntilTaken(agent.name, id);
 		});
@@ -84,16 +85,23 @@ export function agentsEndpoints(
 		async act(node, action, options) {
 			await server.admit(options);
 			if (action.kind === "deregister" && action.serviceId === "")
-				throw new DiscoError("SERVICE_UNKNOWN", "the ID of the service is missing");
+				throw new DiscoError("SERVICE_UNKNOWN", "the service ID is missing");
 			const service = action.serviceId === "" ? undefined : requireService(server, node, action.serviceId);
+
 			const agent = pool?.find(node);
 			if (agent?.isAlive !== true)
 				return actInCatalog(server, { node, service, agent, origin: originOf(options, clock) }, action, options);
+
 			requireDisco(agent, action);
 			if (waiting.size >= waitingMax)
-				throw new DiscoError("ACTIONS_TOO_MANY", `${waitingMax} requests wait for other agents; try again later`, {
-					retryable: true,
-				});
+				throw new DiscoError(
+					"ACTIONS_TOO_MANY",
+					`${waitingMax} requests are already waiting for other agents; try again later`,
+					{
+						retryable: true,
+					},
+				);
+
 			await pass(agent, { ...action, serviceName: service?.service ?? "", id: uuid(random) });
 		},
 		async take(node, options) {
@@ -122,7 +130,7 @@ function requireDisco({ name, isDisco }: KnownAgent, action: AgentAction): void 
 	if (isDisco) return;
 	throw new DiscoError(
 		"AGENT_FOREIGN",
-		`the agent of node "${name}" is Consul, which accepts this only on its own machine; run there: ${commandFor("consul", action)}`,
+		`node "${name}" runs a Consul agent, which accepts this request only locally; run on that node: ${commandFor("consul", action)}`,
 	);
 }
 
@@ -135,7 +143,10 @@ interface Target {
 	readonly origin: WriteOrigin;
 }
 
-/** Changes the catalog, because no agent runs on the node that could do it and would undo the change. */
+/**
+ * Applies an action directly to the catalog. This is for nodes without a live agent, which would otherwise perform the
+ * action itself and would undo a direct change.
+ */
 async function actInCatalog(
 	server: Server,
 	{ node, service, agent, origin }: Target,
@@ -149,6 +160,7 @@ async function actInCatalog(
 			"AGENT_GONE",
 			`the agent of node "${node}" has failed or left, so its services are not in use`,
 		);
+
 	if (kind === "maintenance" && enable) {
 		const { createIndex: _, modifyIndex: __, ...content } = record;
 		const checks = [maintenanceContent(service, reason)];
@@ -156,6 +168,7 @@ async function actInCatalog(
 		await server.write(options, { kind: "register", registration, origin });
 		return;
 	}
+
 	const target = kind === "deregister" ? { serviceId: service?.id ?? "" } : { checkId: maintenanceId(service?.id) };
 	await server.write(options, { kind: "deregister", deregistration: { node, ...target }, origin });
 }
@@ -166,6 +179,6 @@ function silent(node: string, action: AgentAction, isTaken: boolean): DiscoError
 		"AGENT_SILENT",
 		isTaken
 			? `the agent of node "${node}" has not finished within ${seconds} s; it may still do so`
-			: `the agent of node "${node}" did not answer within ${seconds} s; its log may say why. Run on that node: ${commandFor("disco", action)}`,
+			: `the agent of node "${node}" did not respond within ${seconds} s; its log may say why. Run on that node: ${commandFor("disco", action)}`,
 	);
 }

@@ -5,20 +5,25 @@ import type { EndSignal, ReadOptions } from "../endpoints/index.ts";
 import { type QueryResult, WatchSet } from "../state/index.ts";
 import { createDeadlines, type Deadlines, type Waiting } from "../util/deadlines.ts";
 
-/** Limits the blocking queries that wait at the same time; further ones are refused with `WAITERS_TOO_MANY`. */
+/**
+ * The maximum number of blocking queries that may wait at the same time. Any more are rejected with `WAITERS_TOO_MANY`.
+ */
 const waitersMaxDefault = 100_000;
 
-/** Up to a sixteenth of the wait is added at random, so that queries that began together do not return together. */
+/**
+ * Up to a sixteenth of the wait time is added at random, so that queries that started together do not return together.
+ */
 const jitterPart = 16;
 
 type Read<Value> = (watchSet: WatchSet | undefined) => MaybeLater<QueryResult<Value>>;
 
 interface BlockingQueries {
 	/**
-	 * Reads, and while the result's index is not above `minIndex`, waits for a change and reads again. After `maxWaitMs` (plus up to
-	 * a sixteenth, at random) it returns the latest result. With `minIndex` 0 it reads once.
+	 * Calls `read`, and repeats it after every change until the result's index is above `minIndex`. After `maxWaitMs`
+	 * (plus random jitter of up to a sixteenth), returns the latest result. If `minIndex` is 0, reads only once.
 	 *
-	 * Fails with `WAIT_ABORTED` when `signal` is aborted, and with `WAITERS_TOO_MANY`.
+	 * Fails with `WAIT_ABORTED` when `signal` is aborted, and with `WAITERS_TOO_MANY` if too many queries are already
+	 * waiting.
 	 */
 	run<Value>(
 		read: Read<Value>,
@@ -43,12 +48,14 @@ export function createBlockingQueries(options: {
 	return {
 		run(read, { minIndex, maxWaitMs, signal, notes }) {
 			if (minIndex === 0) return read(notes);
+
 			const watchSet = new WatchSet();
 			const first = read(watchSet);
 			if (!(first instanceof Promise) && first.index > minIndex) {
 				notes?.copy(watchSet);
 				return first;
 			}
+
 			if (waiting >= waitersMax) {
 				throw new DiscoError(
 					"WAITERS_TOO_MANY",
@@ -56,6 +63,7 @@ export function createBlockingQueries(options: {
 					{ retryable: true },
 				);
 			}
+
 			waiting++;
 			const jitterMs = (random.next() * maxWaitMs) / jitterPart;
 			const waitMs = maxWaitMs + jitterMs;
@@ -74,14 +82,17 @@ interface WaitDependencies<Value> {
 	readonly read: Read<Value>;
 	readonly minIndex: number;
 	readonly signal: EndSignal | undefined;
-	/** Gets what the result depends on. */
+	/** Receives the watches that the returned result depends on. */
 	readonly notes: WatchSet | undefined;
 	readonly onEnd: () => void;
 	readonly resolve: (result: QueryResult<Value>) => void;
 	readonly reject: (error: unknown) => void;
 }
 
-/** A blocking query after its first read. There may be thousands, so each is one object with few others around it. */
+/**
+ * A blocking query after its first read. There may be thousands of these, so each one is a single object that allocates
+ * little else.
+ */
 class Wait<Value> implements Waiting {
 	readonly #deps: WaitDependencies<Value>;
 	#timer: Timer | undefined;
@@ -107,6 +118,7 @@ class Wait<Value> implements Waiting {
 	): void {
 		const { signal } = this.#deps;
 		this.#timer = limit.deadlines.add(this, limit.waitMs);
+
 		signal?.addEventListener("abort", this.#onAbort, { once: true });
 		if (signal?.aborted === true) this.#onAbort();
 		else this.#take(first, watchSet);
@@ -123,7 +135,7 @@ class Wait<Value> implements Waiting {
 	};
 
 	readonly #onAbort = (): void => {
-		if (this.#over()) this.#deps.reject(new DiscoError("WAIT_ABORTED", "the wait was ended", { retryable: true }));
+		if (this.#over()) this.#deps.reject(new DiscoError("WAIT_ABORTED", "the wait was aborted", { retryable: true }));
 	};
 
 	#readAgain(): void {
@@ -135,7 +147,10 @@ class Wait<Value> implements Waiting {
 		}
 	}
 
-	/** Waits for a read to finish and, from now on, for changes of the data that it depends on. */
+	/**
+	 * Handles the result of a read. If the read is asynchronous, watches its data in the meantime, so that no change is
+	 * missed.
+	 */
 	#take(reading: MaybeLater<QueryResult<Value>>, watchSet: WatchSet): void {
 		this.#hasChanged = false;
 		this.#watchSet = watchSet;
@@ -143,6 +158,7 @@ class Wait<Value> implements Waiting {
 			this.#judge(reading, watchSet);
 			return;
 		}
+
 		this.#isReading = true;
 		this.#endWatch = watchSet.wait(this.#onChange);
 		reading.then(
@@ -155,13 +171,15 @@ class Wait<Value> implements Waiting {
 	}
 
 	/**
-	 * Ends the wait if the client waits for this result; otherwise waits for the next change. `watchSet` is undefined if it is
-	 * watched already.
+	 * Ends the wait if this is the result that the client is waiting for; otherwise waits for the next change. `watchSet`
+	 * is undefined if it is already being watched.
 	 */
 	#judge(result: QueryResult<Value>, watchSet: WatchSet | undefined): void {
 		const before = this.#last;
 		this.#last = result;
-		// The index went back because a snapshot was restored: the client has to start again from the current state.
+
+		// The index only goes backwards when a snapshot is restored. The client then has to start again from the current
+		// state.
 		const wentBack = before !== undefined && result.index < before.index;
 		if (result.index > this.#deps.minIndex || wentBack || this.#isDue) this.#end(result);
 		else if (watchSet !== undefined) this.#endWatch = watchSet.wait(this.#onChange);
@@ -178,10 +196,11 @@ class Wait<Value> implements Waiting {
 		if (this.#over()) this.#deps.reject(error);
 	}
 
-	/** Ends the wait and releases everything it used. Returns false if it had ended before. */
+	/** Ends the wait and releases its resources. Returns false if it had already ended. */
 	#over(): boolean {
 		if (this.#isOver) return false;
 		this.#isOver = true;
+
 		this.#endWatch?.();
 		this.#timer?.cancel();
 		this.#deps.signal?.removeEventListener("abort", this.#onAbort);

@@ -3,7 +3,7 @@ import type { Clock } from "../../lib/env/index.ts";
 import { type CatalogEndpoints, type Datacenters, originOf, type Server } from "../endpoints/index.ts";
 import { instanceSelector } from "./select.ts";
 
-/** Answers `/v1/catalog/...` from this server's state. */
+/** Serves `/v1/catalog/...` from this server's state. */
 export function catalogEndpoints(
 	server: Server,
 	{ datacenters, clock }: { readonly datacenters: Datacenters; readonly clock: Clock },

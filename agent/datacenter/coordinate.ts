@@ -5,15 +5,18 @@ import type { CoordinateEndpoints, Datacenters, Server } from "../endpoints/inde
 import type { Coordinate, CoordinateRecord } from "../state/index.ts";
 import { sortNear } from "./near.ts";
 
-/** Updates are collected for this long and written as one command, because every node sends them all the time. */
+/** Updates are collected for this long and written as one command, because every node sends them continually. */
 const batchAfterMs = 1_000;
-/** Limits the nodes whose updates wait for the next write. Updates of further nodes are dropped, because the nodes send new ones. */
+/**
+ * The maximum number of nodes with an update waiting to be written. Updates from any other node are dropped, since it
+ * will send a new one.
+ */
 const pendingMax = 8_192;
-/** Limits the updates in one command. */
+/** The maximum number of updates in one command. */
 const batchSizeMax = 512;
 const dimensions = 8;
 
-/** Answers `/v1/coordinate/...` from this server's state. */
+/** Serves `/v1/coordinate/...` from this server's state. */
 export function coordinateEndpoints(
 	server: Server,
 	{ clock, logger, datacenters }: { readonly clock: Clock; readonly logger: Logger; readonly datacenters: Datacenters },
@@ -25,13 +28,14 @@ export function coordinateEndpoints(
 	async function flush(): Promise<void> {
 		const updates = [...pending.values()];
 		pending.clear();
+
 		for (let from = 0; from < updates.length; from += batchSizeMax) {
 			const batch = updates.slice(from, from + batchSizeMax);
 			try {
 				await server.write({ datacenter: "", token: "" }, { kind: "coordinates", updates: batch });
 			} catch (error) {
-				// For example, the datacenter has no leader. The updates are not repeated, because nodes send new ones every few
-				// seconds.
+				// This happens if the datacenter has no leader, for example. There is no retry, because nodes send new updates
+				// every few seconds.
 				logger.warn("failed to store network coordinates", { count: batch.length, error: errorMessage(error) });
 			}
 		}
@@ -41,6 +45,7 @@ export function coordinateEndpoints(
 		async update(update, options) {
 			await server.admit({ ...options, consistency: "stale" });
 			assertCoordinate(update.coordinate);
+
 			const key = JSON.stringify([update.node.toLowerCase(), update.segment]);
 			if (pending.size >= pendingMax && !pending.has(key)) return;
 			if (pending.size === 0) clock.after(batchAfterMs, () => void flush());

@@ -9,26 +9,26 @@ import {
 	type WriteOptions,
 } from "../endpoints/index.ts";
 
-/** Limits the events that are remembered; a new one replaces the oldest. */
+/** The maximum number of events to remember. A new event replaces the oldest. */
 const eventsMax = 256;
-/** Limits the size of an event as gossip sends it, with all headers. */
+/** The maximum size of an event as gossip sends it, including all headers. */
 const encodedSizeBytesMax = 512;
-/** Limits the lists that wait for events at the same time; further ones are answered immediately. */
+/** The maximum number of list requests that may wait for events at the same time. Any more return immediately. */
 const waitersMax = 10_000;
 const formVersion = 1;
 
-/** The properties of this agent that the filters of events are compared with. */
+/** The properties of this agent that an event's filters are matched against. */
 export interface EventAudience {
 	readonly node: string;
-	/** Services that are registered at this agent. */
+	/** The services that are registered with this agent. */
 	readonly services: () => Iterable<{ readonly name: string; readonly tags: readonly string[] }>;
 	/** Called with each event that is meant for this agent. */
 	readonly onEvent?: (event: UserEvent) => void;
 }
 
 /**
- * Returns the endpoints for user events, which keep the latest events in memory. Events are not part of the replicated state: gossip
- * carries them from agent to agent (`send`), and each agent keeps those that are meant for it.
+ * Returns the endpoints for user events, which keep the latest events in memory. Events are not part of the replicated
+ * state: gossip carries them from agent to agent (`send`), and each agent keeps those that are meant for it.
  */
 export function eventEndpoints(parts: {
 	readonly clock: Clock;
@@ -38,7 +38,7 @@ export function eventEndpoints(parts: {
 	readonly send?: ((event: UserEvent) => void) | undefined;
 	/** This agent's datacenter. */
 	readonly datacenter?: string;
-	/** Sends an event to the agents of another datacenter. Fails with `DATACENTER_UNKNOWN` or as calls do. */
+	/** Sends an event to the agents of another datacenter. Fails with `DATACENTER_UNKNOWN` or with an RPC error. */
 	readonly sendElsewhere?: ((event: UserEvent, options: WriteOptions) => Promise<void>) | undefined;
 }): EventEndpoints {
 	const { clock, random, audience } = parts;
@@ -49,6 +49,7 @@ export function eventEndpoints(parts: {
 	function receive(event: UserEvent): void {
 		lamportTime = Math.max(lamportTime, event.lamportTime);
 		if (!isMeantFor(event, audience)) return;
+
 		events.push(Object.freeze(event));
 		if (events.length > eventsMax) events.shift();
 		for (const wake of [...waiting]) wake();
@@ -61,7 +62,7 @@ export function eventEndpoints(parts: {
 		return { value, index: newest === undefined ? 1n : eventIndex(newest.id) };
 	}
 
-	/** Resolves when the next event arrives, when the time is over, or when the client has gone. */
+	/** Resolves when the next event arrives, the time runs out, or the client disconnects. */
 	function nextEvent(leftMs: number, signal: EndSignal | undefined): Promise<void> {
 		return new Promise((resolve) => {
 			const done = () => {
@@ -70,6 +71,7 @@ export function eventEndpoints(parts: {
 				signal?.removeEventListener("abort", done);
 				resolve();
 			};
+
 			const timer = clock.after(leftMs, done);
 			waiting.add(done);
 			if (signal?.aborted === true) done();
@@ -83,11 +85,13 @@ export function eventEndpoints(parts: {
 			assertEvent(wanted);
 			const event = { ...wanted, id: uuid(random), version: formVersion, lamportTime: 0 };
 			assertSize(event, lamportTime + 1);
+
 			if (datacenter !== "" && datacenter !== (parts.datacenter ?? datacenter)) {
 				if (parts.sendElsewhere === undefined) throw datacenterUnknown(datacenter);
 				await parts.sendElsewhere(event, options);
 				return event;
 			}
+
 			const sent = { ...event, lamportTime: lamportTime + 1 };
 			receive(sent);
 			parts.send?.(sent);
@@ -98,7 +102,7 @@ export function eventEndpoints(parts: {
 			for (;;) {
 				const found = list(name);
 				const leftMs = untilMs - clock.monotonicMs();
-				// Any other index is news, because a later event may have a lower one.
+				// Any different index counts as a change, because a later event may have a lower index.
 				const news = index === 0n || found.index !== index;
 				if (news || leftMs <= 0 || signal?.aborted === true || waiting.size >= waitersMax) return found;
 				await nextEvent(leftMs, signal);
@@ -108,7 +112,10 @@ export function eventEndpoints(parts: {
 	};
 }
 
-/** Returns the XOR of the ID's two halves, from 0 to 2^64-1, as Consul does (recorded). It does not grow with time. */
+/**
+ * Returns the XOR of the ID's two halves, from 0 to 2^64-1, which matches Consul's recorded behavior. The index does
+ * not grow over time.
+ */
 export function eventIndex(id: string): bigint {
 	const digits = id.replaceAll("-", "");
 	return BigInt(`0x${digits.slice(0, 16)}`) ^ BigInt(`0x${digits.slice(16)}`);
@@ -124,7 +131,10 @@ function isMeantFor(event: UserEvent, { node, services }: EventAudience): boolea
 	return false;
 }
 
-/** Returns false if the expression does not compile, because another agent may have sent it. */
+/**
+ * Returns whether `text` matches the filter. A filter that does not compile matches nothing; another agent may have
+ * sent such a filter.
+ */
 function matches(filter: string, text: string): boolean {
 	try {
 		return groupsOfMatch(compileRe2(filter), text) !== undefined;
@@ -133,11 +143,12 @@ function matches(filter: string, text: string): boolean {
 	}
 }
 
-/** Refuses an invalid event with Consul's messages (recorded or measured). */
+/** Rejects an invalid event with the same messages as Consul. */
 function assertEvent(event: Parameters<EventEndpoints["fire"]>[0]): void {
 	if (event.name === "") throw invalid("Missing name");
 	if (event.tagFilter !== "" && event.serviceFilter === "")
 		throw invalid("Cannot provide tag filter without service filter");
+
 	for (const kind of ["node", "service", "tag"] as const) {
 		try {
 			compileRe2(event[`${kind}Filter`]);
@@ -149,8 +160,8 @@ function assertEvent(event: Parameters<EventEndpoints["fire"]>[0]): void {
 }
 
 /**
- * Refuses an event that is too large for gossip. Counts as Serf does, which wraps our message in a MessagePack frame of its own, so
- * that an event that is accepted here is accepted by every agent.
+ * Rejects an event that is too large for gossip. The size is computed as Serf does, which wraps our message in its own
+ * MessagePack frame, so that every agent accepts an event that is accepted here.
  */
 function assertSize(event: UserEvent, atLamportTime: number): void {
 	const optional = [
@@ -161,16 +172,18 @@ function assertSize(event: UserEvent, atLamportTime: number): void {
 		{ field: "tf", length: bytesOf(event.tagFilter) },
 	].filter(({ length }) => length > 0);
 	const ours = 1 + fieldSize("ID", event.id.length) + fieldSize("v", 0) + 1;
-	const payload = optional.reduce((sum, { field, length }) => sum + fieldSize(field, length), ours);
-	const time = atLamportTime < 128 ? 1 : atLamportTime < 256 ? 2 : atLamportTime < 65_536 ? 3 : 5;
-	const name = bytesOf(`consul:event:${event.name}`);
+	const payloadBytes = optional.reduce((sum, { field, length }) => sum + fieldSize(field, length), ours);
+
+	const timeBytes = atLamportTime < 128 ? 1 : atLamportTime < 256 ? 2 : atLamportTime < 65_536 ? 3 : 5;
+	const nameBytes = bytesOf(`consul:event:${event.name}`);
 	// A type byte, the header of the frame, and its four fields.
 	const encoded =
 		2 +
-		(fieldSize("LTime", 0) + time) +
-		fieldSize("Name", name) +
-		fieldSize("Payload", payload) +
+		(fieldSize("LTime", 0) + timeBytes) +
+		fieldSize("Name", nameBytes) +
+		fieldSize("Payload", payloadBytes) +
 		(fieldSize("CC", 0) + 1);
+
 	if (encoded <= encodedSizeBytesMax) return;
 	throw new DiscoError(
 		"EVENT_TOO_LARGE",
@@ -178,7 +191,7 @@ function assertSize(event: UserEvent, atLamportTime: number): void {
 	);
 }
 
-/** Returns the size of a field with text or bytes in MessagePack. With `length` 0 it is the size of the key alone. */
+/** Returns the size of a string or binary field in MessagePack. If `length` is 0, returns the size of the key alone. */
 function fieldSize(field: string, length: number): number {
 	const key = 1 + field.length;
 	if (length === 0) return key;

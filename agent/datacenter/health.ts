@@ -4,7 +4,10 @@ import type { HealthEndpoints, Server } from "../endpoints/index.ts";
 import type { InstanceRecord, QueryResult, WatchSet } from "../state/index.ts";
 import { instanceSelector } from "./select.ts";
 
-/** Returns the instances of a service as clients see them. Protection has to see every state in order, so it cannot read in slices. */
+/**
+ * Returns a service's instances as clients see them. With `protect` on, the read is not split into slices, because the
+ * protection has to see every state in order.
+ */
 export function shownInstances(
 	{ store, protection, clock }: Server,
 	name: string,
@@ -15,7 +18,7 @@ export function shownInstances(
 	return { index, value: protection.shown(name, value) };
 }
 
-/** Answers `/v1/health/...` from this server's state. */
+/** Serves `/v1/health/...` from this server's state. */
 export function healthEndpoints(server: Server): HealthEndpoints {
 	const { store } = server;
 	return {

@@ -1,4 +1,4 @@
-/** What a server does for the datacenter's keys, catalog, health, sessions, queries and events. */
+/** The server-side endpoints for the datacenter's keys, catalog, health, sessions, queries and events. */
 
 export { type AgentPool, agentsEndpoints } from "./agent-actions.ts";
 export { createBlockingQueries } from "./blocking-query.ts";

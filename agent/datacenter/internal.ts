@@ -9,7 +9,7 @@ import {
 } from "../endpoints/index.ts";
 import type { InstanceRecord, NodeInfoRecord, QueryResult } from "../state/index.ts";
 
-/** Answers questions about the whole catalog from this server's state. */
+/** Serves queries about the whole catalog from this server's state. */
 export function internalEndpoints(server: Server): InternalEndpoints {
 	const { store } = server;
 	const overviewOf = createOverview();
@@ -17,6 +17,7 @@ export function internalEndpoints(server: Server): InternalEndpoints {
 		serviceDigests.all(services, ([first]) => store.lastChangedMs("service", first?.service.service ?? ""));
 	const nodesOf = (nodes: readonly NodeInfoRecord[]) =>
 		nodeDigests.all(nodes, ({ node }) => store.lastChangedMs("node", node.node));
+
 	return {
 		serviceDump: (options) => server.read(options, (watchSet) => inSlices(store.allServices(watchSet), server.clock)),
 		serviceChanges: (since, options) =>
@@ -31,7 +32,9 @@ export function internalEndpoints(server: Server): InternalEndpoints {
 			server.read(options, async (watchSet) => {
 				await inSlices(store.allServices(watchSet), server.clock);
 				await inSlices(store.allNodes(watchSet), server.clock);
-				// Both are quick now, and belong to the same state.
+
+				// After the two reads above, both are cheap to repeat without a pause, which ensures that they see the same
+				// state.
 				const { index, value } = withoutPause(store.allServices(watchSet));
 				return { index, value: overviewOf(value, withoutPause(store.allNodes(watchSet)).value) };
 			}),

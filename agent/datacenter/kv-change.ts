@@ -3,12 +3,16 @@ import { DiscoError, errorCode } from "../../lib/errors.ts";
 import { type KvChange, type KvChanged, type KvChangeOptions, originOf, type Server } from "../endpoints/index.ts";
 import { planChange } from "./kv-plan.ts";
 
-/** Number of plans after which a change fails, because its keys were written by others each time. */
+/**
+ * The maximum number of attempts at a change. An attempt fails if another client writes one of its keys in the
+ * meantime.
+ */
 const attemptsMax = 5;
 
 /**
- * Makes a change of several keys as one transaction, which every version of disco can read in the log. Errors: those of `planChange`,
- * `KV_CONFLICT` (existing keys would be overwritten), `KV_BUSY`.
+ * Applies a change to several keys as one ordinary transaction, so that every version of disco can read it from the
+ * log. Fails with the errors of `planChange`, with `KV_CONFLICT` if existing keys would be overwritten, or with
+ * `KV_BUSY`.
  */
 export async function changeKeys(
 	server: Server,
@@ -16,16 +20,19 @@ export async function changeKeys(
 	{ clock, options }: { readonly clock: Clock; readonly options: KvChangeOptions },
 ): Promise<KvChanged> {
 	await server.admit(options);
+
 	for (let attempt = 0; attempt < attemptsMax; attempt++) {
 		if (change.kind === "undo") await server.store.settled();
 		const { operations, changed } = planChange(server.store, change, options.permissions);
 		if (options.isDry) return { index: 0, ...changed };
 		if ("overwrites" in change && !change.overwrites) refuseOverwriting(changed.changed);
 		if (operations.length === 0) return { index: 0, ...changed };
+
 		const command = { kind: "txn", operations, origin: originOf(options, clock) } as const;
 		const { index, result } = await server.apply(options, command).catch(refuseTooLarge);
 		if (result.value) return { index, ...changed };
 	}
+
 	throw new DiscoError("KV_BUSY", "other clients changed the same keys; nothing was written, try again", {
 		retryable: true,
 	});
@@ -37,7 +44,7 @@ function refuseOverwriting(names: readonly string[]): void {
 	const what = names.length === 1 ? "1 key exists" : `${names.length} keys exist`;
 	throw new DiscoError(
 		"KV_CONFLICT",
-		`${what} with another value (${shown}); nothing was written, overwrite replaces them`,
+		`${what} with a different value (${shown}); nothing was written, use overwrite to replace existing values`,
 	);
 }
 
@@ -45,7 +52,7 @@ function refuseTooLarge(error: unknown): never {
 	if (errorCode(error) !== "ENTRY_TOO_LARGE") throw error;
 	throw new DiscoError(
 		"KV_CHANGE_TOO_LARGE",
-		"the keys and values have more than 2 MiB together; nothing was written, change one folder after the other",
+		"the keys and values exceed 2 MiB in total; nothing was written, change one prefix at a time",
 		{ cause: error },
 	);
 }

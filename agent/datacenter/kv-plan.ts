@@ -6,8 +6,8 @@ import type { KvRecord, KvRevision, StateStore, TxnOperation } from "../state/in
 import { sameBytes } from "../util/same-bytes.ts";
 
 /**
- * Number of writes in one change. Applying one takes up to ten microseconds, during which the server does nothing else. Deleting a folder
- * counts as one.
+ * The maximum number of writes in one change. Applying a write blocks the server for up to ten microseconds. Deleting a
+ * whole prefix counts as one write.
  */
 const writesMax = 4_096;
 
@@ -21,7 +21,7 @@ type Change<Kind extends KvChange["kind"]> = KvChange & { readonly kind: Kind };
 type Content = Pick<KvRecord, "value" | "flags">;
 const noBytes = new Uint8Array();
 
-/** Collects the operations of a change and what they do. */
+/** Collects the operations of a change, and the keys that they create, change, leave as they are or delete. */
 class Plan {
 	readonly #store: StateStore;
 	readonly #permissions: KvChangePermissions | undefined;
@@ -45,6 +45,7 @@ class Plan {
 			this.#operation({ verb: "check-index", key, index });
 			return;
 		}
+
 		(before === undefined ? this.created : this.changed).push(key);
 		this.#operation({ verb: "cas", key, index, value, flags });
 	}
@@ -80,8 +81,8 @@ class Plan {
 }
 
 /**
- * Plans a change from the present state. Errors: `KV_CHANGE_INVALID`, `KV_NOT_FOUND`, `KV_CHANGE_TOO_LARGE`, `KV_UNDO_IMPOSSIBLE`,
- * `PERMISSION_DENIED`.
+ * Plans a change against the current state. Fails with `KV_CHANGE_INVALID`, `KV_NOT_FOUND`, `KV_CHANGE_TOO_LARGE`,
+ * `KV_UNDO_IMPOSSIBLE` or `PERMISSION_DENIED`.
  */
 export function planChange(store: StateStore, change: KvChange, permissions: KvChangePermissions | undefined): KvPlan {
 	const plan = new Plan(store, permissions);
@@ -113,31 +114,34 @@ function planCopy(
 ): KvPlan {
 	if (to === "" && !isPrefix) throw invalid("the new name is empty");
 	if (from === to) throw invalid(`the keys are already at ${from}`);
+
 	const one = isPrefix ? undefined : store.kvGet(from).value;
 	const sources = isPrefix ? withoutPause(store.kvList(from)).value : one === undefined ? [] : [one];
 	const readable = permissions === undefined ? sources : sources.filter(({ key }) => permissions.mayRead(key));
 	if (readable.length === 0) {
-		const what = isPrefix ? `no key begins with ${from}` : `no key ${from} exists`;
+		const what = isPrefix ? `no key begins with ${from}` : `key ${from} does not exist`;
 		throw new DiscoError("KV_NOT_FOUND", `${what}; nothing was written`);
 	}
 	if (readable.length > writesMax) throw tooMany();
+
 	const renamed = (key: string) => to + key.slice(from.length);
 	if (isMove) requireFree(readable, renamed);
 	for (const source of readable) {
 		plan.write(renamed(source.key), source);
 		if (isMove) plan.remove(source.key);
 	}
+
 	const { operations, changed } = plan.done();
 	return { operations, changed: { ...changed, ...(readable.length < sources.length ? { filteredByAcls: true } : {}) } };
 }
 
-/** Fails if a moved key would take the place of another one that is moved, too. */
+/** Fails if a moved key would replace another key that is also being moved. */
 function requireFree(sources: readonly KvRecord[], renamed: (key: string) => string): void {
 	const names = new Set(sources.map(({ key }) => key));
 	const taken = sources.find(({ key }) => names.has(renamed(key)));
 	if (taken !== undefined) {
 		throw invalid(
-			`${taken.key} would replace ${renamed(taken.key)}, which is moved, too; move the keys to another folder first`,
+			`${taken.key} would replace ${renamed(taken.key)}, which is also being moved; move the keys to another prefix first`,
 		);
 	}
 }
@@ -147,7 +151,7 @@ function lastOfEach(entries: readonly KvImported[]): Iterable<KvImported> {
 	return new Map(entries.map((entry) => [entry.key, entry])).values();
 }
 
-/** Leaves out names that are below another one of the list, and duplicates. */
+/** Removes duplicates, and names that are under another prefix in the list. */
 function withoutContained(names: readonly string[]): readonly string[] {
 	const sorted = [...new Set(names)].sort(compareUtf8);
 	let dir: string | undefined;
@@ -164,7 +168,10 @@ interface PreviousState {
 	readonly before: KvRevision | undefined;
 }
 
-/** Returns the states before the write with this index. Fails if one of them is not known or if a key was written again. */
+/**
+ * Returns the state of each key before the write at `index`. Fails if one of those states is unknown, or if a key has
+ * been written since.
+ */
 function previousStates(
 	store: StateStore,
 	index: number,
@@ -172,31 +179,35 @@ function previousStates(
 ): readonly PreviousState[] {
 	const written = store.kvRevisionsAt(index);
 	if (written.length === 0) {
-		throw impossible(`no key is known that was written at index ${index}; the history may have forgotten it`);
+		throw impossible(`no write at index ${index} was found; it may no longer be in the history`);
 	}
 	if (permissions !== undefined && !written.every(({ key }) => permissions.mayRead(key))) {
 		throw impossible(`the write at index ${index} also changed keys that this token may not read`);
 	}
 	if (!hasAllKeys(store, index, written))
 		throw impossible(`the history does not have all keys that were written at index ${index}`);
+
 	return written.map((revision) => {
 		const { key } = revision;
 		const revisions = store.kvHistory(key).value;
 		const at = revisions.indexOf(revision);
 		if (at < revisions.length - 1) throw impossible(`key ${key} was written again at index ${revisions.at(-1)?.index}`);
+
 		const before = revisions[at - 1];
 		const record = store.kvGet(key).value;
 		if (before === undefined && record?.createIndex !== index) {
-			throw impossible(`the history has forgotten the value of ${key} before index ${index}`);
+			throw impossible(`the history no longer has the value of ${key} before index ${index}`);
 		}
+
 		return { key, before };
 	});
 }
 
-/** Returns whether these are all keys that were written at an index, as far as the timeline remembers them. */
+/** Returns whether `written` includes every key that was written at `index`, as far as the timeline can tell. */
 function hasAllKeys(store: StateStore, index: number, written: readonly KvRevision[]): boolean {
 	const names = new Set(written.map(({ key }) => key));
-	// A write has at most 20 entries for keys. Many keys have one entry for their folder, with their number.
+	// The timeline has at most 20 key entries per write. Larger groups of keys share one entry, which holds their prefix
+	// and their count.
 	const { changes } = store.timeline({ kinds: ["key"], before: { index: index + 1, order: 0 }, limit: 100 }).value;
 	return changes.every(({ index: writtenAt, key = "", changes: count = 1, firstMs }) => {
 		if (writtenAt !== index || names.has(key)) return true;
@@ -215,6 +226,6 @@ function impossible(why: string): DiscoError {
 function tooMany(): DiscoError {
 	return new DiscoError(
 		"KV_CHANGE_TOO_LARGE",
-		`the change needs more than ${writesMax} writes; change one folder after the other. Nothing was written`,
+		`the change needs more than ${writesMax} writes; change one prefix at a time. Nothing was written`,
 	);
 }

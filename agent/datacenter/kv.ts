@@ -6,17 +6,18 @@ import { changeKeys } from "./kv-change.ts";
 import { pageOf } from "./kv-page.ts";
 import type { LockDelays } from "./lock-delays.ts";
 
-/** Answers `/v1/kv/...` from this server's state. */
+/** Serves `/v1/kv/...` from this server's state. */
 export function kvEndpoints(
 	server: Server,
 	parts: { readonly clock: Clock; readonly lockDelays: LockDelays; readonly leadership?: Leadership },
 ): KvEndpoints {
 	const { store } = server;
+
 	return {
 		async write(write, options) {
 			if (write.operation === "lock") {
 				requireLeads(parts.leadership);
-				if (parts.lockDelays.delays(write.key)) return false;
+				if (parts.lockDelays.isDelayed(write.key)) return false;
 			}
 			return await server.write(options, { kind: "kv", write, origin: originOf(options, parts.clock) });
 		},

@@ -1,18 +1,19 @@
 import type { Clock } from "../../lib/env/index.ts";
 
 /**
- * After a session was invalidated, its keys cannot be locked for its lock-delay, so that a client that lost a lock without noticing
- * has time to stop. Each server keeps the delays in memory and does not replicate them, as in Consul, so a restart forgets them.
+ * After a session is invalidated, its keys cannot be locked for the length of its lock-delay, so that a client that
+ * lost a lock without noticing has time to stop. As in Consul, each server keeps the delays in memory without
+ * replicating them, so they are lost on restart.
  */
 export interface LockDelays {
 	/** Starts the lock-delay of a session that has ended, for the keys that it held. */
 	begin(keys: readonly string[], lockDelayMs: number): void;
 	/** Returns whether the key may not be locked yet. */
-	delays(key: string): boolean;
+	isDelayed(key: string): boolean;
 }
 
 export function createLockDelays(clock: Clock): LockDelays {
-	/** Maps a key to the time from which it can be locked. Entries are deleted when that time has come. */
+	/** Maps a key to the time at which it can be locked again. Entries are deleted once that time has passed. */
 	const freeAtMs = new Map<string, number>();
 
 	function forgetFree(keys: readonly string[]): void {
@@ -25,6 +26,6 @@ export function createLockDelays(clock: Clock): LockDelays {
 			for (const key of keys) freeAtMs.set(key, clock.monotonicMs() + lockDelayMs);
 			clock.after(lockDelayMs, () => forgetFree(keys));
 		},
-		delays: (key) => (freeAtMs.get(key) ?? 0) > clock.monotonicMs(),
+		isDelayed: (key) => (freeAtMs.get(key) ?? 0) > clock.monotonicMs(),
 	};
 }

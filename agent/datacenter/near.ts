@@ -3,20 +3,24 @@ import type { Coordinate, CoordinateRecord } from "../state/index.ts";
 /** Returns the coordinates of a node, one per segment. */
 type CoordinatesOf = (node: string) => readonly CoordinateRecord[];
 
-/** Returns the round-trip time in seconds that two coordinates predict (Vivaldi with height and adjustment, as Serf computes it). */
+/**
+ * Returns the round-trip time in seconds that two coordinates predict (Vivaldi with height and adjustment, as Serf
+ * computes it).
+ */
 export function distanceSeconds(a: Coordinate, b: Coordinate): number {
 	let sum = 0;
 	a.vec.forEach((value, at) => {
 		sum += (value - (b.vec[at] ?? 0)) ** 2;
 	});
+
 	const distance = Math.sqrt(sum) + a.height + b.height;
 	const adjusted = distance + a.adjustment + b.adjustment;
 	return adjusted > 0 ? adjusted : distance;
 }
 
 /**
- * Sorts the elements by the distance of their nodes from `near`. Elements without a comparable coordinate come last; otherwise the
- * order is kept. Returns the same array if `near` has no coordinates.
+ * Sorts items by the distance from their node to the node `near`. Items without a comparable coordinate come last, and
+ * ties keep their order. Returns the same array if `near` has no coordinates.
  */
 export function sortNear<Item>(
 	list: readonly Item[],
@@ -26,6 +30,7 @@ export function sortNear<Item>(
 ): readonly Item[] {
 	const from = coordinatesOf(near);
 	if (from.length === 0) return list;
+
 	const distances = new Map<string, number>();
 	const distanceOf = (item: Item) => {
 		const node = nodeOf(item);
@@ -35,6 +40,7 @@ export function sortNear<Item>(
 		distances.set(node, distance);
 		return distance;
 	};
+
 	return Object.freeze(
 		[...list].sort((a, b) => {
 			const [left, right] = [distanceOf(a), distanceOf(b)];

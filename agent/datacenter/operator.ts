@@ -14,7 +14,7 @@ export const autopilotDefaults: AutopilotContent = Object.freeze({
 	upgradeVersionTag: "",
 });
 
-/** Answers `/v1/operator/...` from this server's state and log. */
+/** Serves `/v1/operator/...` from this server's state and log. */
 export function operatorEndpoints(
 	server: Server,
 	pool: ServerPool,
@@ -22,10 +22,14 @@ export function operatorEndpoints(
 ): OperatorEndpoints {
 	const { store } = server;
 
-	/** Returns whether one of the lost servers was meant. */
+	/**
+	 * Removes the matching servers from autopilot's list of lost servers, retrying on a conflict. Returns whether any
+	 * matched.
+	 */
 	async function forgetLost(isMeant: (lost: LostServer) => boolean, options: WriteOptions): Promise<boolean> {
 		const { value } = store.autopilot();
 		if (value?.lostServers?.some(isMeant) !== true) return false;
+
 		const { createIndex: _, modifyIndex: index, ...settings } = value;
 		const content = { ...settings, lostServers: value.lostServers.filter((lost) => !isMeant(lost)) };
 		return (await server.write(options, { kind: "autopilot", content, index })) || forgetLost(isMeant, options);
@@ -41,13 +45,16 @@ export function operatorEndpoints(
 		},
 		async removePeer(peer, options) {
 			await server.admit(options);
+
 			const isMeant = (each: { readonly id: string; readonly address: string }) =>
 				"id" in peer ? each.id === peer.id : each.address === peer.address;
 			const found = pool.servers().find(isMeant);
 			if (found !== undefined) await pool.remove(found.id);
-			// Another server may have the address of a lost one now.
+
+			// Match by ID if the peer was found, because it may have taken over the address of a lost server.
 			const wasLost = await forgetLost(found === undefined ? isMeant : ({ id }) => id === found.id, options);
 			if (found !== undefined || wasLost) return;
+
 			const field = "id" in peer ? "id" : "address";
 			const named = JSON.stringify("id" in peer ? peer.id : peer.address);
 			throw new DiscoError("PEER_UNKNOWN", `${field} ${named} was not found in the Raft configuration`);
@@ -81,8 +88,8 @@ export function operatorEndpoints(
 }
 
 /**
- * Returns the health of the cluster. `failureTolerance` is the number of voters that may still fail, in addition to those that have
- * already failed.
+ * Returns the health of the cluster. `failureTolerance` is the number of voters that may still fail, in addition to
+ * those that have already failed.
  */
 function health(pool: ServerPool): AutopilotHealth {
 	const servers = pool.health();

@@ -3,7 +3,10 @@ import { type Random, shuffle } from "../../lib/env/index.ts";
 import type { CoordinateRecord, InstanceRecord, QueryService, StringMap } from "../state/index.ts";
 import { sortNear } from "./near.ts";
 
-/** After sorting by distance, the node itself is searched for only among this many instances, because it cannot be further back. */
+/**
+ * After sorting by distance, an instance on the `near` node itself is looked for only in this many leading positions,
+ * where it is bound to be.
+ */
 const nearestPlaces = 10;
 
 /** Returns the instances that match the query, in the order given. */
@@ -12,6 +15,7 @@ export function instancesOfQuery(query: QueryService, instances: readonly Instan
 	const tags = (query.tags ?? []).map((tag) => tag.toLowerCase());
 	const wanted = tags.filter((tag) => !tag.startsWith("!"));
 	const unwanted = tags.filter((tag) => tag.startsWith("!")).map((tag) => tag.slice(1));
+
 	const matches = ({ node, service, checks }: InstanceRecord) => {
 		const present = new Set((service.tags ?? []).map((tag) => tag.toLowerCase()));
 		return (
@@ -25,10 +29,14 @@ export function instancesOfQuery(query: QueryService, instances: readonly Instan
 			hasPairs(service.meta, query.serviceMeta)
 		);
 	};
+
 	return flatMapInSteps(instances, (instance) => (matches(instance) ? [instance] : []));
 }
 
-/** Returns the instances in random order or, with `near`, by distance, with an instance on that node itself first. */
+/**
+ * Returns the instances in random order or, if `near` is set, by distance from that node. An instance on the node
+ * itself comes first.
+ */
 export function orderInstances(
 	instances: readonly InstanceRecord[],
 	parts: {
@@ -41,6 +49,7 @@ export function orderInstances(
 	const { near } = parts;
 	const shuffled = shuffle(instances, parts.random);
 	if (near === "") return shuffled;
+
 	const sorted = [...sortNear(shuffled, ({ node }) => node.node, near, parts.coordinatesOf)];
 	const own = sorted.slice(0, nearestPlaces).findIndex(({ node }) => node.node.toLowerCase() === near.toLowerCase());
 	if (own > 0) sorted.unshift(...sorted.splice(own, 1));

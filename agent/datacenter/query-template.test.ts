@@ -67,7 +67,7 @@ describe("a template", () => {
 
 	it.each([
 		["${match(x)}", {}, "match(x)"],
-		["${foo}", {}, "none of name.full"],
+		["${foo}", {}, "not one of name.full"],
 		["${match(1", {}, "without }"],
 		["x", { regexp: "(" }, "Bad Regexp: error parsing regexp: missing closing ): `(`"],
 		["x", { type: "zap" }, "Bad Template.Type 'zap'"],

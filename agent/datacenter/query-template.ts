@@ -15,19 +15,20 @@ interface TemplateContext {
 	readonly matches: readonly string[];
 }
 
-/** One piece of a text: fixed, or to be filled in. */
+/** One piece of a template string: either literal text or an expression. */
 type Piece = (context: TemplateContext) => string;
 
 /**
- * Matches `$${`, which stands for a literal `${`, and `${...}`, in which a quoted `}` does not end the expression. An expression without its
- * end reaches to the end of the text, so that no part of a text is read twice.
+ * Matches `$${`, which stands for a literal `${`, and `${...}`, in which a quoted `}` does not end the expression. An
+ * unterminated expression extends to the end of the text, so that nothing is scanned twice.
  */
 const interpolation = /\$\$\{|\$\{((?:"(?:[^"\\]|\\[\s\S])*(?:"|\\?$)|[^}"])*)(\}|$)/g;
 const matchCall = /^match\(\s*(\d{1,9})\s*\)$/;
 
 /**
- * Refuses a template that could never be filled in. Fails with `QUERY_INVALID`. Supports the part of Consul's expression language
- * that Consul's documentation shows: `name.full`, `name.prefix`, `name.suffix`, `match(N)`, `agent.segment`, quoted text.
+ * Rejects a template that could never be rendered, with `QUERY_INVALID`. Only the documented part of Consul's
+ * expression language is supported: `name.full`, `name.prefix`, `name.suffix`, `match(N)`, `agent.segment` and quoted
+ * strings.
  */
 export function assertTemplate(query: Omit<PreparedQueryContent, "id">): void {
 	const { type, regexp } = query.template;
@@ -40,16 +41,21 @@ export function assertTemplate(query: Omit<PreparedQueryContent, "id">): void {
 	});
 }
 
-/** Returns the query with its template filled in for `name`, or the same query if it is not a template. Fails with `QUERY_INVALID`. */
+/**
+ * Returns the query with its template filled in for `name`, or the same query if it is not a template. Fails with
+ * `QUERY_INVALID`.
+ */
 export function renderTemplate(query: PreparedQueryRecord, name: string): PreparedQueryRecord {
 	const { type, regexp, removeEmptyTags } = query.template;
 	if (type === "") return query;
+
 	const context = { name, prefix: query.name, matches: regexp === "" ? [] : matchesOf(regexp, name) };
 	const service = mapTexts(query.service, (text) =>
 		compileText(text)
 			.map((piece) => piece(context))
 			.join(""),
 	);
+
 	const tags = removeEmptyTags ? (service.tags ?? []).filter((tag) => tag !== "") : service.tags;
 	return { ...query, service: { ...service, tags } };
 }
@@ -64,7 +70,8 @@ function compileRegexp(regexp: string, budget?: Re2Budget): RE2JS {
 }
 
 function matchesOf(regexp: string, name: string): string[] {
-	// The size was checked when the query was stored, maybe by a version or by Consul with another limit.
+	// No size limit applies here. The expression was checked when it was stored, possibly by Consul or by a version with
+	// a different limit.
 	const pattern = compileRegexp(regexp, { left: Number.POSITIVE_INFINITY });
 	try {
 		return groupsOfMatch(pattern, name) ?? [];
@@ -83,6 +90,7 @@ function compileText(text: string): Piece[] {
 		pieces.push(found[1] === undefined ? () => "${" : compileExpression(found[1], found[2] === "}", text));
 		from = found.index + found[0].length;
 	}
+
 	const rest = text.slice(from);
 	return [...pieces, () => rest];
 }
@@ -90,8 +98,10 @@ function compileText(text: string): Piece[] {
 function compileExpression(source: string, closed: boolean, text: string): Piece {
 	const expression = source.trim();
 	if (!closed) throw invalid(`Bad format '${text}': \${ without }`);
+
 	const group = matchCall.exec(expression)?.[1];
 	if (group !== undefined) return ({ matches }) => matches[Number(group)] ?? "";
+
 	switch (expression) {
 		case "name.full":
 			return ({ name }) => name;
@@ -112,15 +122,16 @@ function quotedText(expression: string, text: string): Piece {
 		return () => content;
 	}
 	throw invalid(
-		`Bad evaluation for '${text}': ${JSON.stringify(expression)} is none of name.full, name.prefix, name.suffix, match(N), agent.segment`,
+		`Bad evaluation for '${text}': ${JSON.stringify(expression)} is not one of name.full, name.prefix, name.suffix, match(N), agent.segment`,
 	);
 }
 
-/** Applies `change` to every text of the service's definition that may contain expressions. */
+/** Applies `transform` to every string in the service definition that may contain expressions. */
 function mapTexts(service: QueryService, change: (text: string) => string): QueryService {
 	const list = (texts: readonly string[] | null) => texts?.map(change) ?? null;
 	const map = (pairs: StringMap | null) =>
 		pairs === null ? null : Object.fromEntries(Object.entries(pairs).map(([key, value]) => [key, change(value)]));
+
 	return {
 		...service,
 		service: change(service.service),

@@ -19,7 +19,7 @@ import { instancesOfQuery, orderInstances } from "./query-execution.ts";
 import { assertTemplate, renderTemplate } from "./query-template.ts";
 
 const idLength = 36;
-/** Appears in answers in place of a token that the caller may not see. */
+/** Appears in responses in place of a token that the caller may not see. */
 export const hiddenToken = "<hidden>";
 const metaKeyForm = /^[a-zA-Z0-9_-]+$/;
 
@@ -32,22 +32,25 @@ interface QueryDependencies {
 
 type ExecuteOptions = Parameters<QueryEndpoints["execute"]>[2];
 
-/** Used while ACLs are off. */
+/** The instance filter that is used while ACLs are off. */
 const everything: ReadableInstances = (instances) => instances;
 
-/** Answers `/v1/query/...` from this server's state. DNS executes prepared queries, too. */
+/**
+ * Serves `/v1/query/...` from this server's state. The DNS server also executes prepared queries through these
+ * endpoints.
+ */
 export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEndpoints {
 	const { store } = server;
 	const instancesOf = async (query: QueryService) =>
 		inSlices(instancesOfQuery(query, (await shownInstances(server, query.service)).value), server.clock);
 
-	/** Answers from the current state without waiting; the index is always 1. */
+	/** Reads the current state without blocking. The index is always 1. */
 	async function once<Value>(options: ReadOptions, value: () => Value | Promise<Value>) {
 		const result = await server.read({ ...options, minIndex: 0 }, () => ({ index: 1, value: undefined }));
 		return { ...result, value: await value() };
 	}
 
-	/** Writes a query. Errors of the state get the prefix that Consul adds. */
+	/** Writes a query. Errors from the state store get the prefix that Consul adds. */
 	async function set(query: PreparedQueryContent, existing: boolean, options: WriteOptions): Promise<void> {
 		try {
 			await server.write(options, { kind: "query-set", query, existing });
@@ -74,12 +77,14 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 	): Promise<QueryExecution> {
 		const { service, dnsTtl } = query;
 		const limit = source.limit ?? 0;
+
 		const known = await instancesOf(service);
 		const here = await readable(known, query.token);
 		if (here.length === 0) {
 			const elsewhere = await failOver(service, limit, query.token || token);
 			return { service: service.service, dnsTtl, ...elsewhere };
 		}
+
 		const ordered = orderInstances(here, {
 			random: deps.random,
 			near: nodeNear(service, source),
@@ -89,7 +94,10 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 		return { service: service.service, dnsTtl, instances, datacenter: deps.datacenter, failovers: 0 };
 	}
 
-	/** Asks other datacenters until one has instances. If none has any, `datacenter` is the last one that answered. */
+	/**
+	 * Queries other datacenters until one has instances. If none does, `datacenter` in the result is the last one that
+	 * replied.
+	 */
 	async function failOver(
 		service: QueryService,
 		limit: number,
@@ -98,6 +106,7 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 		const others = deps.datacenters.names().filter((each) => each !== deps.datacenter);
 		let answered = deps.datacenter;
 		let failovers = 0;
+
 		for (const datacenter of failoverDatacenters(service, others)) {
 			failovers++;
 			try {
@@ -105,16 +114,20 @@ export function queryEndpoints(server: Server, deps: QueryDependencies): QueryEn
 				answered = datacenter;
 				if (instances.length > 0) return { instances, datacenter, failovers };
 			} catch (error) {
-				deps.logger.warn("a prepared query continues in the next datacenter", {
+				deps.logger.warn("failed to run a prepared query in another datacenter; trying the next one", {
 					datacenter,
 					error: errorMessage(error),
 				});
 			}
 		}
+
 		return { instances: [], datacenter: answered, failovers };
 	}
 
-	/** Returns the name of the node from which distances are measured, or an empty string. The request takes precedence over the query. */
+	/**
+	 * Returns the name of the node from which distances are measured, or an empty string. The request takes precedence
+	 * over the query.
+	 */
 	function nodeNear(service: QueryService, { near = "", agentNode, sourceIp }: QuerySource): string {
 		const wanted = near === "" ? service.near : near;
 		if (wanted === "_agent") return agentNode;
@@ -163,7 +176,10 @@ function limited<Item>(list: readonly Item[], limit: number): readonly Item[] {
 	return limit <= 0 ? list : list.slice(0, limit);
 }
 
-/** Returns the nearest datacenters, then the named ones. Each is listed once, and only if it can be reached. */
+/**
+ * Returns the nearest datacenters, followed by those that the query lists. Each appears once, and only if it is
+ * reachable.
+ */
 function failoverDatacenters({ failover }: QueryService, reachable: readonly string[]): string[] {
 	const nearest = reachable.slice(0, failover.nearestN);
 	const targets = (failover.targets ?? []).filter(({ peer }) => peer === "").map(({ datacenter }) => datacenter);
@@ -179,24 +195,30 @@ function assertId(id: string, lookup: string): void {
 	);
 }
 
-/** Refuses an invalid query with Consul's messages, as recorded (test/conformance/http/scenarios/query.json) or measured there. */
+/**
+ * Rejects an invalid query with the same messages as Consul (see the recordings in
+ * test/conformance/http/scenarios/query.json).
+ */
 function assertQuery(query: Omit<PreparedQueryContent, "id">): void {
 	const { name, session, template, service, dnsTtl } = query;
 	if (name === "" && session === "" && template.type === "") throw invalidQuery("Must be bound to a session");
 	if (service.service === "") throw invalidQuery("Must provide a Service name to query");
 	if (service.failover.nearestN < 0) throw invalidQuery(`Bad NearestN '${service.failover.nearestN}', must be >= 0`);
+
 	const { targets, nearestN, datacenters } = service.failover;
-	// Terraform sends the lists that it does not use as empty ones.
+	// Terraform sends unused lists as empty lists, so those count as not set.
 	if ((targets ?? []).length > 0 && (nearestN !== 0 || (datacenters ?? []).length > 0))
 		throw invalidQuery("Targets cannot be populated with NearestN or Datacenters");
+
 	assertMeta(service.nodeMeta);
 	if (query.token === hiddenToken) {
 		throw invalidQuery(
 			`Bad Token '${hiddenToken}', it looks like a query definition with a redacted token was submitted`,
 		);
 	}
+
 	const ttlMs = dnsTtl === "" ? 0 : tryParseDurationMs(dnsTtl);
-	if (ttlMs === undefined) throw invalidQuery(`Bad DNS TTL '${dnsTtl}': write it like 10s`);
+	if (ttlMs === undefined) throw invalidQuery(`Bad DNS TTL '${dnsTtl}': use a duration such as 10s`);
 	if (ttlMs < 0) throw invalidQuery(`DNS TTL '${dnsTtl}', must be >=0`);
 	assertTemplate(query);
 }

@@ -18,6 +18,7 @@ export function instanceSelector(selections: Selections, criteria: InstanceCrite
 	const nodeMeta = Object.entries(criteria.nodeMeta ?? {});
 	const passing = criteria.passing ?? false;
 	if (tags.length === 0 && nodeMeta.length === 0 && !passing) return (result) => result;
+
 	const question = tags.length === 0 && nodeMeta.length === 0 ? "passing" : JSON.stringify([tags, nodeMeta, passing]);
 	const keep = ({ node, service, checks }: InstanceRecord) =>
 		(tags.length === 0 || hasTags(service.tags ?? [], tags)) &&
@@ -26,7 +27,7 @@ export function instanceSelector(selections: Selections, criteria: InstanceCrite
 	return ({ index, value }) => ({ index, value: selections.select(value, question, keep) });
 }
 
-/** A loop with an index is several times faster than `every` for frozen arrays. */
+/** Uses an indexed loop, which is several times faster than `every` on frozen arrays. */
 function allPass(checks: readonly CheckRecord[]): boolean {
 	for (let at = 0; at < checks.length; at++) if (checks[at]?.status !== "passing") return false;
 	return true;

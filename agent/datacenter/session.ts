@@ -15,18 +15,21 @@ import {
 import type { SessionContent, SessionRecord, StateStore } from "../state/index.ts";
 import type { LockDelays } from "./lock-delays.ts";
 
-/** The check that gossip keeps for each member. A session is bound to its node's, unless the request has its own list of node checks. */
+/**
+ * The check that gossip maintains for each member. By default a session is bound to this check on its node, unless the
+ * request lists its own node checks.
+ */
 const serfHealth = "serfHealth";
 const ttlMinMsDefault = 10_000;
 const ttlMaxMs = 24 * 3600_000;
-/** A session ends after its TTL times this, so that a late renewal still counts. */
+/** A session expires after its TTL times this factor, so that a late renewal still counts. */
 const ttlGrace = 2;
 /** Maximum number of keys that are listed for each session. */
 const keysMax = 1_000;
-/** Pause before an attempt to end an expired session is repeated after an error. */
+/** The delay before retrying a failed attempt to destroy an expired session. */
 const retryMs = 1_000;
 
-/** Answers `/v1/session/...` from this server's state, and runs the TTLs and lock-delays. */
+/** Serves `/v1/session/...` from this server's state, and enforces TTLs and lock-delays. */
 export function sessionEndpoints(
 	server: Server,
 	parts: {
@@ -34,7 +37,7 @@ export function sessionEndpoints(
 		readonly random: Random;
 		readonly lockDelays: LockDelays;
 		readonly leadership?: Leadership;
-		/** Shortest TTL that is accepted; 10 s unless given. */
+		/** The shortest TTL that is accepted (default: 10 s). */
 		readonly sessionTtlMinMs?: number;
 		readonly logger: Logger;
 	},
@@ -42,6 +45,7 @@ export function sessionEndpoints(
 	const { store } = server;
 	const { clock, random, lockDelays, leadership, sessionTtlMinMs: ttlMinMs = ttlMinMsDefault, logger } = parts;
 	const leads = () => leadership?.leads() ?? true;
+
 	const timers = new Map<string, Timer>();
 	/** The times at which sessions end unless they are renewed, in milliseconds since the Unix epoch. */
 	const expiries = new Map<string, number>();
@@ -62,7 +66,7 @@ export function sessionEndpoints(
 				const options = { datacenter: "", token: "", note: "the TTL expired" };
 				server
 					.write(options, { kind: "session-destroy", id, origin: originOf(options, clock) })
-					// The datacenter has no majority, or the log is full: the session ends later.
+					// The datacenter has no quorum, or the log is full, so try again later.
 					.catch((error: unknown) => {
 						logger.warn("failed to end an expired session; trying again", { session: id, error: errorMessage(error) });
 						if (leads()) expireAfter(retryMs, id);
@@ -78,8 +82,8 @@ export function sessionEndpoints(
 	}
 
 	/**
-	 * Restarts the TTLs of all sessions. Sessions survive a restart of this server, the restore of a snapshot and a change of the
-	 * leader, but only the former leader knew when they were renewed. A server that does not lead runs no TTLs.
+	 * Restarts the TTLs of all sessions. Sessions survive a server restart, a snapshot restore and a leader change, but
+	 * only the previous leader knew when they were last renewed. Only the leader runs TTL timers.
 	 */
 	function renewAll(): void {
 		for (const id of [...timers.keys()]) forget(id);
@@ -145,15 +149,18 @@ function withLocks(session: SessionRecord, store: StateStore, expiresMs: number)
 
 function sessionContent(request: SessionRequest, id: string, ttlMinMs: number): SessionContent {
 	const { name, node, lockDelayMs, ttl, nodeChecks = [serfHealth], serviceChecks } = request;
+
 	const ttlMs = ttl === "" ? 0 : tryParseDurationMs(ttl);
-	if (ttlMs === undefined) throw invalid(`Session TTL '${ttl}' invalid: write it like 10s or 5m`);
+	if (ttlMs === undefined) throw invalid(`Session TTL '${ttl}' invalid: use a duration such as 10s or 5m`);
 	if (ttlMs !== 0 && (ttlMs < ttlMinMs || ttlMs > ttlMaxMs))
 		throw invalid(
 			`Invalid Session TTL '${ttl}', must be between [${formatDuration(ttlMinMs)}=${formatDuration(ttlMaxMs)}]`,
 		);
+
 	const behavior = request.behavior === "" ? "release" : request.behavior;
 	if (behavior !== "release" && behavior !== "delete")
-		throw invalid(`Invalid Behavior setting '${behavior}'; it is release or delete`);
+		throw invalid(`Invalid Behavior setting '${behavior}'; use release or delete`);
+
 	const { oldChecks } = request;
 	const old = oldChecks === undefined ? {} : { oldChecks };
 	return { id, name, node, behavior, lockDelayMs, ttl, nodeChecks, serviceChecks, ...old };

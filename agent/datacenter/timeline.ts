@@ -10,7 +10,7 @@ interface TimelineDependencies {
 	readonly serverPool?: ServerPool;
 }
 
-/** Answers `/v1/disco/timeline` from this server's state. */
+/** Serves `/v1/disco/timeline` from this server's state. */
 export function timelineEndpoints(server: Server, deps: TimelineDependencies): TimelineEndpoints {
 	const { store } = server;
 	deps.leadership?.observe((leads) => {
@@ -22,7 +22,7 @@ export function timelineEndpoints(server: Server, deps: TimelineDependencies): T
 	};
 }
 
-/** Writes the name of this server, which now leads, into the log. A server without others does not write its name. */
+/** Records in the log that this server has become the leader. Nothing is recorded in a single-server cluster. */
 async function noteLeader(
 	{ write, store }: Server,
 	{ clock, logger, serverPool }: TimelineDependencies,
@@ -30,11 +30,12 @@ async function noteLeader(
 	const servers = serverPool?.servers() ?? [];
 	const node = servers.find(({ leader }) => leader)?.node ?? "";
 	if (node === "" || node === store.notedLeader() || servers.length < 2) return;
+
 	try {
 		const options = { datacenter: "", token: "" };
 		await write(options, { kind: "leader", node, origin: originOf(options, clock) });
 	} catch (error) {
-		// The next leader writes its own name.
-		logger.debug("failed to note the new leader in the timeline", { error: errorMessage(error) });
+		// No retry is needed, because the next leader records itself.
+		logger.debug("failed to record the new leader in the timeline", { error: errorMessage(error) });
 	}
 }

@@ -10,11 +10,14 @@ import {
 import type { ServiceContent, TxnError, TxnOperation, TxnOutcome } from "../state/index.ts";
 import type { LockDelays } from "./lock-delays.ts";
 
-/** The verbs that write. Unknown verbs do not count, because they fail only when they are executed (recorded behaviour). */
+/**
+ * The KV verbs that write. Unknown verbs do not count as writes, because Consul rejects them only when it executes
+ * them.
+ */
 const kvVerbsThatWrite = new Set(["set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"]);
 const uuidForm = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i;
 
-/** Answers `/v1/txn` from this server's state. */
+/** Serves `/v1/txn` from this server's state. */
 export function txnEndpoints(
 	server: Server,
 	parts: { readonly clock: Clock; readonly lockDelays: LockDelays; readonly leadership?: Leadership },
@@ -32,8 +35,10 @@ export function txnEndpoints(
 			const readOnly = isReadOnlyTxn(operations);
 			await server.admit({ ...options, consistency: readOnly ? options.consistency : "stale" });
 			if (!readOnly) requireLeads(parts.leadership);
+
 			const errors = refusals(operations, parts.lockDelays, options.denied);
 			if (errors.length > 0) return { readOnly, results: [], errors, knownLeader: false, lastContactMs: 0 };
+
 			if (!readOnly) return { readOnly, ...(await write(operations, options)), knownLeader: true, lastContactMs: 0 };
 			const { value, knownLeader, lastContactMs } = await server.read({ ...options, minIndex: 0 }, () => ({
 				index: 1,
@@ -44,7 +49,10 @@ export function txnEndpoints(
 	};
 }
 
-/** Returns whether no operation can write. Such a transaction obeys the consistency modes and does not go through the log. */
+/**
+ * Returns whether all operations are reads. Such a transaction follows the consistency modes and does not go through
+ * the log.
+ */
 export function isReadOnlyTxn(operations: readonly TxnOperation[]): boolean {
 	return operations.every((operation) =>
 		operation.kind === "kv"
@@ -53,7 +61,7 @@ export function isReadOnlyTxn(operations: readonly TxnOperation[]): boolean {
 	);
 }
 
-/** Sets the ID of a service or check that has none to its name. */
+/** Uses the name of a service or check as its ID if the ID is empty. */
 function withDefaultId(operation: TxnOperation): TxnOperation {
 	if (operation.kind === "service" && operation.service.id === "" && operation.verb !== "get")
 		return { ...operation, service: { ...operation.service, id: operation.service.service } };
@@ -62,7 +70,7 @@ function withDefaultId(operation: TxnOperation): TxnOperation {
 	return operation;
 }
 
-/** Returns the errors of operations that are refused before anything is executed, with Consul's messages (recorded). */
+/** Returns an error, with Consul's message, for each operation that is rejected before anything is executed. */
 function refusals(
 	operations: readonly TxnOperation[],
 	lockDelays: LockDelays,
@@ -77,7 +85,7 @@ function refusals(
 }
 
 function lockRefusal(operation: TxnOperation, lockDelays: LockDelays): string | undefined {
-	if (operation.kind !== "kv" || operation.verb !== "lock" || !lockDelays.delays(operation.key)) return undefined;
+	if (operation.kind !== "kv" || operation.verb !== "lock" || !lockDelays.isDelayed(operation.key)) return undefined;
 	return `failed to lock key ${JSON.stringify(operation.key)} due to lock delay`;
 }
 
@@ -99,7 +107,10 @@ function contentRefusal(operation: TxnOperation): string | undefined {
 	}
 }
 
-/** Refuses a service without a name, because it could not be found again. A delete with neither ID nor name is accepted. */
+/**
+ * Rejects a service without a name, because it could never be looked up. A delete with neither an ID nor a name is
+ * accepted.
+ */
 function serviceRefusal(verb: string, { id, service, address }: ServiceContent): string | undefined {
 	if (verb === "get") return undefined;
 	if (service === "" && (id !== "" || !verb.startsWith("delete"))) {

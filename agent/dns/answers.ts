@@ -7,7 +7,7 @@ import { type DnsRecord, isEncodableName, isHostName, type RecordData, recordTyp
 
 /** The question, and settings for its answers. */
 export interface AnswerContext {
-	/** Owner of the answers: the question's name, spelled as in the question. */
+	/** The owner name of the answer records: the question's name, spelled as in the question. */
 	readonly owner: string;
 	readonly type: number;
 	/** The domain, spelled as in the question. */
@@ -15,13 +15,16 @@ export interface AnswerContext {
 	/** The instances' datacenter, as written in SRV targets. */
 	readonly datacenter: string;
 	readonly ttlSeconds: number;
-	/** Whether to use the instances' `wan` addresses, because they are in another datacenter and `translate_wan_addrs` is set. */
+	/**
+	 * Whether to use the instances' `wan` addresses, because they are in another datacenter and `translate_wan_addrs` is
+	 * set.
+	 */
 	readonly wan: boolean;
 	readonly options: Pick<DnsConfig, "aRecordLimit" | "additionalNodeMetaTxt">;
 	readonly onLeftOut?: ReportLeftOut | undefined;
 }
 
-/** Host name used as an address -> the records that it led to, in order. */
+/** Maps each host name that is used as an address to the records that it resolved to, in order. */
 export type FollowedNames = ReadonlyMap<string, readonly DnsRecord[]>;
 
 interface Answers {
@@ -29,7 +32,7 @@ interface Answers {
 	readonly additional: readonly DnsRecord[];
 }
 
-/** RFC 2782: clients try lower priorities first. All instances have the same. */
+/** RFC 2782: clients try lower priorities first. All instances get the same priority. */
 const srvPriority = 1;
 const maxTtlSeconds = 0x7fff_ffff;
 
@@ -39,12 +42,13 @@ export function ttlSeconds(durationMs: number): number {
 }
 
 /**
- * Returns the TTL of a service's records: the one for its exact name, else the one for the longest matching prefix (keys that end
- * in `*`), else 0.
+ * Returns the TTL of a service's records. An exact match of the name wins, then the longest matching prefix (keys that
+ * end in `*`). The default is 0.
  */
 export function serviceTtlSeconds(service: string, serviceTtlMs: DnsConfig["serviceTtlMs"]): number {
 	const exact = Object.hasOwn(serviceTtlMs, service) ? serviceTtlMs[service] : undefined;
 	if (exact !== undefined) return ttlSeconds(exact);
+
 	let longest = "";
 	for (const key of Object.keys(serviceTtlMs)) {
 		if (key.endsWith("*") && service.startsWith(key.slice(0, -1)) && key.length > longest.length) longest = key;
@@ -52,14 +56,18 @@ export function serviceTtlSeconds(service: string, serviceTtlMs: DnsConfig["serv
 	return longest === "" ? 0 : ttlSeconds(serviceTtlMs[longest] ?? 0);
 }
 
-/** Returns whether DNS answers contain the instance: none of its checks is critical, and with `onlyPassing` all are passing. */
+/**
+ * Returns whether DNS answers include the instance: none of its checks may be critical, and with `onlyPassing` all must
+ * be passing.
+ */
 export function isServed(instance: InstanceRecord, onlyPassing: boolean): boolean {
 	return instance.checks.every(({ status }) => status === "passing" || (!onlyPassing && status !== "critical"));
 }
 
 /**
- * Returns the host names that must be resolved for the answer, because instances have them in place of an IP address. For SRV these
- * are all of them. For other types it is the first, and only if no instance has an address of the requested type.
+ * Returns the host names that must be resolved for the answer, because instances use them in place of an IP address. An
+ * SRV question needs all of them. Other types need only the first, and only if no instance has an address of the
+ * requested type.
  */
 export function namesToFollow(instances: readonly InstanceRecord[], context: AnswerContext): readonly string[] {
 	const places = instances.map((instance) => placeOf(instance, context));
@@ -70,8 +78,8 @@ export function namesToFollow(instances: readonly InstanceRecord[], context: Ans
 }
 
 /**
- * Returns the address records of a service's instances, in their order and without duplicates. If there are none, returns a CNAME
- * for the first host name.
+ * Returns the address records of a service's instances, in their order and without duplicates. If there are none,
+ * returns a CNAME for the first host name.
  */
 export function serviceAddressAnswers(
 	instances: readonly InstanceRecord[],
@@ -82,17 +90,20 @@ export function serviceAddressAnswers(
 	const answers: DnsRecord[] = [];
 	const seen = new Set<string>();
 	let alias: string | undefined;
+
 	for (const instance of instances) {
 		if (aRecordLimit > 0 && answers.length >= aRecordLimit) break;
 		const place = placeOf(instance, context);
 		if (place.kind === "name") alias ??= place.name;
 		if (place.kind === "nowhere") reportInstance(instance, place.reason, context);
 		if (place.kind !== "address" || !answersType(place.address, context.type)) continue;
+
 		const key = ipAddressHex(place.address);
 		if (seen.has(key)) continue;
 		seen.add(key);
 		answers.push(addressRecord(context.owner, place.address, context.ttlSeconds));
 	}
+
 	if (answers.length > 0 || alias === undefined) return { answers, additional: [] };
 	return {
 		answers: [cnameRecord(context.owner, alias, context.ttlSeconds), ...followedRecords(alias, context, followed)],
@@ -101,8 +112,8 @@ export function serviceAddressAnswers(
 }
 
 /**
- * Returns the SRV records of a service's instances, with their addresses as additional records. Each combination of node, address
- * and port appears once.
+ * Returns the SRV records of a service's instances, with their addresses as additional records. Each combination of
+ * node, address and port appears once.
  */
 export function serviceSrvAnswers(
 	instances: readonly InstanceRecord[],
@@ -112,26 +123,30 @@ export function serviceSrvAnswers(
 	const answers: DnsRecord[] = [];
 	const additional: DnsRecord[] = [];
 	const seen = new Set<string>();
+
 	for (const instance of instances) {
 		const { node } = instance;
 		const key = srvKey(instance, context);
 		if (seen.has(key)) continue;
 		seen.add(key);
+
 		const nodeName = `${node.node}.node.${context.datacenter}.${context.domain}`;
 		const place = placeOf(instance, context);
 		const content = srvContent(instance, place, nodeName, context);
 		if (content === undefined) continue;
+
 		answers.push({ owner: context.owner, ttlSeconds: context.ttlSeconds, data: content });
 		if (place.kind === "address") additional.push(addressRecord(content.target, place.address, context.ttlSeconds));
 		else if (place.kind === "name") additional.push(...followedRecords(place.name, context, followed));
 		if (context.options.additionalNodeMetaTxt) additional.push(...metaRecords(nodeName, node.meta, context.ttlSeconds));
 	}
+
 	return { answers, additional };
 }
 
 /**
- * Returns a node's address and metadata. If the address is a host name (`nodeNameToFollow`), `alias` has the records that it led
- * to.
+ * Returns a node's address and metadata. If the address is a host name (see `nodeNameToFollow`), `alias` holds the
+ * records that it resolved to.
  */
 export function nodeAnswers(node: NodeRecord, context: AnswerContext, alias: readonly DnsRecord[]): Answers {
 	const { owner, type } = context;
@@ -161,8 +176,8 @@ function nodeAddressAnswers(
 }
 
 /**
- * Returns the answer for `<hex>.addr.<domain>`. If the question is for the other address family or another type, the address
- * becomes an additional record.
+ * Returns the answer for `<hex>.addr.<domain>`. If the question is for the other address family or another type, the
+ * address becomes an additional record.
  */
 export function encodedAddressAnswers(address: IpAddress, owner: string, type: number, ttl: number): Answers {
 	const record = addressRecord(owner, address, ttl);
@@ -170,9 +185,9 @@ export function encodedAddressAnswers(address: IpAddress, owner: string, type: n
 	return wanted ? { answers: [record], additional: [] } : { answers: [], additional: [record] };
 }
 
-/** Characters that a host name cannot have. Servers with such names are left out of NS answers. */
+/** Matches characters that are not allowed in a host name. Servers with such names are omitted from NS answers. */
 const notHostName = /[^A-Za-z0-9-]/;
-/** Maximum number of servers in NS answers. This is enough to choose from, and fits into every UDP answer. */
+/** The maximum number of servers in NS answers. This gives clients enough choice and fits into any UDP response. */
 const nameserversMax = 3;
 
 /** Returns the servers for NS answers, in the given order, as `<node>.node.<datacenter>.<domain>` in lower case. */
@@ -208,24 +223,29 @@ export function srvKey(instance: InstanceRecord, context: AnswerContext): string
 	return `${node.node}\0${address}\0${portOf(instance, context.wan)}`;
 }
 
-/** Where an instance or node can be reached. With `encoded`, the SRV target is the encoded address and not the node's name. */
+/**
+ * Where an instance or node can be reached. If `encoded` is set, the SRV target is the hex-encoded address instead of
+ * the node's name.
+ */
 type Place =
 	| { readonly kind: "address"; readonly address: IpAddress; readonly encoded: boolean }
 	| { readonly kind: "name"; readonly name: string }
 	| { readonly kind: "nowhere"; readonly reason: string };
 
 /**
- * Returns the service's address, or the node's if the service has none. If a service's address is the queried name itself, it would
- * lead back to itself, so the node's address is used as well.
+ * Returns the service's address, or the node's if the service has none. The node's address is also used if the
+ * service's address is the queried name itself, which would create a loop.
  */
 export function placeOf(instance: InstanceRecord, context: AnswerContext): Place {
 	const serviceAddress = translate(instance.service.address, serviceAddresses(instance), context);
 	if (serviceAddress === "") return nodePlace(instance.node, context);
+
 	const address = parseIpAddress(serviceAddress);
 	if (address !== undefined) return { kind: "address", address, encoded: true };
+
 	if (withoutLastDot(serviceAddress) === context.owner) {
 		const node = nodePlace(instance.node, context);
-		// Like Consul, use the node's name as SRV target, even if the node's address was translated (measured).
+		// As observed in Consul, the SRV target is the node's name even if the node's address was translated.
 		if (node.kind === "address") return { ...node, encoded: false };
 	}
 	return namePlace(serviceAddress);
@@ -249,9 +269,10 @@ function withoutLastDot(name: string): string {
 }
 
 /**
- * Chooses from an address and its tagged variants: `lan_ipv4` for A, `lan_ipv6` for AAAA, and for other types `lan_ipv6`, else
- * `lan_ipv4`. Without such a tag, the address itself is used. For names of another datacenter, each `wan` variant that is set
- * replaces its own counterpart only: `lan_ipv4` wins over a bare `wan` (measured in Consul).
+ * Chooses between an address and its tagged variants: `lan_ipv4` for A, `lan_ipv6` for AAAA, and `lan_ipv6` before
+ * `lan_ipv4` for other types. Without such a tag, the address itself is used. For names in another datacenter, each
+ * `wan` variant that is set replaces only its own counterpart, so `lan_ipv4` wins over a plain `wan`, as observed in
+ * Consul.
  */
 function translate(address: string, tagged: StringMap, { type, wan }: Pick<AnswerContext, "type" | "wan">): string {
 	const plain = wan ? (tagged["wan"] ?? address) : address;
@@ -279,7 +300,10 @@ export type SrvContent = Extract<RecordData, { readonly kind: "SRV" }>;
 /** Maximum value of the numbers in an SRV record (RFC 2782). */
 const srvNumberMax = 65_535;
 
-/** Returns the content of the instance's SRV record. If no record can express it, reports the instance and returns undefined. */
+/**
+ * Returns the content of the instance's SRV record. If no record can express it, reports the instance and returns
+ * undefined.
+ */
 export function srvContent(
 	instance: InstanceRecord,
 	place: Place,
@@ -288,20 +312,24 @@ export function srvContent(
 ): SrvContent | undefined {
 	const port = portOf(instance, context.wan);
 	const target = srvTarget(place, nodeName, context);
-	const reason =
-		place.kind === "nowhere"
-			? place.reason
-			: !(port >= 0 && port <= srvNumberMax)
-				? `its port ${port} is not between 0 and ${srvNumberMax}`
-				: !isEncodableName(target)
-					? `a DNS message cannot carry the name ${JSON.stringify(target)}`
-					: undefined;
+
+	const reason = reasonToOmitSrv(place, port, target);
 	if (reason !== undefined) {
 		reportInstance(instance, reason, context);
 		return undefined;
 	}
+
 	const weight = Math.min(srvNumberMax, Math.max(0, weightOf(instance)));
 	return { kind: "SRV", priority: srvPriority, weight, port, target };
+}
+
+function reasonToOmitSrv(place: Place, port: number, target: string): string | undefined {
+	if (place.kind === "nowhere") return place.reason;
+
+	const isValidPort = port >= 0 && port <= srvNumberMax;
+	if (!isValidPort) return `its port ${port} is not between 0 and ${srvNumberMax}`;
+	if (!isEncodableName(target)) return `a DNS message cannot carry the name ${JSON.stringify(target)}`;
+	return undefined;
 }
 
 function srvTarget(place: Place, nodeName: string, context: AnswerContext): string {
@@ -323,8 +351,8 @@ export function weightOf({ service, checks }: InstanceRecord): number {
 }
 
 /**
- * Returns whether a question of the type is answered with the address. SRV, NS and TXT questions get both address families
- * (recorded behaviour).
+ * Returns whether the address belongs in the answer to a question of this type. As in Consul, SRV, NS and TXT questions
+ * get both address families.
  */
 export function answersType(address: IpAddress, type: number): boolean {
 	switch (type) {
@@ -354,7 +382,10 @@ function cnameRecord(owner: string, target: string, ttl: number): DnsRecord {
 	return { owner, ttlSeconds: ttl, data: { kind: "CNAME", target } };
 }
 
-/** Returns the records that a host name led to, as part of a service's answer: addresses and aliases, with the service's TTL. */
+/**
+ * Returns the records that a host name resolved to, for use in a service's answer: addresses and aliases, with the
+ * service's TTL.
+ */
 function followedRecords(name: string, context: AnswerContext, followed: FollowedNames): readonly DnsRecord[] {
 	return (followed.get(name) ?? [])
 		.filter(({ data }) => data.kind === "A" || data.kind === "AAAA" || data.kind === "CNAME")
@@ -366,7 +397,10 @@ function metaRecords(owner: string, meta: StringMap | null, ttl: number): readon
 	return nodeMetaTexts(meta).map((texts) => ({ owner, ttlSeconds: ttl, data: { kind: "TXT", texts } }));
 }
 
-/** Returns the normalized text of an address for reverse lookups, because one IPv6 address can be spelled in several ways. */
+/**
+ * Returns the normalized text of an address for reverse lookups, because one IPv6 address can be spelled in several
+ * ways.
+ */
 export function addressKey(text: string): string | undefined {
 	const address = parseIpAddress(text);
 	return address === undefined ? undefined : formatIpAddress(address);

@@ -3,23 +3,27 @@ import { recordType } from "./records.ts";
 
 const pointerMax = 0x3fff;
 
-/** Record types whose content is one name that may be compressed (RFC 1035 section 3.3, RFC 3597 section 4). */
+/** Record types whose data is a single name that may be compressed (RFC 1035 section 3.3, RFC 3597 section 4). */
 const nameTypes: ReadonlySet<number> = new Set([recordType.NS, recordType.CNAME, recordType.PTR]);
-/** Maximum size of a name (RFC 1035 section 2.3.4). Without it, the work for a long name would grow with the square of its length. */
+/**
+ * Maximum size of a name (RFC 1035 section 2.3.4). Without this limit, the work for a long name would grow
+ * quadratically.
+ */
 const nameBytesMax = 255;
 /** Size of a record's type, class, TTL and content length. */
 const fixedBytes = 10;
 
 /**
- * Compresses the names in a recursor's reply, like Consul does before it forwards one. A reply that is already compressed or cannot
- * be parsed is returned unchanged. Only contents that are a single name are compressed. Others are copied, which is safe because an
- * uncompressed reply has no pointers to earlier names.
+ * Compresses the names in a recursor's reply, as Consul does before forwarding it. A reply that is already compressed
+ * or cannot be parsed is returned unchanged. Record data is compressed only if it is a single name. Other data is
+ * copied, which is safe because an uncompressed reply has no pointers to earlier names.
  */
 export function compressNames(reply: Buffer): Buffer {
 	const records = reply.readUInt16BE(6) + reply.readUInt16BE(8) + reply.readUInt16BE(10);
 	if (reply.readUInt16BE(4) !== 1 || records === 0) return reply;
 	const questionName = plainNameEnd(reply, headerBytes);
 	if (questionName === undefined) return reply;
+
 	const offsets = new Map<string, number>();
 	const pieces: Buffer[] = [];
 	let written = 0;
@@ -27,6 +31,7 @@ export function compressNames(reply: Buffer): Buffer {
 		pieces.push(bytes);
 		written += bytes.length;
 	};
+
 	/** Writes a name and returns its compressed length. */
 	const copyName = (name: Buffer) => {
 		const short = compressed(name, offsets);
@@ -34,9 +39,11 @@ export function compressNames(reply: Buffer): Buffer {
 		copy(short);
 		return short.length;
 	};
+
 	let at = questionName + 4;
 	copy(reply.subarray(0, at));
 	recordOffsets(reply.subarray(headerBytes, questionName), headerBytes, offsets);
+
 	for (let index = 0; index < records; index++) {
 		const nameEnd = plainNameEnd(reply, at);
 		if (nameEnd === undefined || nameEnd + fixedBytes > reply.length) return reply;
@@ -45,6 +52,7 @@ export function compressNames(reply: Buffer): Buffer {
 		if (end > reply.length) return reply;
 		const isName = nameTypes.has(reply.readUInt16BE(nameEnd));
 		if (isName && plainNameEnd(reply, contentStart) !== end) return reply;
+
 		copyName(reply.subarray(at, nameEnd));
 		if (isName) {
 			const fixed = Buffer.from(reply.subarray(nameEnd, contentStart));
@@ -55,10 +63,14 @@ export function compressNames(reply: Buffer): Buffer {
 		}
 		at = end;
 	}
+
 	return at === reply.length ? Buffer.concat(pieces) : reply;
 }
 
-/** Returns the end of a name without pointers; undefined if the name has a pointer, is too long or exceeds the packet. */
+/**
+ * Returns the end offset of an uncompressed name, or undefined if the name has a pointer, is too long or runs past the
+ * end of the packet.
+ */
 function plainNameEnd(packet: Buffer, start: number): number | undefined {
 	let at = start;
 	for (;;) {
@@ -70,7 +82,7 @@ function plainNameEnd(packet: Buffer, start: number): number | undefined {
 	}
 }
 
-/** Returns the name with its longest known ending replaced by a pointer. */
+/** Returns the name with its longest known suffix replaced by a pointer. */
 function compressed(name: Buffer, offsets: ReadonlyMap<string, number>): Buffer {
 	for (let at = 0; name[at] !== 0; at += 1 + (name[at] ?? 0)) {
 		const offset = offsets.get(name.toString("latin1", at));
@@ -82,11 +94,14 @@ function compressed(name: Buffer, offsets: ReadonlyMap<string, number>): Buffer 
 	return name;
 }
 
-/** Records the offsets of the name's endings that are written in full. The others are already recorded. */
+/**
+ * Records the offset of each suffix of the name that is written out in full. The remaining suffixes are already
+ * recorded.
+ */
 function recordOffsets(name: Buffer, start: number, offsets: Map<string, number>): void {
 	for (let at = 0; name[at] !== 0; at += 1 + (name[at] ?? 0)) {
-		const end = name.toString("latin1", at);
-		if (offsets.has(end)) return;
-		if (start + at <= pointerMax) offsets.set(end, start + at);
+		const suffix = name.toString("latin1", at);
+		if (offsets.has(suffix)) return;
+		if (start + at <= pointerMax) offsets.set(suffix, start + at);
 	}
 }

@@ -2,28 +2,32 @@ import { type Answer, decode } from "dns-packet";
 import { headerBytes, skipName } from "./message.ts";
 import { recordType } from "./records.ts";
 
-/** Further records of a reply are ignored. */
+/** Any records in a reply beyond this number are ignored. */
 const answersMax = 256;
-/** Size of a question's type and class, and of a record's type, class, TTL and content length. */
+/** The size of a question's type and class, and of a record's type, class, TTL and data length. */
 const questionFixedBytes = 4;
 const recordFixedBytes = 10;
-/** The type of records whose content has no structure (RFC 1035 section 3.3.10). */
+/** The record type whose data has no structure (RFC 1035 section 3.3.10). */
 const nullType = 10;
 const addressBytes: Readonly<Record<number, number>> = { [recordType.A]: 4, [recordType.AAAA]: 16 };
 
 /**
- * Returns the addresses and aliases in the reply of another DNS server to one question, or undefined if it is malformed. dns-packet gets only these, because it trusts
- * the counts in the header, and can need half a second for other records.
+ * Returns the addresses and aliases in another DNS server's reply to a single question, or undefined if the reply is
+ * malformed. All other records are hidden from dns-packet, because it trusts the counts in the header and can take half
+ * a second to decode them.
  */
 export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
 	if (reply.length < headerBytes || reply.readUInt16BE(4) !== 1) return undefined;
+
 	const copy = Buffer.from(reply);
 	const count = Math.min(answersMax, reply.readUInt16BE(6));
 	copy.writeUInt16BE(count, 6);
 	copy.writeUInt32BE(0, 8);
+
 	let at: number | undefined = (skipName(copy, headerBytes) ?? copy.length) + questionFixedBytes;
 	for (let left = count; left > 0 && at !== undefined; left--) at = simplifyRecord(copy, at);
 	if (at === undefined) return undefined;
+
 	try {
 		return decode(copy).answers?.filter(({ type }) => type !== "NULL");
 	} catch {
@@ -31,14 +35,19 @@ export function decodeAddresses(reply: Buffer): readonly Answer[] | undefined {
 	}
 }
 
-/** Changes the type of a record to NULL unless it is an address or an alias. Returns its end, or undefined if it is malformed. */
+/**
+ * Changes a record's type to NULL unless it is an address or an alias. Returns the record's end offset, or undefined if
+ * it is malformed.
+ */
 function simplifyRecord(packet: Buffer, start: number): number | undefined {
 	const fixed = skipName(packet, start);
 	if (fixed === undefined || fixed + recordFixedBytes > packet.length) return undefined;
+
 	const type = packet.readUInt16BE(fixed);
 	const content = fixed + recordFixedBytes;
 	const end = content + packet.readUInt16BE(content - 2);
 	if (end > packet.length) return undefined;
+
 	if (type === recordType.CNAME) return skipName(packet, content) === end ? end : undefined;
 	const size = addressBytes[type];
 	if (size !== undefined) return content + size === end ? end : undefined;

@@ -1,8 +1,8 @@
 import type { Random } from "../../lib/env/index.ts";
 
 /**
- * Returns a copy of the array in random order (Fisher-Yates from the front). The first elements depend only on the first random
- * numbers, so that `Drawer` can stop when an answer is full and still choose the same elements.
+ * Returns a copy of the array in random order (Fisher-Yates from the front). The first elements depend only on the
+ * first random numbers, so `NumberDrawer` can stop once an answer is full and still choose the same elements.
  */
 export function drawAll<Item>(items: readonly Item[], random: Random): Item[] {
 	const drawn = [...items];
@@ -16,8 +16,8 @@ export function drawAll<Item>(items: readonly Item[], random: Random): Item[] {
 }
 
 /**
- * Returns a copy of the array in weighted random order: an element with twice the weight is twice as likely to come before another
- * (Efraimidis and Spirakis 2006). Elements without weight come last.
+ * Returns a copy of the array in weighted random order: an element with twice the weight of another is twice as likely
+ * to come first (Efraimidis and Spirakis 2006). Elements with a weight of 0 come last.
  */
 export function drawWeighted<Item>(items: readonly Item[], weightOf: (item: Item) => number, random: Random): Item[] {
 	const arrival = (weight: number) =>
@@ -28,7 +28,7 @@ export function drawWeighted<Item>(items: readonly Item[], weightOf: (item: Item
 		.map(({ item }) => item);
 }
 
-/** Draws random numbers below `count`. The cost depends only on how many are drawn. */
+/** Draws distinct random numbers below `count`. The cost depends only on how many are drawn. */
 export class Drawer {
 	readonly #numbers: Int32Array;
 	readonly #swapped: Int32Array;
@@ -42,6 +42,7 @@ export class Drawer {
 	draw(random: Random, take: (number: number) => boolean): void {
 		const numbers = this.#numbers;
 		const count = numbers.length;
+
 		let at = 0;
 		for (let enough = false; at < count && !enough; at++) {
 			const chosen = at + Math.floor(random.next() * (count - at));
@@ -51,6 +52,7 @@ export class Drawer {
 			this.#swapped[at] = chosen;
 			enough = take(number);
 		}
+
 		// Restore the original order, from which every draw starts.
 		while (at-- > 0) {
 			const chosen = this.#swapped[at] as number;

@@ -52,12 +52,16 @@ export const routeBody = objectOf(
 	lenient,
 );
 
-/** Completes a route of an announcement. An unknown state counts as a bad one. `short` cuts texts that are too long. */
+/**
+ * Converts a route from an announcement into a report, with defaults for missing fields. An unknown state counts as
+ * unhealthy. `truncate` shortens strings that are too long.
+ */
 export function routeOf(given: ReturnType<typeof routeBody>, short: (text: string | undefined) => string): RouteReport {
 	const { Certificate: certificate } = given;
 	const source = (["file", "local", "acme"] as const).find((each) => each === certificate?.Source) ?? "";
 	const cause = routeCauses.find((each) => each === given.Cause);
 	const [Since, ServedAt] = [timeOf(given.Since), timeOf(given.ServedAt)];
+
 	return {
 		Address: short(given.Address),
 		Service: short(given.Service),
@@ -89,7 +93,7 @@ export function routeOf(given: ReturnType<typeof routeBody>, short: (text: strin
 	};
 }
 
-/** Returns a time in the one form that can be compared as a text. */
+/** Converts a time to ISO 8601 in UTC, so that times can be compared as strings. */
 function timeOf(given: string | undefined): string | undefined {
 	const timeMs = Date.parse(given ?? "");
 	return Number.isNaN(timeMs) ? undefined : new Date(timeMs).toISOString();

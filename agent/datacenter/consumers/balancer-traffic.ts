@@ -62,7 +62,7 @@ export const routeTrafficBody = objectOf(
 	lenient,
 );
 
-/** Completes a route in a balancer's response. */
+/** Converts a route in a balancer's response, with defaults for missing fields. */
 export function routeTrafficOf(given: ReturnType<typeof routeTrafficBody>): RouteTrafficDetail {
 	const Instances = given.Instances?.map(
 		({ ID, Node, InRotation = false, Ejected = false, StandsBy, Reachable, Counts, Probe, Role }): InstanceTraffic => ({
@@ -119,7 +119,7 @@ function seriesOf(given: ReturnType<typeof series> = {}): TrafficSeries {
 	return { Requests, ClientErrors, Errors, MeanMs, Open };
 }
 
-/** Error: `JSON_FIELD_INVALID`. */
+/** Validates the parameters of a traffic query. Fails with `JSON_FIELD_INVALID`. */
 export function trafficQuestionOf(
 	Routes: readonly string[],
 	Services: readonly string[],
@@ -127,16 +127,16 @@ export function trafficQuestionOf(
 	Probe?: string,
 ): TrafficQuestion {
 	if (View !== "counts" && View !== "summary" && View !== "history")
-		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; give counts, summary or history");
+		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; use counts, summary or history");
 
 	const subjects = Routes.length + Services.length;
 	if (subjects === 0 || subjects > trafficSubjectsMax)
-		throw new DiscoError("JSON_FIELD_INVALID", `Give 1 to ${trafficSubjectsMax} values for route and service`);
+		throw new DiscoError("JSON_FIELD_INVALID", `Specify 1 to ${trafficSubjectsMax} values for route and service`);
 
 	if (Probe !== undefined && (Probe === "" || Probe.length > probeTokenLengthMax))
-		throw new DiscoError("JSON_FIELD_INVALID", `Invalid value for probe; give 1 to ${probeTokenLengthMax} characters`);
+		throw new DiscoError("JSON_FIELD_INVALID", `Invalid value for probe; use 1 to ${probeTokenLengthMax} characters`);
 	if (Probe !== undefined && View !== "counts")
-		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; probe needs counts");
+		throw new DiscoError("JSON_FIELD_INVALID", "Invalid value for view; probe requires the counts view");
 
 	return { Routes: Routes.map(short), Services: Services.map(short), View, ...(Probe !== undefined && { Probe }) };
 }

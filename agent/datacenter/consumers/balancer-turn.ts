@@ -4,7 +4,10 @@ import { boolean, integer, listOf, objectOf, text } from "../../../lib/json/inde
 import { routeTrafficBody, routeTrafficOf } from "./balancer-traffic.ts";
 import { short } from "./report.ts";
 
-/** Maximum size of a turn as JSON. */
+/**
+ * The maximum JSON size of a turn. A turn is one poll by a balancer, which may carry its reply to the previous
+ * question.
+ */
 export const turnBytesMax = 1024 * 1024;
 
 const lenient = { ignoreUnknown: true };
@@ -40,15 +43,19 @@ const log = objectOf(
 
 export const turnBody = objectOf({ Balancer: text, Question: integer, Log: log }, lenient);
 
-/** Completes a balancer's turn, and cuts texts and lists that are too long. Error: `JSON_FIELD_INVALID`. */
+/**
+ * Converts a balancer's turn, with defaults for missing fields, and truncates overlong strings and lists. Fails with
+ * `JSON_FIELD_INVALID`.
+ */
 export function turnOf({ Balancer = "", Question = 0, Log }: ReturnType<typeof turnBody>): BalancerTurn {
 	if (!/^\w{1,32}$/.test(Balancer))
-		throw new DiscoError("JSON_FIELD_INVALID", "Balancer must have 1 to 32 letters and digits");
+		throw new DiscoError("JSON_FIELD_INVALID", "Balancer must consist of 1 to 32 letters or digits");
 	return { Balancer, Question, ...(Log && { Log: logOf(Log) }) };
 }
 
 function logOf(given: ReturnType<typeof log>): BalancerLog {
 	const { Requests = [], Last = 0, HasGap = false, Logs = false, Bans = false, TrustedProxies = [] } = given;
+
 	const requests = Requests.slice(-loggedRequestsMax).map((each) => ({
 		Time: short(each.Time),
 		Client: short(each.Client),
@@ -63,6 +70,7 @@ function logOf(given: ReturnType<typeof log>): BalancerLog {
 		Termination: short(each.Termination),
 		Cause: short(each.Cause),
 	}));
+
 	const Traffic = given.Traffic?.map(routeTrafficOf);
 	return { Requests: requests, Last, HasGap, Logs, Bans, TrustedProxies, ...(Traffic && { Traffic }) };
 }

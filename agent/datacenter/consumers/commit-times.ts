@@ -3,7 +3,7 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 /** Number of writes whose times are remembered. */
 const writesMax = 1_024;
 
-/** Remembers when the last writes of this server were proposed and applied, so that traces can show it. */
+/** Remembers when this server's most recent writes were proposed and applied, so that traces can show those times. */
 export class CommitTimes {
 	readonly #times = new BoundedMap<number, { readonly startMs: number; readonly endMs: number }>({
 		entriesMax: writesMax,
@@ -14,7 +14,7 @@ export class CommitTimes {
 		this.#times.set(index, { startMs, endMs });
 	}
 
-	of(index: number): { readonly startMs: number; readonly endMs: number } | undefined {
+	get(index: number): { readonly startMs: number; readonly endMs: number } | undefined {
 		return this.#times.peek(index);
 	}
 }

@@ -17,24 +17,27 @@ import { type ConsumerReport, clockDifference, decodeReport, renewalOf, type See
 import { RequestRelay } from "./request-relay.ts";
 import { type ReportedChange, traceOf } from "./traces.ts";
 
-/** A report is valid for this long. Agents repeat it every 30 s. */
+/** A report is valid for this long. Agents resend it every 30 s. */
 const reportKeptMs = 90_000;
-/** Maximum size of all reports together, in characters. */
+/** The maximum total size of all reports, in characters. */
 const reportsMax = 64 * 1024 * 1024;
-/** Maximum number of entries in an answer. */
+/** The maximum number of entries in a response. */
 const consumersMax = 1_000;
-/** Within this difference, a report of the own agent has the time of this server. */
+/** A clock difference up to this size is ignored in reports from this server's own agent. */
 const ownDifferenceMsMax = 5_000;
 
 interface Reported {
 	readonly report: ConsumerReport;
-	/** The length of the report, and that of the last one with clients. */
+	/**
+	 * `size` is the length that counts towards the limit. `fullSize` is the length of the last report that included
+	 * clients.
+	 */
 	readonly size: number;
 	readonly fullSize: number;
 	readonly toolsValidMs: number;
 	readonly renewal: string;
-	/** Difference between this server's clock and that of the agent. */
-	readonly byMs: number;
+	/** The difference between this server's clock and the agent's. */
+	readonly clockOffsetMs: number;
 	readonly atMs: number;
 }
 
@@ -46,6 +49,10 @@ interface ConsumerDependencies {
 	readonly ownNode: () => string;
 }
 
+/**
+ * Collects the agents' reports about their clients and tools, keeps them in memory on the leader, and serves queries
+ * about them.
+ */
 export function consumerEndpoints(server: Server, deps: ConsumerDependencies): ConsumerEndpoints {
 	const { clock, commits, datacenter, ownNode } = deps;
 	const reports = new Map<string, Reported>();
@@ -70,7 +77,7 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 		if (size > reportsMax) {
 			throw new DiscoError(
 				"CONSUMERS_TOO_MANY",
-				"the leader has no room for more clients of agents; see docs/reference/limits.md",
+				"the leader cannot store any more reports about agents' clients; see docs/reference/limits.md",
 			);
 		}
 	}
@@ -91,15 +98,18 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 
 			requireRoom(node, encoded);
 			const report = await inSlices(decodeReport(encoded), nodeClock);
-			// Other reports may have been stored meanwhile.
+			// Check again, because other reports may have been stored during decoding.
 			requireRoom(node, encoded);
+
 			const previous = reports.get(node);
 			const keptSize = report.Clients === undefined ? (previous?.fullSize ?? 0) : 0;
-			const differenceMs = clockDifference(previous?.byMs, report.SentMs, clock.nowMs());
-			// This server's own agent has the same clock, unless most servers agree that it is wrong.
-			const byMs = node === ownNode() && Math.abs(differenceMs) <= ownDifferenceMsMax ? 0 : differenceMs;
+			const differenceMs = clockDifference(previous?.clockOffsetMs, report.SentMs, clock.nowMs());
+			// This server's own agent shares its clock, unless most servers agree that the clock is wrong and this server
+			// corrects for it.
+			const clockOffsetMs = node === ownNode() && Math.abs(differenceMs) <= ownDifferenceMsMax ? 0 : differenceMs;
 			const inOwnTime = (tool: Tool) =>
-				tool.Changes === undefined ? tool : { ...tool, Changes: shifted(tool.Changes, byMs) };
+				tool.Changes === undefined ? tool : { ...tool, Changes: shifted(tool.Changes, clockOffsetMs) };
+
 			reports.set(node, {
 				report: {
 					Clients: report.Clients ?? previous?.report.Clients ?? [],
@@ -110,7 +120,7 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 				fullSize: report.Clients === undefined ? keptSize : encoded.length,
 				toolsValidMs: report.ToolsValidMs ?? reportKeptMs,
 				renewal: renewalOf(report.SentMs),
-				byMs,
+				clockOffsetMs,
 				atMs: clock.monotonicMs(),
 			});
 		},
@@ -127,9 +137,11 @@ export function consumerEndpoints(server: Server, deps: ConsumerDependencies): C
 					...(service === undefined ? {} : { service }),
 					...(sinceMs === undefined ? {} : { sinceMs }),
 				};
+
 				// The limit applies only to changes that pass this test.
 				const isWanted = ({ serviceName = "", timeMs }: ChangeRecord) => serviceName !== "" && timeMs < untilMs;
 				const { changes } = server.store.timeline(question, undefined, isWanted).value;
+
 				const reported = byService(current().flatMap(changesOf));
 				const leader = ownNode();
 				return changes.map((change): Trace => {
@@ -150,7 +162,7 @@ function changesOf({ Node, Tools }: ConsumerReport): readonly ReportedChange[] {
 	);
 }
 
-/** Groups changes by service, so that each trace looks only at those of its own service. */
+/** Groups changes by service, so that each trace only has to scan its own service's changes. */
 function byService(changes: readonly ReportedChange[]): ReadonlyMap<string, readonly ReportedChange[]> {
 	const groups = new Map<string, ReportedChange[]>();
 	for (const each of changes) {
@@ -170,6 +182,7 @@ function byName(a: Tool, b: Tool): number {
 function consumersOf(subject: Use, reports: readonly ConsumerReport[], store: StateStore): readonly Consumer[] {
 	const owners = ownersOf(store);
 	const found: (Consumer & { readonly sinceMs: number })[] = [];
+
 	for (const report of reports) {
 		const agent = store.nodeInfo(report.Node).value?.node;
 		for (const client of report.Clients) {
@@ -177,6 +190,7 @@ function consumersOf(subject: Use, reports: readonly ConsumerReport[], store: St
 			found.push({ ...consumerOf(client, report, { subject, agent, owners }), sinceMs: client.SinceMs });
 		}
 	}
+
 	return found
 		.sort((a, b) => a.sinceMs - b.sinceMs)
 		.slice(0, consumersMax)
@@ -185,7 +199,7 @@ function consumersOf(subject: Use, reports: readonly ConsumerReport[], store: St
 
 interface Known {
 	readonly subject: Use;
-	/** The node of the agent that the client asks. */
+	/** The node of the agent that the client talks to. */
 	readonly agent: NodeRecord | undefined;
 	readonly owners: Owners;
 }
@@ -195,6 +209,7 @@ function consumerOf(client: SeenClient, { Node, Tools }: ConsumerReport, { subje
 	const isLocal = isLoopback(client.Address) || client.Address === agent?.address;
 	const tool = Tools.find(({ ID, Name }) => ID !== "" && ID === client.ClientID && Name === client.Client);
 	const files = (tool?.Files ?? []).filter(({ Uses: uses }) => uses.some((use) => concerns(use, subject)));
+
 	return {
 		...shown,
 		Host: client.Host || (isLocal ? Node : (owners.nodes.get(client.Address) ?? client.Address)),
@@ -217,6 +232,7 @@ export function concerns(use: Use, subject: Use): boolean {
 		// DNS clients may write names in any case.
 		return use.Kind === subject.Kind && (use.Name === "" || use.Name.toLowerCase() === subject.Name.toLowerCase());
 	}
+
 	if (!isKey(use.Kind)) return false;
 	if (use.Kind === "key") {
 		return subject.Kind === "key" ? use.Name === subject.Name : use.Name.startsWith(subject.Name);
@@ -225,12 +241,15 @@ export function concerns(use: Use, subject: Use): boolean {
 }
 
 interface Owners {
-	/** Maps an address to the only service that has instances there. Addresses of several services are missing. */
+	/** Maps an address to the only service that has instances there. Addresses shared by several services are omitted. */
 	readonly services: ReadonlyMap<string, string>;
 	readonly nodes: ReadonlyMap<string, string>;
 }
 
-/** The owners of addresses for each state of the catalog, because the list of services stays the same object while nothing changes. */
+/**
+ * Caches the address owners for each state of the catalog. The key is the list of services, which stays the same object
+ * until something changes.
+ */
 const cache = new WeakMap<object, Owners>();
 
 function ownersOf(store: StateStore): Owners {
@@ -244,14 +263,16 @@ function findOwners(all: readonly (readonly InstanceRecord[])[]): Owners {
 	const services = new Map<string, string>();
 	const nodes = new Map<string, string>();
 	const shared = new Set<string>();
+
 	for (const { node, service } of all.flat()) {
 		nodes.set(node.address, node.node);
-		// Every server has this service, in addition to what runs there.
+		// Skip this service, because every server has it in addition to whatever else runs there.
 		if (service.service === "consul") continue;
 		const address = service.address || node.address;
 		if ((services.get(address) ?? service.service) !== service.service) shared.add(address);
 		services.set(address, service.service);
 	}
+
 	for (const address of shared) services.delete(address);
 	return { services, nodes };
 }

@@ -4,15 +4,15 @@ import type { Clock } from "../../../lib/env/index.ts";
 import { type ConsumerReport, type SeenClient, short } from "./report.ts";
 import { ToolList } from "./tool-list.ts";
 
-/** Maximum number of clients that wait for changes. Further ones are not listed. */
+/** The maximum number of clients that are recorded as waiting for changes. Any more are not listed. */
 const watchersMax = 10_000;
-/** Maximum number of pairs of a DNS client and a name. A new one replaces the one that was not seen for the longest time. */
+/** The maximum number of (DNS client, name) pairs. A new pair evicts the least recently seen one. */
 const lookupsMax = 10_000;
-/** Time between two records of the same pair. */
+/** The minimum time between two updates of the same pair. */
 const lookupPauseMs = 9_000;
-/** A client that does not wait any more is listed for this long, because most clients ask again immediately. */
+/** A client stays listed for this long after its request ends, because most clients send the next one immediately. */
 const watcherKeptMs = 60_000;
-/** A DNS client is listed for this long after its last look-up. */
+/** A DNS client stays listed for this long after its last lookup. */
 const lookupKeptMs = 60 * 60 * 1000;
 
 /** A request that waits for changes. */
@@ -22,7 +22,7 @@ export interface WatchingClient {
 	readonly request: string;
 	readonly address: string;
 	readonly userAgent: string;
-	/** Value of the header `X-Disco-Client`: `NAME;ID;HOST`. Empty for other programs. */
+	/** The value of the `X-Disco-Client` header, `NAME;ID;HOST`. Empty if the client is not one of disco's tools. */
 	readonly tool: string;
 }
 
@@ -33,22 +33,24 @@ interface Watcher {
 	waiting: number;
 }
 
-/** A period in which each pair of a DNS client and a name is recorded at most once. */
+/** A period during which each (DNS client, name) pair is recorded at most once. */
 export interface LookupPeriod {
 	/** Number of pairs that may still be recorded. */
 	left: number;
 }
 
-/** The programs that use this agent: clients that wait for changes, DNS clients, and tools that announced themselves. */
+/**
+ * The programs that use this agent: clients that wait for changes, DNS clients, and tools that announced themselves.
+ */
 export class ConsumerLog {
 	readonly #clock: Clock;
 	readonly #node: string;
 	readonly #watchers = new Map<string, Watcher>();
-	/** The key is the name and the address. The first entry was not seen for the longest time. */
+	/** Keyed by name and address. The first entry is the least recently seen. */
 	readonly #lookups = new BoundedMap<string, SeenClient>({ entriesMax: lookupsMax });
 	readonly #tools: ToolList;
 	#clientsVersion = 0;
-	/** Called when a tool has announced another state. */
+	/** Called when a tool announces a changed state. */
 	onToolChanged: (() => void) | undefined;
 	/** Replaced every 10 s by `prune`. */
 	period: LookupPeriod = { left: lookupsMax };
@@ -59,7 +61,7 @@ export class ConsumerLog {
 		this.#tools = new ToolList(clock, node);
 	}
 
-	/** Changes when a client or tool appears, changes or disappears, but not with the times at which they were seen. */
+	/** Changes when a client or tool appears, changes or disappears, but not when only its last-seen time changes. */
 	get version(): number {
 		return this.#clientsVersion + this.#tools.version;
 	}
@@ -72,6 +74,7 @@ export class ConsumerLog {
 	watching(asked: WatchingClient): () => void {
 		const { use, request, address, userAgent, tool } = asked;
 		const key = `${short(address)}\n${use.Kind}\n${short(request)}\n${short(tool)}\n${short(userAgent)}`;
+
 		let watcher = this.#watchers.get(key);
 		if (watcher === undefined) {
 			if (this.#watchers.size >= watchersMax) return ignore;
@@ -80,6 +83,7 @@ export class ConsumerLog {
 			this.#watchers.set(key, watcher);
 			this.#clientsVersion++;
 		}
+
 		const found = watcher;
 		found.waiting++;
 		return () => {
@@ -94,6 +98,7 @@ export class ConsumerLog {
 		const known = this.#lookups.peek(key);
 		const nowMs = this.#clock.nowMs();
 		if (this.period.left <= 0 || (known !== undefined && nowMs - known.LastSeenMs < lookupPauseMs)) return;
+
 		this.period.left--;
 		if (known === undefined) this.#clientsVersion++;
 		this.#lookups.set(key, {
@@ -109,7 +114,10 @@ export class ConsumerLog {
 		});
 	}
 
-	/** Stores the state of a tool. `owner` is the accessor ID of its token, or empty. Returns false if there are too many tools. */
+	/**
+	 * Stores the state of a tool. `owner` is the accessor ID of its token, or empty. Returns false if there are too many
+	 * tools.
+	 */
 	announced(announcement: ReceivedAnnouncement, address: string, owner = ""): boolean {
 		const { version } = this.#tools;
 		const isStored = this.#tools.announced(announcement, address, owner);
@@ -129,18 +137,21 @@ export class ConsumerLog {
 		return this.#tools.current();
 	}
 
-	/** Removes what was not seen for a while, and starts a new period for DNS clients. Call it every 10 s. */
+	/** Removes the clients that have not been seen for a while, and starts a new lookup period. Call it every 10 s. */
 	prune(): void {
 		this.period = { left: lookupsMax };
+
 		const nowMs = this.#clock.nowMs();
 		const before = this.#watchers.size + this.#lookups.size;
 		for (const [key, { waiting, lastSeenMs }] of this.#watchers) {
 			if (waiting === 0 && nowMs - lastSeenMs > watcherKeptMs) this.#watchers.delete(key);
 		}
+
 		for (const [key, { LastSeenMs: lastSeenMs }] of this.#lookups) {
 			if (nowMs - lastSeenMs <= lookupKeptMs) break;
 			this.#lookups.delete(key);
 		}
+
 		if (this.#watchers.size + this.#lookups.size !== before) this.#clientsVersion++;
 	}
 
@@ -150,6 +161,7 @@ export class ConsumerLog {
 			...client,
 			LastSeenMs: waiting > 0 ? nowMs : lastSeenMs,
 		}));
+
 		return {
 			Node: this.#node,
 			SentMs: nowMs,

@@ -35,34 +35,34 @@ export interface ConsumerReport {
 	readonly Node: string;
 	readonly Clients: readonly SeenClient[];
 	readonly Tools: readonly Tool[];
-	/** The time of the report by the agent's clock. Absent in reports of older agents. */
+	/** When the report was sent, by the agent's clock. Older agents omit it. */
 	readonly SentMs?: number | undefined;
 }
 
 /** A report as the leader receives it. */
 interface ReceivedReport extends Omit<ConsumerReport, "Clients"> {
-	/** Undefined if the report has only the tools, so that the former clients stay. */
+	/** Undefined if the report contains only tools, in which case the previously reported clients are kept. */
 	readonly Clients: ConsumerReport["Clients"] | undefined;
-	/** The tools are forgotten after this time. Agents up to 0.3.0 name none. */
+	/** The tools expire after this time. Agents up to 0.3.0 omit it. */
 	readonly ToolsValidMs: number | undefined;
 }
 
 const kinds: readonly Use["Kind"][] = ["service", "node", "key", "prefix"];
 
-/** Reads what another agent asks for. Fails with `CONSUMERS_INVALID`. */
+/** Parses the subject of another agent's query. Fails with `CONSUMERS_INVALID`. */
 export function subjectOf(kind: string, name: string): Use {
 	const known = kinds.find((each) => each === kind);
 	if (known === undefined) throw new DiscoError("CONSUMERS_INVALID", `${kind} is not service, node, key or prefix`);
 	return { Kind: known, Name: name };
 }
 
-/** Maximum length of a text in a report. Longer ones are cut. */
+/** The maximum length of a string in a report. Longer strings are truncated. */
 const textMax = 1_000;
 /** Maximum length of a file's diff. */
 const diffMax = 16_000;
-/** Maximum number of changes of a tool. Older ones are left out. */
+/** The maximum number of changes per tool. The oldest are dropped. */
 const changesMax = 100;
-/** Maximum number of problems of a tool. Further ones are left out. */
+/** The maximum number of problems per tool. The rest are dropped. */
 const problemsMax = 20;
 
 const use = objectOf({ Kind: text, Name: text }, { ignoreUnknown: true });
@@ -151,33 +151,36 @@ const reportBody = objectOf(
 	{ ignoreUnknown: true },
 );
 
-/** Maximum number of JSON values in a report. The clients that an agent remembers have a quarter of them. */
+/** The maximum number of JSON values in a report. An agent's full list of clients uses about a quarter of this. */
 const reportLimits = { ...bodyLimits, valuesMax: 1_048_576 };
 /** Number of clients that are decoded between two pauses. */
 const clientsPerStep = 512;
 
 /**
- * Returns the message that says that the report sent at `sentMs` still holds. It cannot be decoded as a report, so a leader
- * that lacks that report, or runs an older release, rejects it.
+ * Returns the message with which an agent confirms that the report it sent at `sentMs` is still current. The message
+ * cannot be decoded as a report, so a leader that lacks that report, or runs an older release, rejects it.
  */
 export function renewalOf(sentMs: number | undefined): string {
 	return `{"Tools":"unchanged since ${sentMs}"}`;
 }
 
-/** Reads a report that another agent has encoded as JSON. Fails with `JSON_INVALID` and `JSON_FIELD_INVALID`. */
+/** Decodes another agent's JSON report. Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
 export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 	const given = decodeBody(yield* parseBody(encoded, reportLimits), reportBody);
+
 	const clients: ConsumerReport["Clients"][number][] = [];
 	for (const each of given.Clients ?? []) {
 		clients.push(clientOf(clientBody(each, `Clients[${clients.length}]`)));
 		if (clients.length % clientsPerStep === 0) yield;
 	}
+
 	const tools: ConsumerReport["Tools"][number][] = [];
 	for (const each of given.Tools ?? []) {
 		const tool = toolBody(each, `Tools[${tools.length}]`);
 		tools.push({ ...announcementOf(tool), Node: short(tool.Node), Address: short(tool.Address) });
 		if (encoded.length > smallLengthMax) yield;
 	}
+
 	const { SentMs: sentMs } = given;
 	return {
 		Node: short(given.Node),
@@ -188,7 +191,7 @@ export function* decodeReport(encoded: string): Steps<ReceivedReport> {
 	};
 }
 
-/** The tools of a report up to this length are decoded without a pause. */
+/** If a report is no longer than this, its tools are decoded without pausing. */
 const smallLengthMax = 64 * 1024;
 
 function clientOf(client: ReturnType<typeof clientBody>): ConsumerReport["Clients"][number] {
@@ -205,7 +208,7 @@ function clientOf(client: ReturnType<typeof clientBody>): ConsumerReport["Client
 	};
 }
 
-/** Completes a decoded announcement, and cuts texts that are too long. */
+/** Fills in defaults for a decoded announcement, and truncates strings that are too long. */
 export function announcementOf(given: ReturnType<typeof announcementBody>): ReceivedAnnouncement {
 	return {
 		Name: short(given.Name),
@@ -273,8 +276,8 @@ const driftMs = 1;
 const messageMsMax = 1_000;
 
 /**
- * Returns the difference between our clock and that of a sender. It contains the time that a message takes, so the message that took the shortest time is
- * the best one. `previousMs` is the last result.
+ * Estimates the difference between our clock and a sender's. Each measurement includes the message's transit time, so
+ * the smallest one is the most accurate. `previousMs` is the previous estimate.
  */
 export function clockDifference(previousMs: number | undefined, sentMs: number | undefined, nowMs: number): number {
 	if (sentMs === undefined) return 0;
@@ -282,7 +285,7 @@ export function clockDifference(previousMs: number | undefined, sentMs: number |
 	return previousMs === undefined || newMs - previousMs > messageMsMax ? newMs : Math.min(newMs, previousMs + driftMs);
 }
 
-/** Moves the times of changes by the difference between two clocks. */
+/** Shifts the times of changes by the difference between two clocks. */
 export function shifted(changes: readonly ToolChange[], byMs: number): readonly ToolChange[] {
 	if (byMs === 0) return changes;
 	const byUs = Math.round(byMs * 1000);
@@ -293,7 +296,7 @@ export function shifted(changes: readonly ToolChange[], byMs: number): readonly 
 }
 
 export function short(value: string | undefined): string {
-	// A slice keeps the whole text in memory, unless it is a slice of a new text.
+	// A slice keeps the whole original string in memory, so force a copy by concatenating first.
 	return ` ${(value ?? "").slice(0, textMax)}`.slice(1);
 }
 

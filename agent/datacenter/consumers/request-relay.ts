@@ -12,13 +12,13 @@ import { type Clock, pause } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import type { ReadOptions } from "../../endpoints/index.ts";
 
-/** A balancer waits this long for a question, and then asks again, so that a new leader soon knows it. */
+/** A balancer waits this long for a question and then polls again, so that a new leader learns about it quickly. */
 export const turnWaitMs = 5_000;
-/** A reader waits this long for the balancers. */
+/** A reader waits this long for the balancers to reply. */
 const answerWaitMs = 3_000;
 const balancersMax = 100;
 const questionsMax = 16;
-/** Maximum number of requests in an answer. The balancers get equal shares. */
+/** The maximum number of requests in a response. Each balancer gets an equal share. */
 const requestsMax = 5_000;
 
 interface Known {
@@ -28,13 +28,16 @@ interface Known {
 }
 
 interface Open {
-	/** The question for each balancer that has not answered yet. */
-	readonly unanswered: Map<string, BalancerQuestion>;
-	readonly answers: { readonly id: string; readonly node: string; readonly log: BalancerLog }[];
+	/** The question for each balancer that has not replied yet. */
+	readonly pending: Map<string, BalancerQuestion>;
+	readonly replies: { readonly id: string; readonly node: string; readonly log: BalancerLog }[];
 	readonly waiting: AbortController;
 }
 
-/** Passes the questions of readers to the balancers, and joins their answers. It stores no request, so the logs stay where they are until read. */
+/**
+ * Relays readers' questions to the balancers and merges their replies. The relay stores no logged requests: they stay
+ * on the balancers until someone reads them.
+ */
 export class RequestRelay {
 	readonly #clock: Clock;
 	readonly #balancers = new Map<string, Known>();
@@ -45,7 +48,10 @@ export class RequestRelay {
 		this.#clock = clock;
 	}
 
-	/** Takes a balancer's answer, and returns its next question, or null if none arrives in time. Error: `REQUEST_LOG_BUSY`. */
+	/**
+	 * Accepts a balancer's reply and returns its next question, or null if none arrives in time. Fails with
+	 * `REQUEST_LOG_BUSY`.
+	 */
 	async turn(
 		node: string,
 		turn: BalancerTurn,
@@ -54,15 +60,18 @@ export class RequestRelay {
 		const { Balancer: id, Question: answered = 0, Log: log } = turn;
 		this.#forgetSilent();
 		if (!this.#balancers.has(id) && this.#balancers.size >= balancersMax) throw busy(`${balancersMax} balancers`);
+
 		const waiting = new AbortController();
-		// Only a balancer that waits gets new questions.
+		// Only a balancer that is willing to wait receives new questions.
 		if (maxWaitMs > 0) this.#balancers.set(id, { node, seenMs: this.#clock.monotonicMs(), waiting });
+
 		const open = this.#open.get(answered);
-		if (log !== undefined && open?.unanswered.delete(id)) {
-			open.answers.push({ id, node, log });
-			if (open.unanswered.size === 0) open.waiting.abort();
+		if (log !== undefined && open?.pending.delete(id)) {
+			open.replies.push({ id, node, log });
+			if (open.pending.size === 0) open.waiting.abort();
 		}
 		if (maxWaitMs === 0 || this.#next(id) !== null) return this.#next(id);
+
 		const leave = () => {
 			if (this.#balancers.get(id)?.waiting === waiting) this.#balancers.delete(id);
 			waiting.abort();
@@ -74,47 +83,52 @@ export class RequestRelay {
 		return this.#next(id);
 	}
 
-	/** Asks all balancers. `expected` has the nodes that are known to run one. Error: `REQUEST_LOG_BUSY`. */
+	/**
+	 * Reads the request logs of all balancers. `expected` lists the nodes that are known to run one. Fails with
+	 * `REQUEST_LOG_BUSY`.
+	 */
 	async read(question: RequestLogQuestion, expected: readonly string[]): Promise<RequestLog> {
 		const cursor = new Map(
 			[...question.After.matchAll(/(\w{1,32})-(\d{1,15})/g)].map(([, id, last]) => [id, Number(last)]),
 		);
 		this.#forgetSilent();
 		const Limit = Math.min(question.Limit, loggedRequestsMax, Math.floor(requestsMax / this.#balancers.size));
-		const { asked, answers } = await this.#ask((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
+		const { asked, replies } = await this.#ask((id) => ({ ...question, Limit, After: cursor.get(id) ?? -1 }));
 
-		for (const { id, log } of answers) {
+		for (const { id, log } of replies) {
 			cursor.delete(id);
 			cursor.set(id, log.Last);
 		}
+
 		const nodes = new Set([...expected, ...[...asked.values()].map(({ node }) => node)]);
 		return {
-			Requests: answers
+			Requests: replies
 				.flatMap(({ node, log }) => log.Requests.slice(0, Limit).map((request) => ({ ...request, Node: node })))
 				.sort((a, b) => Number(a.Time > b.Time) - Number(a.Time < b.Time)),
 			Cursor: [...cursor]
 				.slice(-balancersMax)
 				.map((pair) => pair.join("-"))
 				.join("."),
-			HasGap: answers.some(({ log }) => log.HasGap),
-			Balancers: answers.map(({ node, log: { Logs, Bans, TrustedProxies } }) => ({
+			HasGap: replies.some(({ log }) => log.HasGap),
+			Balancers: replies.map(({ node, log: { Logs, Bans, TrustedProxies } }) => ({
 				Node: node,
 				Logs,
 				Bans,
 				TrustedProxies,
 			})),
-			Silent: [...nodes].filter((name) => !answers.some(({ node }) => node === name)).sort(),
+			Silent: [...nodes].filter((name) => !replies.some(({ node }) => node === name)).sort(),
 		};
 	}
 
-	/** Asks all balancers for their traffic. Error: `REQUEST_LOG_BUSY`. */
+	/** Asks all balancers for their traffic. Fails with `REQUEST_LOG_BUSY`. */
 	async traffic(Traffic: TrafficQuestion, expected: readonly string[]): Promise<TrafficReport> {
 		this.#forgetSilent();
 		const noRequests = { Address: "", Route: "", After: -1, Follow: false, Limit: 0 };
-		const { asked, answers } = await this.#ask(() => ({ ...noRequests, Traffic }));
+		const { asked, replies } = await this.#ask(() => ({ ...noRequests, Traffic }));
 
-		const known = answers.filter(({ log }) => log.Traffic !== undefined);
-		// A node can have two balancers, and each of them may have open requests.
+		const known = replies.filter(({ log }) => log.Traffic !== undefined);
+		// Check each balancer rather than each node, because a node can run two balancers and either may have open
+		// requests.
 		const failed = [...asked].flatMap(([id, { node }]) => (known.some((result) => result.id === id) ? [] : node));
 		const missing = expected.filter((name) => !known.some(({ node }) => node === name));
 		return {
@@ -126,22 +140,23 @@ export class RequestRelay {
 	async #ask(questionFor: (id: string) => Omit<BalancerQuestion, "ID">) {
 		if (this.#open.size >= questionsMax) throw busy(`${questionsMax} readers at a time`);
 		const asked = new Map(this.#balancers);
-		// IDs follow the clock, so that an answer to a former leader does not match a question of this one.
+		// IDs are based on the clock, so that a reply meant for a previous leader does not match one of this leader's
+		// questions.
 		const ID = Math.max(this.#lastId + 1, Math.floor(this.#clock.nowMs()));
 		this.#lastId = ID;
 
-		const unanswered = new Map([...asked.keys()].map((id) => [id, { ...questionFor(id), ID }]));
-		const open: Open = { unanswered, answers: [], waiting: new AbortController() };
+		const pending = new Map([...asked.keys()].map((id) => [id, { ...questionFor(id), ID }]));
+		const open: Open = { pending, replies: [], waiting: new AbortController() };
 		this.#open.set(ID, open);
 		for (const { waiting } of asked.values()) waiting.abort();
 
 		if (asked.size > 0) await pause(answerWaitMs, this.#clock, open.waiting.signal);
 		this.#open.delete(ID);
-		return { asked, answers: open.answers };
+		return { asked, replies: open.replies };
 	}
 
 	#next(id: string): BalancerQuestion | null {
-		return [...this.#open.values()].find(({ unanswered }) => unanswered.has(id))?.unanswered.get(id) ?? null;
+		return [...this.#open.values()].find(({ pending }) => pending.has(id))?.pending.get(id) ?? null;
 	}
 
 	#forgetSilent(): void {

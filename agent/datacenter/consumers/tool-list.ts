@@ -2,31 +2,34 @@ import type { ReceivedAnnouncement, Tool } from "../../../lib/api/index.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { clockDifference, shifted, short } from "./report.ts";
 
-/** The limits of the time for which an announcement is valid. Tools up to 0.3.0 name none, and get the longest. */
+/** Bounds on how long an announcement is valid. Tools up to 0.3.0 do not specify a time, and get the maximum. */
 const validMsMin = 1_000;
 const validMsMax = 30_000;
 /** A balancer or registrator that stops reporting is listed as silent for this long, unless another one replaces it. */
 const silentKeptMs = 5 * 60_000;
-/** A tool that reports for a shorter time is not missed, because it may have been started to run once. */
+/**
+ * A tool that has reported for less than this is not listed as silent when it stops, because it may have been a one-off
+ * run.
+ */
 const runningMsMin = 5_000;
-/** Maximum number of tools. Further ones are refused, unless another token has more than its share. */
+/** The maximum number of tools. Any more are rejected, unless another token uses more than its share. */
 const toolsMax = 64;
 
 interface Entry {
 	readonly tool: Tool;
 	/** The accessor ID of its token, or empty. */
 	readonly owner: string;
-	/** Difference between this agent's clock and that of the tool. */
-	readonly byMs: number;
+	/** The difference between this agent's clock and the tool's. */
+	readonly clockOffsetMs: number;
 	readonly role: "balancer" | "registrator" | undefined;
 	readonly isSilent: boolean;
-	/** Monotonic times of its first and last announcements, and of the end of the entry. */
+	/** The monotonic times of its first and last announcements, and the time at which the entry expires. */
 	readonly firstMs: number;
 	readonly lastMs: number;
 	readonly untilMs: number;
 }
 
-/** The tools that have announced themselves at this agent. */
+/** The tools that have announced themselves to this agent. */
 export class ToolList {
 	readonly #clock: Clock;
 	readonly #node: string;
@@ -45,27 +48,31 @@ export class ToolList {
 		// A caller without a token cannot replace the entry of a tool that has one.
 		const key = `${owner === ""}\n${announcement.Name}\n${announcement.Host}\n${announcement.ID}`;
 		const known = this.#entries.get(key);
-		// Programs on this machine have its clock.
+
+		// Programs on this machine share the agent's clock.
 		const isLocal = address === "::1" || address.startsWith("127.");
-		const byMs = isLocal ? 0 : clockDifference(known?.byMs, clockMs, this.#clock.nowMs());
+		const clockOffsetMs = isLocal ? 0 : clockDifference(known?.clockOffsetMs, clockMs, this.#clock.nowMs());
 		const tool = {
 			...announcement,
 			Node: this.#node,
 			Address: short(address),
-			...(changes === undefined ? {} : { Changes: shifted(changes, byMs) }),
+			...(changes === undefined ? {} : { Changes: shifted(changes, clockOffsetMs) }),
 		};
+
 		if (known === undefined && this.#entries.size >= toolsMax && !this.#makeRoom(owner)) return false;
 		if (known === undefined || JSON.stringify(known.tool) !== JSON.stringify(tool)) this.version++;
+
 		const nowMs = this.#clock.monotonicMs();
 		const untilMs = nowMs + Math.min(Math.max(validMs, validMsMin), validMsMax);
 		const times = { firstMs: known?.firstMs ?? nowMs, lastMs: nowMs, untilMs };
-		this.#entries.set(key, { tool, owner, byMs, role: roleOf(tool), isSilent: false, ...times });
+		this.#entries.set(key, { tool, owner, clockOffsetMs, role: roleOf(tool), isSilent: false, ...times });
 		return true;
 	}
 
 	/**
-	 * Keeps a tool in the list without a new announcement. `stamp` is `ID-START`: its ID, and its start in Unix milliseconds.
-	 * Returns false if the tool must announce itself again, because its entry has expired or has another owner.
+	 * Keeps a tool in the list without a new announcement. `stamp` is `ID-START`: the tool's ID and its start time in
+	 * Unix milliseconds. Returns false if the tool must announce itself again, because its entry has expired or has a
+	 * different owner.
 	 */
 	renew(stamp: string, owner: string): boolean {
 		const nowMs = this.#clock.monotonicMs();
@@ -80,17 +87,18 @@ export class ToolList {
 		return true;
 	}
 
-	/** The monotonic time at which the first announcement expires. */
+	/** The monotonic time at which the next announcement expires. */
 	get expiresAtMs(): number {
 		return Math.min(...[...this.#entries.values()].map(({ untilMs }) => untilMs));
 	}
 
-	/** Returns the tools, after it has removed or marked those whose announcements have expired. */
+	/** Returns the tools. Those whose announcements have expired are first removed or marked as silent. */
 	current(): readonly Tool[] {
 		const nowMs = this.#clock.monotonicMs();
 		for (const [key, entry] of this.#entries) {
 			const { role, isSilent, firstMs, lastMs, untilMs } = entry;
 			if (nowMs <= untilMs && !(isSilent && this.#isReplaced(entry))) continue;
+
 			this.version++;
 			const isMissed = role !== undefined && lastMs - firstMs >= runningMsMin && nowMs <= lastMs + silentKeptMs;
 			if (isMissed && !this.#isReplaced(entry)) {
@@ -98,17 +106,24 @@ export class ToolList {
 				this.#entries.set(key, { ...entry, tool, isSilent: true, untilMs: lastMs + silentKeptMs });
 			} else this.#entries.delete(key);
 		}
+
 		return [...this.#entries.values()].map(({ tool }) => tool);
 	}
 
-	/** A container that is created again may have another host name, so any later tool of the same kind counts. */
+	/**
+	 * Returns whether a newer tool has taken over. Any later tool with the same role counts, because a recreated
+	 * container may have a different host name.
+	 */
 	#isReplaced({ role, owner, firstMs }: Entry): boolean {
 		return [...this.#entries.values()].some(
 			(other) => other.role === role && other.firstMs > firstMs && (other.owner !== "" || owner === ""),
 		);
 	}
 
-	/** Removes a tool of the owner that has the most, if it then still has as many as this one, so that no token can keep the others out. */
+	/**
+	 * Evicts a tool of the owner that has the most, provided that this leaves it with more than `owner` has now. This way
+	 * no token can crowd out the others.
+	 */
 	#makeRoom(owner: string): boolean {
 		const keys = new Map<string, string[]>();
 		for (const [key, entry] of this.#entries) keys.set(entry.owner, [...(keys.get(entry.owner) ?? []), key]);
@@ -125,7 +140,8 @@ function roleOf({ Name, Routes }: Tool): Entry["role"] {
 /** Returns what is still known about a tool that has stopped reporting. */
 function silent({ Name, ID, Host, Version, StartedAt, Node, Address }: Tool, role: NonNullable<Entry["role"]>): Tool {
 	const text = `the ${role} has stopped reporting`;
-	const advice = `start it again; its log says why it ended. If you have stopped it, this warning ends after ${silentKeptMs / 60_000} minutes`;
+	const advice = `start it again; its log says why it exited. If you stopped it on purpose, this warning clears after ${silentKeptMs / 60_000} minutes`;
+
 	const state = {
 		Ready: false,
 		Summary: text,

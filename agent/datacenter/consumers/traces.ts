@@ -3,10 +3,10 @@ import type { Tool, ToolChange, Trace, TraceStep } from "../../../lib/api/index.
 import type { ChangeRecord } from "../../state/index.ts";
 import type { CommitTimes } from "./commit-times.ts";
 
-/** Differences between the clocks of programs that are tolerated when a registration is looked up by its time. */
+/** The clock skew between programs that is tolerated when a registration is matched by its time. */
 const toleranceMs = 250;
 
-/** A change of a tool, with times by the leader's clock. */
+/** A change that a tool reported, with its times converted to the leader's clock. */
 export interface ReportedChange {
 	readonly tool: Pick<Tool, "Name" | "Host" | "Node">;
 	readonly change: ToolChange;
@@ -18,8 +18,9 @@ interface TimedStep extends Omit<TraceStep, "StartMs" | "DurationMs"> {
 }
 
 /**
- * Returns the way of a change of a service, from all that the tools reported. Tools that follow the service say which indexes they got. The
- * registrator does not know the index, so its part is found by the instance and the time of the write.
+ * Builds the trace of a service change from everything that the tools reported. Tools that watch the service report
+ * which indexes they received. The registrator does not know the index, so its steps are matched by the instance and
+ * the time of the write.
  */
 export function traceOf(
 	record: ChangeRecord,
@@ -31,11 +32,13 @@ export function traceOf(
 	}: { readonly commits: CommitTimes; readonly leader: string; readonly datacenter: string },
 ): Trace {
 	const { index, serviceName = "", serviceId = "", node = "", checkName = "", before, after, kind } = record;
-	const commit = commits.of(index);
+	const commit = commits.get(index);
 	const committed = commit ?? { startMs: record.timeMs, endMs: record.timeMs };
+
 	const steps: TimedStep[] = registrationOf(record, reported, committed);
 	if (commit !== undefined)
 		steps.push({ Name: "raft", Program: "disco", Host: leader, Node: leader, Target: "", ...commit });
+
 	for (const { tool, change } of reported) {
 		// Compare names last, because there may be a hundred thousand changes.
 		if (index <= change.Since || index > change.Index || !isSameName(change.Service, serviceName)) continue;
@@ -44,6 +47,7 @@ export function traceOf(
 		const startMs = Math.min(committed.endMs, receivedMs);
 		steps.push({ ...programOf(tool), Name: "watch", Target: change.Target, startMs, endMs: receivedMs }, ...own);
 	}
+
 	const startMs = Math.min(committed.startMs, ...steps.map((step) => step.startMs));
 	const endMs = Math.max(committed.endMs, ...steps.map((step) => step.endMs));
 	return {
@@ -80,6 +84,7 @@ function registrationOf(
 			if (write === undefined) return false;
 			return write.startMs - toleranceMs <= commit.endMs && write.endMs + toleranceMs >= commit.startMs;
 		});
+
 	const distance = (steps: readonly TimedStep[]) => Math.abs((steps.at(-1)?.startMs ?? 0) - commit.startMs);
 	const [nearest = []] = found.sort((a, b) => distance(a) - distance(b));
 	return nearest;
@@ -107,7 +112,7 @@ function rounded(ms: number): number {
 	return Math.round(Math.max(0, ms) * 1000) / 1000;
 }
 
-/** Returns the same ID on every server, so that parts of a trace that several leaders send belong together. */
+/** Returns the same ID on every server, so that the parts of a trace match up even if different leaders send them. */
 function traceId(datacenter: string, { index, order }: ChangeRecord): string {
 	return createHash("sha256").update(`${datacenter}\n${index}.${order}`).digest("hex").slice(0, 32);
 }

@@ -13,7 +13,10 @@ export const read: ReadOptions = { datacenter: "", token: "", consistency: "defa
 export const write = { datacenter: "", token: "" };
 export const bytes = (text: string) => new TextEncoder().encode(text);
 
-/** Starts a server in memory with every family of endpoints, on a clock that stands still. With `start: false` it has no leader yet. */
+/**
+ * Starts an in-memory server with every family of endpoints and a fake clock. With `start: false`, it has no leader
+ * yet.
+ */
 export async function startServer({
 	start = true,
 	fakeClock: clock = new FakeClock(),
@@ -24,6 +27,7 @@ export async function startServer({
 	const store = new StateStore({ wakeSlices: (slice) => void clock.after(0, slice), hashSecret: String });
 	const log = new MemoryLog<CommandResult>({ machine: stateMachine(store) });
 	if (start) await log.start();
+
 	const address = "10.0.0.1:8300";
 	const own = createServerEndpoints({
 		store,

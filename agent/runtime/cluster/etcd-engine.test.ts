@@ -14,7 +14,7 @@ function load(valueBytesMax: number) {
 it("stores the largest value that the configuration allows in one entry", () => {
 	const bytes = 768 * 1024;
 	expect(load(bytes)?.httpSettings.kvValueBytesMax).toBe(bytes);
-	expect(() => load(bytes + 1)).toThrow("too much for etcd");
+	expect(() => load(bytes + 1)).toThrow("too large for the etcd engine");
 	const operation = { verb: "set", key: "k".repeat(4_096), flags: 0n, index: 0, session: "" } as const;
 	const value = new Uint8Array(bytes).fill(255);
 	const command = encodeCommand({ kind: "txn", operations: [{ kind: "kv", ...operation, value }] });

@@ -65,14 +65,14 @@ it("imports what the API and kv export print", async () => {
 
 it.each<[number, string, unknown, RegExp]>([
 	[400, "/v1/disco/kv-copy/a", "", /Missing to=/],
-	[404, "/v1/disco/kv-copy/none?to=b", "", /no key none exists/],
+	[404, "/v1/disco/kv-copy/none?to=b", "", /key none does not exist/],
 	[400, "/v1/disco/kv-copy/a?to=%09", "", /control characters/],
 	[400, "/v1/disco/kv-import/", "hello", /not a list of keys/],
 	[400, "/v1/disco/kv-import/", [{ key: "a\u0007" }], /control characters/],
 	[413, "/v1/disco/kv-import/", [{ key: "a", value: Buffer.alloc(1001).toString("base64") }], /1001 bytes/],
 	[400, "/v1/disco/kv-delete", { a: 1 }, /decode failed/],
 	[400, "/v1/disco/kv-undo", "", /index/],
-	[409, "/v1/disco/kv-undo?index=77", "", /no key is known/],
+	[409, "/v1/disco/kv-undo?index=77", "", /no write at index 77 was found/],
 	[400, "/v1/disco/kv-check", "", /json, yaml, hcl, toml/],
 	[413, "/v1/disco/kv-check?as=yaml", "x".repeat(1001), /max size: 1000 bytes. Send less/],
 	[400, `/v1/kv/a?note=${"x".repeat(501)}`, "", /at most 500/],
