@@ -141,7 +141,7 @@ describe("disco dev", () => {
 		for (const line of [
 			"api-1 is up",
 			"api-1 is down",
-			"api-1 ended (signal SIGKILL)",
+			"api-1 exited (signal SIGKILL)",
 			"rendered",
 			"HAProxy reloaded",
 		]) {

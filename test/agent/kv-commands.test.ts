@@ -81,8 +81,8 @@ describe("disco kv", () => {
 	it("reports a forgotten @", async () => {
 		const given = file("forgotten.json", "[]").slice(1);
 		const imported = await kv(["import", given]);
-		expect(imported).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(`write @${given}`) });
-		expect((await kv(["diff", given, "no/"])).stderr).toContain(`write @${given}`);
+		expect(imported).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(`use @${given}`) });
+		expect((await kv(["diff", given, "no/"])).stderr).toContain(`use @${given}`);
 	});
 
 	it("compares binary values", async () => {
@@ -204,7 +204,7 @@ describe("disco kv", () => {
 		const faster = `"${process.execPath}" "${program}" kv put race two && printf mine >`;
 		const lost = await kv(["edit", "race"], { EDITOR: faster });
 		expect(lost.exitCode).toBe(1);
-		expect(lost.stderr).toMatch(/Your text is kept in .*\n.*another client changed race/);
+		expect(lost.stderr).toMatch(/Your changes are saved in .*\n.*another client changed race/);
 		expect(await kv(["get", "race"])).toMatchObject({ stdout: "two\n" });
 	});
 

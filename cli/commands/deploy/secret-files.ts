@@ -4,13 +4,16 @@ import type { Project, Variables } from "./plan/project.ts";
 
 const sizeBytesMax = 1024 * 1024;
 
-/** Returns the content of the project's secret files, so that a container's log cannot print it. */
+/** Returns the contents of the project's secret files, so that they can be redacted from container logs. */
 export function readSecretFiles({ secretFiles }: Project): Variables {
 	const texts = [...secretFiles].map(([name, path]) => [`secret ${name}`, withValues(readSmallFile(path) ?? "")]);
 	return Object.fromEntries(texts);
 }
 
-/** Adds a line for each value of an env, JSON or YAML file, because a program prints those without their names. */
+/**
+ * Appends each value of an env, JSON or YAML file as its own line, because a program may print a value without its
+ * name.
+ */
 function withValues(text: string): string {
 	const values = [...text.matchAll(/[=:]\s*["']?([^\s"',]{8,})/g)].map(([, value]) => value);
 	return [text, ...values].join("\n");
@@ -21,7 +24,7 @@ function readSmallFile(path: string): string | null {
 		const stats = statSync(path);
 		return stats.isFile() && stats.size <= sizeBytesMax ? readFileSync(path, "utf8") : null;
 	} catch (error) {
-		// Docker mounts the file, so it may exist only on the host, or be readable only for root.
+		// Docker mounts the file, so it may exist only on the Docker host, or be readable only by root.
 		if (["ENOENT", "EACCES", "ENOTDIR"].includes(errorCode(error) ?? "")) return null;
 		throw error;
 	}

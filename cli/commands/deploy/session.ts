@@ -3,9 +3,9 @@ import type { Context } from "./context.ts";
 import type { Project } from "./plan/project.ts";
 import type { Journal } from "./steps/journal.ts";
 
-/** The choices of the user, other than those that select the project and its hosts. */
+/** The user's command-line options, apart from those that select the project and its hosts. */
 export interface Choices {
-	/** The services that the user has named. */
+	/** The services named on the command line. */
 	readonly services: readonly string[];
 	readonly build: boolean;
 	readonly pull: boolean;
@@ -13,11 +13,11 @@ export interface Choices {
 	readonly removesOrphans: boolean;
 	readonly allowsNewMounts: boolean;
 	readonly isDryRun: boolean;
-	/** The options with which another command selects the same project and hosts. */
+	/** The options that select the same project and hosts, for use in suggested commands. */
 	readonly selection: string;
 }
 
-/** A project whose hosts are connected. Unless it is a dry run, the journal has the lock. */
+/** A project whose hosts are connected. The journal holds the project's lock, except in a dry run. */
 export interface Session extends Context {
 	readonly project: Project;
 	readonly hosts: readonly [Host, ...Host[]];
@@ -26,7 +26,10 @@ export interface Session extends Context {
 	readonly startMs: number;
 }
 
-/** Fails only when the work has ended on every host, so that none continues without the lock. */
+/**
+ * Runs `work` on all hosts in parallel. Waits for every host before it fails, so that no work continues without the
+ * lock.
+ */
 export async function onAllHosts<Result>(
 	hosts: readonly Host[],
 	work: (host: Host) => Promise<Result>,

@@ -7,9 +7,9 @@ import type { Guard } from "./guard.ts";
 /** A program that `disco dev` runs, with its process group. */
 export interface Child {
 	readonly pid: number;
-	/** Resolves when it has ended, with a text such as `signal SIGKILL` or `exit code 1`. */
+	/** Resolves when the program exits, with a description such as `signal SIGKILL` or `exit code 1`. */
 	readonly ended: Promise<string>;
-	/** Sends SIGTERM to its processes, and SIGKILL after 3 seconds. Resolves when the program has ended. */
+	/** Sends SIGTERM to its processes, and SIGKILL after 3 seconds. Resolves when the program has exited. */
 	stop(): Promise<void>;
 }
 
@@ -24,24 +24,27 @@ export interface ChildOptions {
 	readonly onLine: (line: string) => void;
 }
 
-/** Starts a program. Returns undefined if it cannot be started; `onLine` has then received the reason. */
+/** Starts a program. If that fails, it returns undefined and passes the reason to `onLine`. */
 export function startChild(options: ChildOptions): Child | undefined {
 	const child: ChildProcess = spawn(options.command, options.args, {
 		env: { ...process.env, ...options.env },
-		// The child gets its own process group, so that Ctrl-C reaches only this process, and so that the whole group can be ended.
+		// The child gets its own process group, so that Ctrl-C reaches only this process, and so that the whole group can
+		// be killed.
 		detached: true,
 		stdio: ["pipe", "pipe", "pipe"],
 	});
 	child.on("error", (error) => options.onLine(errorMessage(error)));
+
 	const pid = child.pid;
 	if (pid === undefined) return undefined;
+
 	options.guard.watch(pid);
 	child.stdin?.on("error", () => {});
 	for (const stream of [child.stdout, child.stderr]) readLines(stream, options.onLine);
 
 	const program = SupervisedProgram.adopt(child, stopSpec, nodeClock);
 	const ended = program.exited.then(({ code, signal }) => {
-		// End the processes that it started and left behind.
+		// Kill any processes that it left behind.
 		program.kill();
 		options.guard.unwatch(pid);
 		return signal === null ? `exit code ${code}` : `signal ${signal}`;

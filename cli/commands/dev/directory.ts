@@ -5,31 +5,32 @@ import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { makeDirs } from "../../../lib/node/index.ts";
 
 /**
- * A folder that this process uses. `removable` lists the folders to remove at the end: this one and the parents that were created for it,
- * innermost first.
+ * A directory that this process has claimed. `removable` lists the directories to remove on exit, innermost first: this
+ * one and any parents that were created for it.
  */
 export interface TakenDirectory {
 	readonly removable: readonly string[];
-	/** The balancer's data folder. It is a private temporary one, because the paths of its sockets must be short. */
+	/** The balancer's data directory. It is a private temporary directory, because socket paths must be short. */
 	readonly data: string;
 	release(): void;
 }
 
 /**
- * Creates the folder for the rendered file and marks it as used by this process.
+ * Creates the directory for the rendered file and marks it as in use by this process.
  *
  * Errors: `FOLDER_UNUSABLE`, `FOLDER_IN_USE` (another `disco dev` renders into it).
  */
 export function takeDir(dir: string): TakenDirectory {
 	const mark = join(dir, "pid");
 	let first: string | undefined;
+
 	try {
 		first = makeDirs(dir);
 		const holder = Number(readOr(mark, "0"));
 		if (holder > 0 && holder !== process.pid && isRunning(holder)) {
 			throw new DiscoError(
 				"FOLDER_IN_USE",
-				`folder ${dir} is used by another disco dev (process id ${holder}); stop it, or give another -folder`,
+				`directory ${dir} is in use by another disco dev (process ID ${holder}); stop it, or use a different -folder`,
 			);
 		}
 		writeFileSync(mark, `${process.pid}\n`);
@@ -37,25 +38,27 @@ export function takeDir(dir: string): TakenDirectory {
 		if (error instanceof DiscoError) throw error;
 		throw new DiscoError(
 			"FOLDER_UNUSABLE",
-			`folder ${dir} cannot be used: ${errorMessage(error)}; give another -folder`,
+			`cannot use directory ${dir}: ${errorMessage(error)}; use a different -folder`,
 		);
 	}
+
 	const data = dataDir(dir);
 	const files = [join(dir, "haproxy.cfg"), mark];
 	const removable = [dir, ...madeAbove(dir, first)];
+
 	return {
 		removable,
 		data,
 		release() {
 			rmSync(data, { recursive: true, force: true });
 			for (const file of files) ignoring(() => unlinkSync(file));
-			// Remove only empty folders, because users may have put files there.
+			// Remove only empty directories, because users may have put files there.
 			for (const each of removable) ignoring(() => rmdirSync(each));
 		},
 	};
 }
 
-/** Creates a temporary folder. Uses `fallback` as its parent if that is impossible, for example in a read-only container. */
+/** Creates a temporary directory. Falls back to creating it in `fallback`, for example in a read-only container. */
 function dataDir(fallback: string): string {
 	try {
 		return mkdtempSync(join(/^[\w./-]{1,55}$/.test(tmpdir()) ? tmpdir() : "/tmp", "disco-dev-"));
@@ -64,7 +67,7 @@ function dataDir(fallback: string): string {
 	}
 }
 
-/** Returns the parents of the folder that were created, up to the first one. */
+/** Returns the newly created parents of `dir`, up to and including the first one that was created. */
 function madeAbove(dir: string, first: string | undefined): string[] {
 	const made: string[] = [];
 	if (first === undefined) return made;
@@ -96,6 +99,6 @@ function ignoring(work: () => void): void {
 	try {
 		work();
 	} catch {
-		// The file does not exist, or the folder is not empty.
+		// The file does not exist, or the directory is not empty.
 	}
 }

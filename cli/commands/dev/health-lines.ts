@@ -17,6 +17,7 @@ export async function tellHealth(
 		signal,
 		onError: () => "retry",
 	});
+
 	try {
 		for await (const { value } of responses) {
 			const passing = new Map(
@@ -24,15 +25,17 @@ export async function tellHealth(
 					.filter(({ Checks }) => Checks.every(({ Status }) => Status === "passing"))
 					.map(({ Service }) => [Service.ID, `${Service.Address}:${Service.Port}`]),
 			);
+
 			for (const [id, address] of passing) {
-				if (up.get(id) !== address) journal.tell("up", `${id} is up at ${address}`);
+				if (up.get(id) !== address) journal.report("up", `${id} is up at ${address}`);
 			}
 			for (const id of up.keys())
-				if (!passing.has(id)) journal.tell("down", `${id} is down; DNS and HAProxy leave it out`);
+				if (!passing.has(id)) journal.report("down", `${id} is down; DNS and HAProxy no longer use it`);
+
 			up.clear();
 			for (const [id, address] of passing) up.set(id, address);
 		}
 	} catch (error) {
-		if (!signal.aborted) journal.tell("note", `failed to watch the health of api: ${errorMessage(error)}`);
+		if (!signal.aborted) journal.report("note", `failed to watch the health of api: ${errorMessage(error)}`);
 	}
 }

@@ -5,7 +5,7 @@ import type { Guard } from "./guard.ts";
 import type { Journal } from "./journal.ts";
 import type { DevOptions } from "./options.ts";
 
-/** An instance of the sample service, as the page shows it. */
+/** An instance of the sample service, as shown in the web UI. */
 export interface InstanceStatus {
 	readonly ID: string;
 	readonly Address: string;
@@ -15,7 +15,7 @@ export interface InstanceStatus {
 }
 
 export interface Instances {
-	/** Resolves when all instances run and are registered. */
+	/** Resolves when all instances are running and registered. */
 	start(): Promise<void>;
 	status(): readonly InstanceStatus[];
 	stop(): Promise<void>;
@@ -24,7 +24,7 @@ export interface Instances {
 const restartAfterMs = 10_000;
 const startMsMax = 10_000;
 
-/** Runs the instances and registers each with an HTTP check. An instance that ended is restarted after a while. */
+/** Runs the instances and registers each with an HTTP check. An instance that exits is restarted after a delay. */
 export function createInstances(parts: {
 	readonly ids: readonly string[];
 	readonly options: DevOptions;
@@ -40,8 +40,10 @@ export function createInstances(parts: {
 	async function startOne(id: string): Promise<void> {
 		const { child, port } = await startService(id);
 		if (stopping) return child.stop();
+
 		running.set(id, { child, port });
 		void child.ended.then((how) => onEnd(id, how));
+
 		await client.agent.registerService({
 			ID: id,
 			Name: "api",
@@ -62,6 +64,7 @@ export function createInstances(parts: {
 		const listening = new Promise<number>((resolve) => {
 			onPort = resolve;
 		});
+
 		let lastLine = "it printed nothing";
 		const child = startChild({
 			command: process.execPath,
@@ -74,8 +77,10 @@ export function createInstances(parts: {
 				else onPort(Number(port));
 			},
 		});
+
 		if (child === undefined)
-			throw new DiscoError("CHILD_FAILED", `the sample service ${id} cannot be started: ${lastLine}`);
+			throw new DiscoError("CHILD_FAILED", `failed to start the sample service ${id}: ${lastLine}`);
+
 		let timer: NodeJS.Timeout | undefined;
 		const tooLong = new Promise<string>((resolve) => {
 			timer = setTimeout(() => resolve(`no port after ${startMsMax} ms`), startMsMax);
@@ -83,6 +88,7 @@ export function createInstances(parts: {
 		const outcome = await Promise.race([listening, child.ended, tooLong]);
 		clearTimeout(timer);
 		if (typeof outcome === "number") return { child, port: outcome };
+
 		await child.stop();
 		throw new DiscoError("CHILD_FAILED", `the sample service ${id} did not start (${outcome}): ${lastLine}`);
 	}
@@ -90,12 +96,13 @@ export function createInstances(parts: {
 	function onEnd(id: string, how: string): void {
 		running.delete(id);
 		if (stopping) return;
-		journal.tell("note", `${id} ended (${how}); restarting in ${restartAfterMs / 1000} s`);
+
+		journal.report("note", `${id} exited (${how}); restarting in ${restartAfterMs / 1000} s`);
 		const timer = setTimeout(() => {
 			restarts.delete(timer);
 			startOne(id).catch((error: unknown) => {
 				if (stopping) return;
-				journal.tell("note", errorMessage(error));
+				journal.report("note", errorMessage(error));
 				onEnd(id, "it did not start");
 			});
 		}, restartAfterMs);
@@ -106,11 +113,13 @@ export function createInstances(parts: {
 		async start() {
 			await Promise.all(parts.ids.map(startOne));
 		},
+
 		status: () =>
 			parts.ids.map((id) => {
 				const known = running.get(id);
 				return { ID: id, Address: options.address, Port: known?.port ?? 0, PID: known?.child.pid ?? 0 };
 			}),
+
 		async stop() {
 			stopping = true;
 			for (const timer of restarts) clearTimeout(timer);
@@ -119,7 +128,7 @@ export function createInstances(parts: {
 	};
 }
 
-/** Returns an address in the form that URLs need: IPv6 addresses are in brackets. */
+/** Formats an address for use in a URL, with brackets around IPv6 addresses. */
 export function hostInUrl(address: string): string {
 	return address.includes(":") ? `[${address}]` : address;
 }

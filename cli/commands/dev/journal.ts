@@ -1,15 +1,15 @@
 import type { CommandIo } from "../../command.ts";
 
-/** An event that the page shows. */
+/** An event that is shown in the web UI. */
 export interface DevEvent {
 	readonly Time: string;
 	readonly Kind: "up" | "down" | "file" | "proxy" | "note";
 	readonly Text: string;
 }
 
-/** Prints each event as a line in the terminal and keeps it for the page. */
+/** Prints each event as a line in the terminal and keeps it for the web UI. */
 export interface Journal {
-	tell(kind: DevEvent["Kind"], text: string): void;
+	report(kind: DevEvent["Kind"], text: string): void;
 	/** The last `eventsMax` events, oldest first. */
 	readonly events: readonly DevEvent[];
 	/** Returns the text in bold if the output is a terminal. */
@@ -23,10 +23,11 @@ export function createJournal(io: CommandIo): Journal {
 	const coloured = process.stdout.isTTY === true && io.env["NO_COLOR"] === undefined;
 	const paint = (code: number, text: string) => (coloured ? `\u001b[${code}m${text}\u001b[0m` : text);
 	const events: DevEvent[] = [];
+
 	return {
 		events,
 		strong: (text) => paint(1, text),
-		tell(kind, text) {
+		report(kind, text) {
 			const time = new Date();
 			events.push({ Time: time.toISOString(), Kind: kind, Text: text });
 			if (events.length > eventsMax) events.shift();

@@ -12,17 +12,17 @@ export const devFlags = {
 		usage: "Port of the agent's HTTP API and web UI (default: 8500)",
 		placeholder: "port",
 	},
-	"dns-port": { kind: "int", usage: "Port of the agent's DNS (default: 8600)", placeholder: "port" },
-	"proxy-port": { kind: "int", usage: "Port of HAProxy (default: 8080)", placeholder: "port" },
-	template: { kind: "string", usage: "Template of HAProxy's file (default: the balancer's)", placeholder: "path" },
+	"dns-port": { kind: "int", usage: "Port of the agent's DNS server (default: 8600)", placeholder: "port" },
+	"proxy-port": { kind: "int", usage: "Port that HAProxy listens on (default: 8080)", placeholder: "port" },
+	template: { kind: "string", usage: "Template for haproxy.cfg (default: the balancer's)", placeholder: "path" },
 	dir: {
 		kind: "string",
-		usage: "Directory for the rendered file, removed at the end (default: .disco)",
+		usage: "Directory for the rendered file, removed on exit (default: .disco)",
 		placeholder: "path",
 	},
 	haproxy: {
 		kind: "string",
-		usage: "Path of HAProxy (default: haproxy on the PATH, or in /usr/local/sbin or /usr/sbin)",
+		usage: "Path to HAProxy (default: haproxy on the PATH, or in /usr/local/sbin or /usr/sbin)",
 		placeholder: "program",
 	},
 } as const satisfies FlagSpecs;
@@ -37,13 +37,17 @@ export interface DevOptions {
 	/** An absolute path. */
 	readonly dir: string;
 	readonly haproxy: string;
-	/** Path of `dist/disco-template.js`. */
+	/** The path to `dist/disco-template.js`. */
 	readonly templateProgram: string;
-	/** Path of `examples/dev/api.mjs`. */
+	/** The path to `examples/dev/api.mjs`. */
 	readonly serviceProgram: string;
 }
 
-/** Parses the options; `path` is the variable PATH. Errors: `FLAG_VALUE_INVALID`, and `FILE_MISSING`, which names the missing file and how to get it. */
+/**
+ * Parses the options. `path` is the value of PATH.
+ *
+ * Errors: `FLAG_VALUE_INVALID`, `FILE_MISSING` (names the missing file and how to get it).
+ */
 export function parseDevOptions(
 	values: ReturnType<typeof parseFlags<typeof devFlags>>["values"],
 	path = "",
@@ -51,9 +55,11 @@ export function parseDevOptions(
 	const address = values.bind ?? "127.0.0.1";
 	if (isIP(address) === 0)
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -bind: "${address}" is not an IP address`);
-	// This code runs as one of dist/disco.*.js, next to the other programs. The examples are in the folder above.
+
+	// This code runs as one of dist/disco.*.js, next to the other programs. The examples are in the parent directory.
 	const dist = dirname(fileURLToPath(import.meta.url));
 	const examples = join(dist, "..", "examples");
+
 	return {
 		address,
 		httpPort: port("http-port", values["http-port"] ?? 8500),
@@ -67,7 +73,7 @@ export function parseDevOptions(
 	};
 }
 
-/** Returns the program to run. Distributions install HAProxy in folders that only root has on the PATH. */
+/** Returns the program to run. Distributions install HAProxy in directories that are only on root's PATH. */
 function findHaproxy(path: string): string {
 	const has = (dir: string) => existsSync(join(dir, "haproxy"));
 	const dir = path.split(delimiter).some(has) ? undefined : ["/usr/local/sbin", "/usr/sbin", "/sbin"].find(has);

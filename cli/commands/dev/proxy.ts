@@ -12,7 +12,9 @@ import type { DevOptions } from "./options.ts";
 
 export type DevProxy = ReturnType<typeof createProxy>;
 
-/** First and longest pause before the balancer is restarted after it ended by itself. The pause doubles each time. */
+/**
+ * The initial and maximum delay before the balancer is restarted after an unexpected exit. The delay doubles each time.
+ */
 const restartDelay = { firstMs: 500, maxMs: 10_000 };
 
 /** Runs `disco-template balancer`, and reports the events in its log. Without HAProxy, it only renders the file. */
@@ -21,6 +23,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	const address = hostPort(options.address, options.proxyPort);
 	const version = haproxyVersion(options.haproxy);
 	const installed = version !== "";
+
 	const args = [
 		...[options.templateProgram, "balancer", "-names-only", `-data-dir=${dataDir}`, `-destination=${file}`],
 		...[`-bind=${options.address}`, `-http-port=${options.proxyPort}`, `-program=${options.haproxy}`],
@@ -28,6 +31,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 		...(options.template === undefined ? [] : [`-source=${options.template}`]),
 	];
 	const env = { HAPROXY_BIND: address, HAPROXY_DEFAULT_SERVICE: "api", DISCO_COMPAT: "" };
+
 	const config = () => (existsSync(file) ? readFileSync(file, "utf8") : "");
 	const stopping = new AbortController();
 	let child: Child | undefined;
@@ -37,27 +41,30 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	function onLine(line: string): void {
 		if (/\[(?:WARN|ERR|ERROR|ALERT)\]|^disco-template: /.test(line)) {
 			if (!line.includes("[WARN]")) problem ||= line;
-			if (!stopping.signal.aborted) journal.tell("note", line);
+			if (!stopping.signal.aborted) journal.report("note", line);
 		} else if (/ started program: | reloaded HAProxy$/.test(line)) {
-			journal.tell("proxy", isRunning ? "HAProxy reloaded" : `HAProxy listens on ${address}`);
+			journal.report("proxy", isRunning ? "HAProxy reloaded" : `HAProxy listens on ${address}`);
 			[isRunning, problem] = [true, ""];
 		} else if (line.includes(" rendered ")) {
 			const text = config();
 			const services = text.match(/(?<=^backend )\S+(?=_backend\s*$)/gm)?.join(", ") ?? "no service";
-			journal.tell("file", `rendered haproxy.cfg: ${text.match(/^\s+server /gm)?.length ?? 0} servers for ${services}`);
+			journal.report(
+				"file",
+				`rendered haproxy.cfg: ${text.match(/^\s+server /gm)?.length ?? 0} servers for ${services}`,
+			);
 		}
 	}
 
 	async function runOnce(): Promise<string> {
 		child = startChild({ command: process.execPath, args, env, guard, onLine });
-		const ended = `the balancer ended (${(await child?.ended) ?? "it cannot be started"})`;
+		const ended = `the balancer exited (${(await child?.ended) ?? "it could not be started"})`;
 		[isRunning, problem] = [false, problem || ended];
 		return ended;
 	}
 
 	function run(): Promise<void> {
 		const onFailure = (ended: string, delayMs: number) =>
-			journal.tell("note", `${ended}; restarting in ${delayMs / 1000} s`);
+			journal.report("note", `${ended}; restarting in ${delayMs / 1000} s`);
 		const backoff = new Backoff(restartDelay);
 		return keepRunning({ run: runOnce, onFailure, backoff, stableMs: restartDelay.maxMs }, nodeClock, stopping.signal);
 	}
@@ -65,7 +72,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	return {
 		installed,
 		start: () => void run(),
-		/** Returns HAProxy and its configuration, as the page shows them. */
+		/** Returns HAProxy's state and configuration for the web UI. */
 		status: () => ({
 			Installed: installed,
 			Running: isRunning,
@@ -82,7 +89,7 @@ export function createProxy(options: DevOptions, dataDir: string, guard: Guard, 
 	};
 }
 
-/** Returns the version, for example `2.6.12`, or an empty text if HAProxy is not installed. */
+/** Returns the version, for example `2.6.12`, or an empty string if HAProxy is not installed. */
 function haproxyVersion(program: string): string {
 	const shown = spawnSync(program, ["-v"], { encoding: "utf8", timeout: 5_000 });
 	if (shown.error !== undefined || shown.status !== 0) return "";

@@ -3,11 +3,14 @@ import { pause } from "../../../lib/env/index.ts";
 import { nodeClock } from "../../../lib/node/index.ts";
 import type { DevOptions } from "./options.ts";
 
-/** How long the start waits for HAProxy. A template from `-template` may never serve this address. */
+/** How long to wait for HAProxy at startup. A custom `-template` may never serve this address. */
 const waitMsMax = 10_000;
 const pauseMs = 50;
 
-/** Waits until HAProxy serves the sample service, so that its URL works when it is printed. Returns whether it does. */
+/**
+ * Waits until HAProxy serves the sample service, so that its URL works by the time it is printed. Returns false if it
+ * gives up.
+ */
 export async function answersSoon({ address, proxyPort }: DevOptions, stopped: AbortSignal): Promise<boolean> {
 	const endMs = nodeClock.monotonicMs() + waitMsMax;
 	while (!stopped.aborted && nodeClock.monotonicMs() < endMs) {

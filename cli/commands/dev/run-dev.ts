@@ -21,19 +21,23 @@ import { answersSoon } from "./responses.ts";
 type Closer = () => Promise<void> | void;
 
 /**
- * Starts all programs, prints what happens, and ends the programs at SIGINT or SIGTERM. Returns the exit code. If a step fails, the
- * programs that were already started are ended, too, and the function fails with the reason (a busy port, a missing program).
+ * Starts all programs, prints their events, and stops them on SIGINT or SIGTERM. Returns the exit code. If a step
+ * fails, for example because of a busy port or a missing program, it stops the programs that were already started and
+ * throws the error.
  */
 export async function runDev(options: DevOptions, io: CommandIo): Promise<number> {
 	const opened: Closer[] = [];
 	const stop = new AbortController();
 	const ended = untilSignal(io.env).then(() => stop.abort());
+
 	try {
 		const started = start(options, io, opened, stop.signal);
 		await Promise.race([started, ended]);
 		await ended;
+
 		io.stdout("\nStopping all programs ...\n");
-		// The signal may have come during the start. Wait for its end, so that a program that is just starting is ended, too.
+		// The signal may have arrived during startup. Wait for startup to finish, so that a program that is just starting
+		// is stopped too.
 		await Promise.allSettled([started]);
 		return 0;
 	} finally {
@@ -46,6 +50,7 @@ export async function runDev(options: DevOptions, io: CommandIo): Promise<number
 async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopped: AbortSignal): Promise<void> {
 	const startedAtMs = nodeClock.monotonicMs();
 	const journal = createJournal(io);
+
 	const dir = takeDir(options.dir);
 	opened.push(() => dir.release());
 	const guard = startGuard(dir);
@@ -60,25 +65,32 @@ async function start(options: DevOptions, io: CommandIo, opened: Closer[], stopp
 		Events: [...journal.events],
 	}));
 	opened.push(() => agent.close());
+
 	const client = createClient({ address: httpAddress });
 	opened.push(() => client.close());
 
 	proxy = createProxy(options, dir.data, guard, journal);
 	if (proxy.installed) await requireFreePort(options);
+
 	instances = createInstances({ ids: ["api-1", "api-2"], options, client, guard, journal });
 	const watching = new AbortController();
 	opened.push(() => watching.abort());
 	void tellHealth(client, "api", journal, watching.signal);
 	opened.push(() => instances?.stop());
 	await instances.start();
+
 	proxy.start();
 	opened.push(() => proxy?.stop());
 
 	const proxyAddress = `${hostInUrl(options.address)}:${options.proxyPort}`;
 	if (proxy.installed && !(await answersSoon(options, stopped))) {
 		if (stopped.aborted) return;
-		journal.tell("note", `HAProxy does not serve http://${proxyAddress}/ yet; the web UI shows its file and its state`);
+		journal.report(
+			"note",
+			`HAProxy is not serving http://${proxyAddress}/ yet; see the web UI for its configuration and state`,
+		);
 	}
+
 	io.stdout(welcome(options, proxy, instances, journal, nodeClock.monotonicMs() - startedAtMs));
 }
 
@@ -92,8 +104,10 @@ async function startDevAgent(options: DevOptions, io: CommandIo, devStatus: () =
 		"-log-level=warn",
 	];
 	args.push(`-http-port=${options.httpPort}`, `-dns-port=${options.dnsPort}`);
+
 	const config = loadAgentConfig(args, { hostName: "dev", env: io.env });
-	if (config === undefined) throw new Error("unreachable: no help was asked for");
+	if (config === undefined) throw new Error("unreachable: the arguments do not include -help");
+
 	const logger = createLogger({
 		level: config.log.level,
 		clock: nodeClock,
@@ -103,7 +117,7 @@ async function startDevAgent(options: DevOptions, io: CommandIo, devStatus: () =
 	return startAgent(config, { logger, devStatus });
 }
 
-/** Fails if HAProxy's port is in use. HAProxy itself would report this only after everything else runs. */
+/** Fails if HAProxy's port is in use. HAProxy itself would report this only after everything else has started. */
 async function requireFreePort({ address, proxyPort }: DevOptions): Promise<void> {
 	const server = createServer();
 	try {
@@ -116,6 +130,7 @@ async function requireFreePort({ address, proxyPort }: DevOptions): Promise<void
 			`HAProxy's address ${address}:${proxyPort} ${reason}; stop it, or choose another port with -proxy-port`,
 		);
 	}
+
 	server.close();
 	await once(server, "close");
 }
@@ -128,8 +143,9 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 		options.httpPort === 8500 && options.address === "127.0.0.1" ? "" : `DISCO_HTTP_ADDR=${host}:${options.httpPort} `;
 	// After `npm start` in a clone, the programs are not on the PATH.
 	const program = process.argv[1] === resolve("dist/disco.js") ? "node dist/disco.js" : "disco";
+
 	const rows = [
-		["Page", `http://${host}:${options.httpPort}/ui/`],
+		["Web UI", `http://${host}:${options.httpPort}/ui/`],
 		["HTTP API", `http://${host}:${options.httpPort}/v1/`],
 		["DNS", `${options.address}:${options.dnsPort} (UDP and TCP)`],
 		[
@@ -140,6 +156,7 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 		],
 		["File", `${options.dir}/haproxy.cfg`],
 	];
+
 	const tries = [
 		...(proxy.installed ? [`curl http://${host}:${options.proxyPort}/`] : []),
 		`curl http://${host}:${options.httpPort}/v1/health/service/api?passing`,
@@ -148,6 +165,7 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 		`${disco}${program} kv put greeting hello`,
 		`kill ${first?.PID ?? "PID"}    (stops api-1; it restarts after 10 s)`,
 	];
+
 	return [
 		"",
 		journal.strong(`disco is ready in ${(tookMs / 1000).toFixed(1)} s. Ctrl-C stops everything.`),
@@ -161,14 +179,18 @@ function welcome(options: DevOptions, proxy: DevProxy, instances: Instances, jou
 	].join("\n");
 }
 
-/** How often to check whether npm's shell still runs. */
+/** How often to check whether npm's shell is still running. */
 const parentLookMs = 500;
 
-/** Resolves at the first signal. The handlers stay until the process ends, so that a second Ctrl-C does not interrupt the clean-up. */
+/**
+ * Resolves on the first signal. The handlers stay installed until the process exits, so that a second Ctrl-C does not
+ * interrupt the cleanup.
+ */
 function untilSignal(env: CommandIo["env"]): Promise<void> {
 	return new Promise((resolve) => {
 		untilFatalSignals().signal.addEventListener("abort", () => resolve());
-		// npm runs this program in a shell that ends at SIGTERM without passing the signal on.
+
+		// npm runs this program in a shell that exits on SIGTERM without forwarding the signal.
 		if (env["npm_lifecycle_event"] === undefined) return;
 		const parent = process.ppid;
 		const look = setInterval(() => {

@@ -6,6 +6,7 @@ import { errorCode } from "../../../lib/errors.ts";
 export async function askDns(server: string, name: string): Promise<DnsAnswer> {
 	const resolver = new Resolver({ timeout: 1_000, tries: 2 });
 	resolver.setServers([server]);
+
 	try {
 		await resolver.resolve4(name);
 		return "found";

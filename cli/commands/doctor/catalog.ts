@@ -5,12 +5,12 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { balancersOf, mergeRoutes } from "../../../lib/routes/index.ts";
 import { ifUnanswered } from "../unanswered.ts";
 
-/** Collects what could not be read, so that it is shown as unknown. */
+/** Collects the things that could not be read, so that they are reported as unknown. */
 export class Gaps {
 	readonly unanswered: Unanswered[] = [];
 	readonly unchecked: string[] = [];
 
-	/** Returns an error handler for a request, which notes the failure and returns `fallback`. */
+	/** Returns an error handler for a request. The handler records the failure and returns `fallback`. */
 	note<Fallback>(code: ProblemCode, subject: string, fallback: Fallback): (error: unknown) => Fallback {
 		return (error) => {
 			const result = ifUnanswered(fallback)(error);
@@ -25,7 +25,10 @@ interface Read {
 	readonly consistency?: "stale";
 }
 
-/** Reads the health of the datacenter's services. If the catalog cannot be read, `unhealthy` has the checks of the queried agent. */
+/**
+ * Reads the health of the datacenter's services. If the catalog cannot be read, `unhealthy` falls back to the checks of
+ * the queried agent.
+ */
 export async function readCatalog(
 	client: Client,
 	{ own, read, gaps }: { readonly own: readonly AgentCheck[]; readonly read: Read; readonly gaps: Gaps },
@@ -39,12 +42,13 @@ export async function readCatalog(
 		),
 		client.summaries.briefServices(read).catch(gaps.note("services-unknown", "the list of services", undefined)),
 		readTools(client, read).catch((error: unknown) => {
-			// Consul, and agents with `-compat`, know no balancers.
+			// Consul, and agents that run with `-compat`, have no balancers.
 			if (!isHttpStatus(error, 404)) gaps.unchecked.push("routes");
 			return ifUnanswered(undefined)(error);
 		}),
 	]);
-	if (tools?.filteredByAcls === true) gaps.unchecked.push("the tools and routes that the token may not read");
+	if (tools?.filteredByAcls === true) gaps.unchecked.push("the tools and routes that the token is not allowed to read");
+
 	const balancers = balancersOf(tools?.value ?? []);
 	return {
 		unhealthy: checks?.flatMap(({ value }) => value) ?? own.filter(({ Status }) => Status !== "passing"),

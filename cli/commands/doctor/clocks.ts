@@ -4,12 +4,12 @@ import type { ClockFact } from "../../../lib/api/verdict/facts.ts";
 import { inTurns } from "./in-turns.ts";
 
 const responseMsMax = 1_000;
-/** Limits the number of servers whose clocks are read. More would not help. */
+/** Limits the number of servers whose clocks are read. Reading more would not help. */
 const serversMax = 9;
 
 /**
- * Returns how far the `Date` of an answer is ahead of this machine's clock, in milliseconds. The header has only whole seconds, so a
- * difference below one second counts as 0.
+ * Returns how far a response's `Date` header is ahead of this machine's clock, in milliseconds. The header has a
+ * resolution of one second, so a smaller difference counts as 0.
  */
 export function clockAhead(date: string | undefined, askedAtMs: number, answeredAtMs: number): number | undefined {
 	const theirsMs = Date.parse(date ?? "");
@@ -19,8 +19,8 @@ export function clockAhead(date: string | undefined, askedAtMs: number, answered
 }
 
 /**
- * Reads the clocks of the other servers. Their HTTP API is expected on the same port as that of the queried agent. Servers that do not
- * answer there (most listen on loopback only) are left out. No token is sent.
+ * Reads the clocks of the other servers, assuming that their HTTP API uses the same port as the queried agent's.
+ * Servers that do not respond there are skipped (most listen only on loopback). No token is sent.
  */
 export async function serverClocks(
 	asked: Client,
@@ -30,6 +30,7 @@ export async function serverClocks(
 ): Promise<readonly ClockFact[]> {
 	const port = /^http:\/\/.*?:(\d+)/.exec(asked.address)?.[1];
 	if (port === undefined) return [];
+
 	const others = members.filter(
 		({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && Name !== self.Member.Name,
 	);
@@ -40,6 +41,7 @@ export async function serverClocks(
 			timeoutMs: responseMsMax,
 			idleConnectionMs: 0,
 		});
+
 		try {
 			const askedAtMs = nowMs();
 			const { headers } = await client.request({ path: "/v1/status/leader" });
@@ -51,5 +53,6 @@ export async function serverClocks(
 			client.close();
 		}
 	});
+
 	return found.filter((each) => each !== undefined);
 }

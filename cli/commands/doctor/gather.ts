@@ -30,20 +30,23 @@ export interface GatherOptions {
 	readonly resolver: string | undefined;
 	/** Certificate files to check. */
 	readonly certificates: readonly string[];
-	/** Whether to read every node of the catalog, and to test DNS and the services' ports, too. */
+	/** Whether to also read every node in the catalog, and to test DNS and the services' ports. */
 	readonly isThorough: boolean;
 }
 
-/** Longest wait for one answer. */
+/** The timeout for each request. */
 const responseMsMax = 5_000;
 
-/** Reads the facts through the HTTP API, which also works with Consul and older agents, and returns their verdict. */
+/**
+ * Collects the facts and evaluates them. It uses only the HTTP API, so that it also works with Consul and older agents.
+ */
 export async function gatherVerdict(client: Client, options: GatherOptions): Promise<Verdict> {
 	try {
 		return verdictOf(await gather(client, options), options.nowMs());
 	} catch (error) {
 		const found = noFacts(error);
 		if (found === undefined) throw error;
+
 		const taken = found.code === "agent-unreachable" ? await takenPort(client.address) : undefined;
 		return verdictWithoutFacts(taken === undefined ? found : { code: "port-taken", text: taken }, options.nowMs());
 	}
@@ -55,6 +58,7 @@ function noFacts(error: unknown): NoFacts | undefined {
 		if (error.status === 401 || error.status === 403) return { code: "token-refused", text };
 		return { code: "not-an-agent", text };
 	}
+
 	if (!(error instanceof DiscoError)) return undefined;
 	if (errorCode(error) === "AGENT_UNREACHABLE") return { code: "agent-unreachable", text };
 	if (errorCode(error) === "REQUEST_TIMEOUT") return { code: "agent-silent", text };
@@ -66,7 +70,7 @@ function readCertificate(file: string): CertificateFact {
 	try {
 		return certificateFact(file, readFileSync(file));
 	} catch (error) {
-		throw new DiscoError("FILE_UNREADABLE", `-certificate ${file} cannot be read: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNREADABLE", `cannot read -certificate ${file}: ${fileReason(error)}`);
 	}
 }
 
@@ -75,38 +79,52 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	const askedAtMs = options.nowMs();
 	const { leader, date } = await askLeader(client, limit);
 	const ownClock = clockAhead(date, askedAtMs, options.nowMs());
+
 	const self = await client.agent.self(limit);
 	if (self.Config?.NodeName === undefined) {
 		throw new DiscoError("ANSWER_INVALID", `the program at ${client.address} is not an agent: it has no node name`);
 	}
+
 	const [services, checks, members] = await Promise.all([
 		client.agent.services(limit).then((found) => Object.values(found)),
 		client.agent.checks(limit).then((found) => Object.values(found)),
 		client.agent.members(limit),
 	]);
+
 	const own = selfFacts(self);
 	const { dataDir, domain } = own;
 	const runningHere = dataDir === "" ? undefined : await processOf(dataDir);
 	const read = { ...limit, ...(leader === "" ? { consistency: "stale" as const } : {}) };
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
+
 	const gaps = new Gaps();
 	const [servers, lostServers, catalog, clocks, certificates, keyrings] = await Promise.all([
 		readServers(client, members, { hasLeader: leader !== "", ...limit }).catch(failureOf),
-		leader === "" ? { error: "no server leads" } : readLostServers(client, limit).catch(failureOf),
+		leader === "" ? { error: "the cluster has no leader" } : readLostServers(client, limit).catch(failureOf),
 		readCatalog(client, { own: checks, read, gaps }),
 		options.isThorough ? serverClocks(client, members, self, options.nowMs) : [],
 		servedCertificates(client, self, members, gaps),
 		options.isThorough && isEncrypted && leader !== "" ? keyringsIfAllowed(client, gaps) : [],
 	]);
+
 	const nodes =
 		leader === "" || !options.isThorough
 			? []
 			: await nodesOf(client, limit).catch(gaps.note("nodes-unknown", "the nodes of the catalog", []));
+
 	if (options.isThorough)
 		gaps.unchecked.push(
 			...uncheckedHere(self, { members, clocks, isHere: dataDir === "" || runningHere !== undefined }),
 		);
+
 	const stats = self.Stats ?? {};
+	// Responses to requests without a token do not say that entries are missing, but every catalog contains the `consul`
+	// service.
+	const isConsulServiceHidden =
+		stats["consul"]?.["acl"] === "enabled" &&
+		leader !== "" &&
+		catalog.summaries?.some(({ Name }) => Name === "consul") === false;
+
 	return {
 		...own,
 		isRemote: false,
@@ -124,13 +142,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 		services,
 		checks,
 		...catalog,
-		// Answers to requests without a token do not say that entries are missing, but every catalog has the servers' own service.
-		isFiltered:
-			catalog.isFiltered ||
-			!members.some(({ Name }) => Name === self.Member.Name) ||
-			(stats["consul"]?.["acl"] === "enabled" &&
-				leader !== "" &&
-				catalog.summaries?.some(({ Name }) => Name === "consul") === false),
+		isFiltered: catalog.isFiltered || !members.some(({ Name }) => Name === self.Member.Name) || isConsulServiceHidden,
 		unanswered: gaps.unanswered,
 		unchecked: gaps.unchecked,
 		closedPorts: options.isThorough ? await closedPorts(services, self.Member.Addr) : [],
@@ -141,7 +153,7 @@ async function gather(client: Client, options: GatherOptions): Promise<Facts> {
 	};
 }
 
-/** Reads the gossip keys. The tokens of a machine that has joined may not. */
+/** Reads the gossip keys if the token is allowed to. The tokens that a machine receives when it joins are not. */
 function keyringsIfAllowed(client: Client, gaps: Gaps): Promise<Facts["keyrings"]> {
 	return gatherKeyrings(client, { timeoutMs: responseMsMax }).catch((error: unknown) => {
 		if (!isHttpStatus(error, 403)) return gaps.note("gossip-keys-unknown", "the gossip keys of the members", [])(error);
@@ -159,6 +171,7 @@ function uncheckedHere(
 	const unread = members
 		.filter(({ Name, Tags, Status }) => Tags["role"] === "consul" && Status === 1 && !read.has(Name))
 		.map(({ Name }) => Name);
+
 	return [
 		...(isHere ? [] : ["the agent's data directory and open files; run disco doctor on its machine, as its user"]),
 		...(unread.length === 0 ? [] : [`the clocks of ${unread.join(", ")}; run disco doctor there`]),
@@ -166,14 +179,14 @@ function uncheckedHere(
 	];
 }
 
-/** Returns the reason why a request failed. Throws all other errors. */
+/** Returns the reason why a request failed. Rethrows any other error. */
 function failureOf(error: unknown): { readonly error: string } {
 	return ifUnanswered({ error: errorMessage(error) })(error);
 }
 
 /**
- * Returns the leader. An agent that reaches no server answers 500, which counts as no leader. Its other answers show whether it is an
- * agent.
+ * Returns the leader's address. An agent that cannot reach a server returns 500, which counts as no leader. Later
+ * requests show whether it really is an agent.
  */
 async function askLeader(
 	client: Client,
@@ -188,7 +201,7 @@ async function askLeader(
 	}
 }
 
-/** Parses the leader's address. If another program answers, the body may be anything. */
+/** Parses the leader's address. If a different program responded, the body may be anything. */
 function leaderOf(body: Buffer): string {
 	try {
 		const leader: unknown = JSON.parse(body.toString("utf8"));
@@ -196,7 +209,10 @@ function leaderOf(body: Buffer): string {
 	} catch {
 		// Reported below.
 	}
-	throw new DiscoError("ANSWER_INVALID", "the program that answers is not an agent: it does not know the leader");
+	throw new DiscoError(
+		"ANSWER_INVALID",
+		"the program that responded is not an agent: it did not return a leader address",
+	);
 }
 
 async function gatherDns(
@@ -207,6 +223,7 @@ async function gatherDns(
 ): Promise<Pick<Facts, "dns" | "resolver">> {
 	const [address] = texts(self.DebugConfig?.["DNSAddrs"]).filter((each) => each.startsWith("udp://"));
 	const name = `${self.Config.NodeName}.node.${domain}`;
+
 	return {
 		dns:
 			address === undefined || !isThorough
@@ -217,8 +234,8 @@ async function gatherDns(
 }
 
 /**
- * Returns the address at which to query a listener. `0.0.0.0:8600` stands for every address of the agent's machine, so the one of its
- * HTTP API is used.
+ * Returns the address at which to query a listener. A wildcard such as `0.0.0.0:8600` covers every address of the
+ * agent's machine, so the host of its HTTP API is used instead.
  */
 function reachable(listening: string, httpAddress: string): string {
 	return listening.replace(/^(?:0\.0\.0\.0|\[::\])(?=:)/, hostOf(httpAddress));
@@ -228,7 +245,9 @@ function hostOf(httpAddress: string): string {
 	return /^(?:https?:\/\/)?(\[[^\]]+\]|[^:/]+)/.exec(httpAddress)?.[1] ?? "127.0.0.1";
 }
 
-/** Reads the certificates that the agent presents to HTTPS clients, and those that the servers present to other agents. */
+/**
+ * Reads the certificates that the agent presents to HTTPS clients, and those that the servers present to other agents.
+ */
 async function servedCertificates(
 	client: Client,
 	self: AgentSelf,
@@ -240,26 +259,32 @@ async function servedCertificates(
 		return host === undefined ? [] : [{ host: bare(host), port: Number(port), isServerPort: false }];
 	});
 	const rpc = securedServers(members).map((server) => ({ ...server, isServerPort: true }));
+
 	const found = await inTurns([...https, ...rpc], async ({ host, port, isServerPort }) => {
 		const source = `the certificate at ${hostPort(host, port)}`;
 		const certificate = await servedCertificate(host, port, { source, isServerPort });
 		if (certificate === undefined) gaps.unchecked.push(source);
 		return certificate;
 	});
-	// No port of a client agent shows the certificate with which it connects to the servers.
+
+	// A client agent has no port that presents the certificate that it uses to connect to the servers.
 	const shown = self.Config.Server
 		? []
 		: await ownCertificates(client, self.Config.NodeName, rpc.length > 0 ? gaps : undefined);
 	return [...found.filter((each) => each !== undefined), ...shown];
 }
 
-/** Reads the certificate that an agent shows to servers. Consul's agents do not report it, which is noted in `gaps` if the servers use TLS. */
+/**
+ * Reads the certificate that an agent presents to servers. Consul's agents do not report it, which is recorded in
+ * `gaps` if the servers use TLS.
+ */
 async function ownCertificates(client: Client, node: string, gaps?: Gaps): Promise<readonly CertificateFact[]> {
-	const source = `the certificate that ${node} shows to servers`;
+	const source = `the certificate that ${node} presents to servers`;
 	const certificates = await client.agent.certificates({ timeoutMs: responseMsMax }).catch((error: unknown) => {
 		gaps?.unchecked.push(source);
 		return ifUnanswered([])(error);
 	});
+
 	return certificates
 		.filter(({ subtype }) => subtype === "server")
 		.map(({ not_after: end }) => ({
@@ -278,7 +303,8 @@ function bare(host: string): string {
 }
 
 /**
- * Returns the IDs of services that refuse connections. Only TCP can be tested, so services with `udp` in their ID or tags are left out.
+ * Returns the IDs of services that refuse connections. Only TCP can be tested, so services with `udp` in their ID or
+ * tags are left out.
  */
 async function closedPorts(services: readonly AgentService[], nodeAddress: string): Promise<readonly string[]> {
 	const tcp = services.filter(
@@ -295,6 +321,7 @@ async function nodesOf(client: Client, limit: { readonly timeoutMs: number }): P
 	const nodes = (await client.catalog.nodes(limit)).value;
 	const checks = (await client.health.state("any", limit)).value;
 	const withAgent = new Set(checks.filter(({ CheckID }) => CheckID === "serfHealth").map(({ Node }) => Node));
+
 	return inTurns(nodes, async ({ Node: node, Address: address, Meta: meta }) => {
 		const services = Object.values((await client.catalog.node(node, limit)).value?.Services ?? {});
 		return {

@@ -1,7 +1,7 @@
-/** Limits the parallel calls: enough to hide the round trips, but few enough not to disturb the agent. */
+/** Limits concurrency: high enough to hide the round trips, but low enough not to overload the agent. */
 const atOnceMax = 16;
 
-/** Maps `items` in order, with a few calls at a time. */
+/** Maps `items` with limited concurrency. The results keep the order of the items. */
 export async function inTurns<Item, Result>(
 	items: readonly Item[],
 	map: (item: Item) => Promise<Result>,
@@ -14,6 +14,7 @@ export async function inTurns<Item, Result>(
 			results[at] = await map(items[at] as Item);
 		}
 	};
+
 	await Promise.all(Array.from({ length: Math.min(atOnceMax, items.length) }, work));
 	return results;
 }

@@ -2,7 +2,7 @@ import { connect } from "node:net";
 
 const connectMsMax = 2_000;
 
-/** Returns false if a TCP connection is refused. Without an answer it returns true, because the host may only be far away. */
+/** Returns false if a TCP connection is refused. Returns true on a timeout, because the host may just be far away. */
 export function isOpen(host: string, port: number): Promise<boolean> {
 	return new Promise((resolve) => {
 		const socket = connect({ host, port });
@@ -10,6 +10,7 @@ export function isOpen(host: string, port: number): Promise<boolean> {
 			socket.destroy();
 			resolve(open);
 		};
+
 		socket.setTimeout(connectMsMax, () => end(true));
 		socket.on("connect", () => end(true));
 		socket.on("error", (error: NodeJS.ErrnoException) => end(error.code !== "ECONNREFUSED"));

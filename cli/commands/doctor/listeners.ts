@@ -7,12 +7,14 @@ import { isOpen } from "./is-open.ts";
 const listenState = "0A";
 
 /**
- * Returns whether a program listens on a port at an address of this machine, or at any if `host` is undefined. It does not try to bind the
- * port, because an agent that starts at that moment would fail. Without Linux's tables of sockets, it finds only TCP ports.
+ * Returns whether a program listens on a port at one of this machine's addresses, or at any address if `host` is
+ * undefined. It does not try to bind the port, because that would break an agent that starts at the same moment.
+ * Without Linux's socket tables, it detects only TCP ports.
  */
 export async function hasListener(host: string | undefined, port: number, protocol: "tcp" | "udp"): Promise<boolean> {
 	const tables = [`/proc/net/${protocol}`, `/proc/net/${protocol}6`].filter((path) => existsSync(path));
 	if (tables.length === 0) return protocol === "tcp" && isOpen(host ?? "127.0.0.1", port);
+
 	const text = (await Promise.all(tables.map((path) => readFile(path, "latin1")))).join("");
 	const covering = host?.includes(":") ? [host, "::"] : [host, `::ffff:${host}`, "0.0.0.0", "::"];
 	return [...text.matchAll(/^ *\d+: (\w+):(\w+) \S+ (\w+)/gm)].some(
@@ -23,7 +25,7 @@ export async function hasListener(host: string | undefined, port: number, protoc
 	);
 }
 
-/** Converts an address of the tables, which have words of 32 bits in the processor's byte order. */
+/** Parses an address from the socket tables, which print 32-bit words in the CPU's byte order. */
 function addressOf(hex: string): string {
 	const bytes = Buffer.from(hex, "hex");
 	if (endianness() === "LE") bytes.swap32();

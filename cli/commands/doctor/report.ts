@@ -6,33 +6,37 @@ import type { Finding } from "./finding.ts";
 /** Limits how many findings with the same code are printed. The others are only counted. */
 const shownPerCodeMax = 5;
 
-/** Returns the findings as text: code, fault and advice. */
+/** Formats the findings as text, each with its code, description and advice. */
 export function findingsText(found: readonly Finding[], width: number): string {
 	const counts = new Map<string, number>();
 	let text = "";
-	// Findings with the same advice are one block; a blank line divides blocks.
+	// Findings with the same advice form one block, and a blank line separates blocks.
 	let isNewBlock = false;
+
 	for (const [at, { code, text: fault, advice }] of found.entries()) {
 		const count = (counts.get(code) ?? 0) + 1;
 		counts.set(code, count);
 		if (count <= shownPerCodeMax) {
 			if (isNewBlock) text += "\n";
 			text += wrapped(`${code}: ${oneLine(fault)}`, { indent: "", width });
-			// The same advice in a row is printed once.
+
+			// Consecutive findings with the same advice print it only once.
 			const next = found[at + 1];
 			const isRepeated = next?.code === code && next.advice === advice && count < shownPerCodeMax;
 			isNewBlock = !isRepeated;
 			if (!isRepeated) text += wrapped(advice.split("\n").map(showInvisible).join("\n"), { indent: "    ", width });
 		}
 	}
+
 	if ([...counts.values()].some((count) => count > shownPerCodeMax)) text += "\n";
 	for (const [code, count] of counts) {
-		if (count > shownPerCodeMax) text += `${code}: ${count - shownPerCodeMax} more; -format=json lists all\n`;
+		if (count > shownPerCodeMax)
+			text += `${code}: ${count - shownPerCodeMax} more; use -format=json to list them all\n`;
 	}
 	return text;
 }
 
-/** Returns the list of the things that could not be checked from here; empty if there are none. */
+/** Formats the list of things that could not be checked from here. Returns an empty string if there are none. */
 export function uncheckedText(unchecked: readonly string[], width: number): string {
 	if (unchecked.length === 0) return "";
 	return `Unknown, because it cannot be checked from here:\n${unchecked.map((text) => wrapped(text, { indent: "    ", width })).join("")}`;

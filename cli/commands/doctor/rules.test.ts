@@ -237,7 +237,7 @@ it("hides passwords in the output of checks", () => {
 it("counts findings of one kind instead of printing hundreds, and fits 80 columns", () => {
 	const many = Array.from({ length: 300 }, (_, at) => check({ ServiceID: `web-${at}` }).unhealthy[0] as HealthCheck);
 	const text = findingsText(findings({ ...healthy, unhealthy: many }, nowMs), 80);
-	expect(text).toContain("SERVICE_CRITICAL: 295 more; -format=json lists all");
+	expect(text).toContain("SERVICE_CRITICAL: 295 more; use -format=json to list them all");
 	expect(text.split("\n").length).toBeLessThan(30);
 	expect(Math.max(...text.split("\n").map((line) => line.length))).toBeLessThanOrEqual(80);
 });

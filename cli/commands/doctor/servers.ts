@@ -5,8 +5,8 @@ import type { KeyringFact, ServerFact } from "../../../lib/api/verdict/facts.ts"
 import { ifUnanswered } from "../unanswered.ts";
 
 /**
- * Reads the servers of the replicated log. Without a leader, the queried server answers from its own log, which shows whether a majority
- * was lost. Fails if no server can be queried.
+ * Reads the Raft servers. Without a leader, the queried server responds from its own log, which shows whether the
+ * quorum was lost. Fails if no server can be queried.
  */
 export async function readServers(
 	client: Client,

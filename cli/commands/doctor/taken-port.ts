@@ -1,7 +1,9 @@
 import { networkInterfaces } from "node:os";
 import { hasListener } from "./listeners.ts";
 
-/** The default ports of an agent. Its HTTP port is not listed, because it refused the connection and is therefore free. */
+/**
+ * The default ports of an agent. The HTTP port is not listed, because it refused our connection and is therefore free.
+ */
 const gossipPort = 8301;
 const ports = [
 	{ port: 8600, protocol: "udp", use: "DNS (ports.dns)" },
@@ -11,18 +13,21 @@ const ports = [
 ] as const;
 
 /**
- * Returns why an agent cannot start at this address of this machine: another program uses one of the default ports. Returns undefined if
- * all are free, or if the address belongs to another machine.
+ * Checks whether another program uses one of the agent's default ports, so that an agent cannot start at this address.
+ * Returns a description of the conflict, or undefined if all ports are free or the address belongs to another machine.
  */
 export async function takenPort(httpAddress: string): Promise<string | undefined> {
 	const host = /^https?:\/\/(\[[^\]]+\]|[^:/]+)/.exec(httpAddress)?.[1]?.replace(/^\[(.*)\]$/, "$1");
 	if (host === undefined || !isHere(host)) return undefined;
 	const address = host === "localhost" ? "127.0.0.1" : host;
-	// If the gossip port is in use, an agent runs on this machine, or is about to, with its HTTP API at another address.
+
+	// If the gossip port is in use, an agent is running or starting on this machine, with its HTTP API at another
+	// address.
 	if (await hasListener(undefined, gossipPort, "tcp")) return undefined;
+
 	for (const { port, protocol, use } of ports) {
 		if (await hasListener(address, port, protocol))
-			return `no agent answers at ${httpAddress}, and another program has ${protocol.toUpperCase()} port ${port}, which an agent needs for ${use}`;
+			return `no agent responds at ${httpAddress}, and another program is using ${protocol.toUpperCase()} port ${port}, which an agent needs for ${use}`;
 	}
 	return undefined;
 }

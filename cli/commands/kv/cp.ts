@@ -5,12 +5,12 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { type Command, requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 
-/** The API's limit of operations in one transaction. */
+/** The API's limit on operations per transaction. */
 const operationsMax = 64;
 
 const flags = {
 	force: { kind: "bool", usage: "Overwrite existing keys" },
-	recurse: { kind: "bool", usage: "Copy everything below FROM to below TO" },
+	recurse: { kind: "bool", usage: "Copy all keys from the prefix FROM to the prefix TO" },
 	datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
 	...clientFlags,
 } as const;
@@ -18,7 +18,7 @@ const flags = {
 export const kvCp = copyCommand("cp", "Copy a key, or everything below a prefix, with its flags.", false);
 export const kvMv = copyCommand(
 	"mv",
-	"Rename a key, or everything below a prefix. A single key is renamed in one step.",
+	"Rename a key, or everything below a prefix. A single key is renamed atomically.",
 	true,
 );
 
@@ -33,10 +33,12 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 			requireArguments(rest, 2, 2, "FROM and TO");
 			const [from = "", to = ""] = rest.map(cleanKey);
 			if (from === to) throw new DiscoError("ARGUMENT_INVALID", `FROM and TO are both ${from}`);
+
 			const recurse = values.recurse === true;
 			if (move && recurse && to.startsWith(from)) {
 				throw new DiscoError("ARGUMENT_INVALID", `${to} is below ${from}: the keys would be moved into themselves`);
 			}
+
 			return withClient(values, io, async (client) => {
 				const pairs = recurse ? (await client.kv.list(from)).value : await one(client, from);
 				if (pairs.length === 0) {
@@ -44,23 +46,28 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 					const hint = hasMore ? `; -recurse ${move ? "renames" : "copies"} the keys that begin with it` : "";
 					throw new DiscoError("KV_NOT_FOUND", recurse ? `no key begins with ${from}` : `no key ${from} exists${hint}`);
 				}
+
 				if (pairs.length > 1 && (await copyAtOnce(client, { from, to, move, force: values.force === true }))) {
 					for (const { Key } of pairs) io.stdout(doneLine(move, Key, to + Key.slice(from.length)));
 					return 0;
 				}
-				// Copying takes up to two operations for each key, and moving three. All operations of a key must be in the same transaction.
+
+				// A copy takes up to two operations per key, and a move three. All operations for one key must be in the same
+				// transaction.
 				const step = Math.floor(operationsMax / (move ? 3 : 2));
 				for (let start = 0; start < pairs.length; start += step) {
 					const slice = pairs
 						.slice(start, start + step)
 						.map((pair) => ({ pair, to: to + pair.Key.slice(from.length) }));
 					const operations = slice.flatMap((each) => operationsOf(each, { move, force: values.force === true }));
+
 					const result = await client.txn.kv(operations);
 					if (!result.committed) {
 						const reasons = [...new Set(result.errors.map(({ What }) => What))].join("; ");
-						const done = start === 0 ? "nothing was written" : `${start} keys were written before`;
+						const done = start === 0 ? "nothing was written" : `${start} keys were already written`;
 						throw new DiscoError("KV_CONFLICT", `${reasons} (${done}); -force overwrites existing keys`);
 					}
+
 					for (const each of slice) io.stdout(doneLine(move, each.pair.Key, each.to));
 				}
 				return 0;
@@ -70,8 +77,8 @@ function copyCommand(name: string, about: string, move: boolean): Command {
 }
 
 /**
- * Copies all keys in one step. Returns false if the agent cannot do this: Consul's agents have no such request, and one step has a limited
- * size.
+ * Copies all keys atomically. Returns false if the agent cannot do that, because Consul's agents have no such endpoint,
+ * and the size of an atomic copy is limited.
  */
 async function copyAtOnce(
 	client: Client,
@@ -92,6 +99,7 @@ async function copyAtOnce(
 				throw new DiscoError("KV_CONFLICT", `${reason} (nothing was written); -force overwrites existing keys`);
 			}
 		}
+
 		await client.kv.copy(from, to, options);
 		return true;
 	} catch (error) {
@@ -110,7 +118,8 @@ async function one(client: Client, key: string): Promise<readonly KvPair[]> {
 }
 
 /**
- * Returns the operations for one key. A move deletes the source only if it has not changed since it was read, so that no write is lost.
+ * Returns the operations for one key. A move deletes the source only if it has not changed since it was read, so that
+ * no write is lost.
  */
 function operationsOf(
 	{ pair, to }: { readonly pair: KvPair; readonly to: string },

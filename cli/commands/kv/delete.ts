@@ -8,40 +8,44 @@ const neighboursShownMax = 20;
 export const kvDelete = simpleCommand({
 	usage: "[options] KEY or PREFIX",
 	about: `Remove a key, or with -recurse all keys that begin with a prefix. End the prefix with a slash to remove one directory, because "app" also
-matches "app-old/". It is not an error if nothing is there.`,
+matches "app-old/". It is not an error if no key matches.`,
 	examples: ["disco kv delete app/version", "disco kv delete -recurse app/"],
 	flags: {
 		cas: { kind: "bool", usage: "Remove only if the key's ModifyIndex is -modify-index" },
-		"modify-index": { kind: "int", usage: "Index for -cas, above 0", placeholder: "index" },
-		note: { kind: "string", usage: "Reason for the change, which kv log shows", placeholder: "text" },
+		"modify-index": { kind: "int", usage: "Index for -cas; must be greater than 0", placeholder: "index" },
+		note: { kind: "string", usage: "Reason for the change, shown by kv log", placeholder: "text" },
 		recurse: { kind: "bool", usage: "Remove all keys that begin with the prefix" },
 		...serverFlags,
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, values.recurse === true ? 0 : 1, 1, "one KEY or PREFIX");
+
 		const index = values["modify-index"] ?? 0;
-		if (values.cas === true && values.recurse === true) throw invalid("-cas and -recurse exclude each other");
-		if (values.cas === true && index <= 0) throw invalid("-cas needs a -modify-index above 0");
-		if (values.cas !== true && index !== 0) throw invalid("-modify-index is for -cas; add -cas");
+		if (values.cas === true && values.recurse === true) throw invalid("-cas and -recurse cannot be used together");
+		if (values.cas === true && index <= 0) throw invalid("-cas needs a -modify-index greater than 0");
+		if (values.cas !== true && index !== 0) throw invalid("-modify-index works only with -cas; add -cas");
+
 		const key = rest[0] ?? "";
 		return withClient(values, io, async (client) => {
 			// Consul does not check whether the key exists, and neither does this command with DISCO_COMPAT=1.
 			const found =
 				isCompatible(io) || values.cas === true ? [key] : await existing(client, key, values.recurse === true);
+
 			const deleted = await client.kv.delete(key, {
 				...(values.recurse === true ? { recurse: true } : {}),
 				...(values.cas === true ? { cas: index } : {}),
 				note: values.note,
 			});
+
 			if (!deleted) {
 				io.stderr(`Error: ${key} was not removed: its ModifyIndex is not ${index}\n`);
 				return 1;
 			}
+
 			if (found.length === 0) {
-				io.stdout(
-					`Nothing to remove: no key ${values.recurse === true ? "begins with " : ""}${key}${values.recurse === true ? "" : " exists"}\n`,
-				);
+				const problem = values.recurse === true ? `no key begins with ${key}` : `no key ${key} exists`;
+				io.stdout(`Nothing to remove: ${problem}\n`);
 				return 0;
 			}
 			io.stdout(values.recurse === true ? removedText(key, found) : `Removed: ${key}\n`);
@@ -56,7 +60,7 @@ async function existing(client: Client, key: string, isPrefix: boolean): Promise
 	return (await client.kv.get(key)).value === undefined ? [] : [key];
 }
 
-/** Names the neighbours that a prefix without a slash has matched, too. */
+/** Describes a recursive delete. If the prefix has no trailing slash, it also lists the siblings that matched. */
 function removedText(prefix: string, removed: readonly string[]): string {
 	const own = cleanKey(prefix);
 	const isDirectory = own === "" || own.endsWith("/");

@@ -18,12 +18,12 @@ type Entries = ReadonlyMap<string, string>;
 
 export const kvDiff = simpleCommand({
 	usage: "[options] FROM TO",
-	about: `Compare two prefixes, or a prefix with a file (@FILE) that has the output of kv export, kv get -recurse, kv get -detailed or the API.
-The exit code is 0 when they are equal and 1 when not. Lines begin with - (only in FROM), + (only in TO) or ~ (another value).`,
+	about: `Compare two prefixes, or a prefix with a file (@FILE) that contains the output of kv export, kv get -recurse, kv get -detailed or the API.
+The exit code is 0 if they are equal and 1 if they differ. Lines begin with - (only in FROM), + (only in TO) or ~ (different value).`,
 	examples: ["disco kv diff staging/ production/", "disco kv diff @backup.json app/"],
 	flags: {
-		base64: { kind: "bool", usage: "Decode the values of the file, as kv get -base64 prints them" },
-		quiet: { kind: "bool", usage: "Print nothing: only the exit code counts" },
+		base64: { kind: "bool", usage: "Decode the file's values from base64, as printed by kv get -base64" },
+		quiet: { kind: "bool", usage: "Print nothing, and only set the exit code" },
 		...formatFlags,
 		...serverFlags,
 		...clientFlags,
@@ -33,22 +33,28 @@ The exit code is 0 when they are equal and 1 when not. Lines begin with - (only 
 		requireArguments(rest, 2, 2, "FROM and TO");
 		const json = wantsJson(values.format);
 		const [from = "", to = ""] = rest.map((each) => (each.startsWith("@") ? each : cleanKey(each)));
+
 		return withClient(values, io, async (client, read) => {
 			const list = async (given: string): Promise<Entries | undefined> => {
 				if (given.startsWith("@")) return undefined;
 				const { value } = await client.kv.list(given, read);
 				return new Map(value.map(({ Key, Value }) => [Key, Value ?? ""]));
 			};
+
 			const [storedLeft, storedRight] = [await list(from), await list(to)];
 			const isBase64 = values.base64 === true;
 			const left = storedLeft ?? (await fileEntries(from.slice(1), { other: to, stored: storedRight, isBase64 }));
 			const right = storedRight ?? (await fileEntries(to.slice(1), { other: from, stored: storedLeft, isBase64 }));
+
 			for (const [at, stored] of [storedLeft, storedRight].entries()) {
 				if (stored?.size === 0) io.stderr(`${nothingBelow(rest[at] ?? "")}\n`);
 			}
-			// To compare two prefixes, remove them from the keys. A file has whole keys, so the other side keeps them, too.
+
+			// When two prefixes are compared, strip them from the keys. A file contains full keys, so the other side then
+			// keeps its prefix too.
 			const whole = from.startsWith("@") || to.startsWith("@");
 			const changes = difference(whole ? left : below(left, from), whole ? right : below(right, to));
+
 			if (values.quiet !== true) {
 				io.stdout(json ? jsonText(changes.map(changeJson)) : changes.map((change) => `${lineOf(change)}\n`).join(""));
 			}
@@ -86,15 +92,18 @@ function below(entries: Entries, prefix: string): Entries {
 	return new Map([...entries].map(([key, value]) => [key.slice(prefix.length), value]));
 }
 
-/** Returns the warning for a prefix without keys. A mistyped prefix would otherwise look like a real difference, or like none. */
+/**
+ * Returns the warning for a prefix that has no keys. A mistyped prefix would otherwise look like a real difference, or
+ * like a match.
+ */
 function nothingBelow(prefix: string): string {
-	return `No key begins with ${prefix}${existsSync(prefix) ? `; write @${prefix} to read the file` : ""}`;
+	return `No key begins with ${prefix}${existsSync(prefix) ? `; use @${prefix} to read the file` : ""}`;
 }
 
 interface FileOptions {
-	/** The prefix or file that it is compared with. */
+	/** The prefix or file to compare with. */
 	readonly other: string;
-	/** The keys below that prefix, or undefined if it is a file, too. */
+	/** The keys below that prefix, or undefined if the other side is also a file. */
 	readonly stored: Entries | undefined;
 	readonly isBase64: boolean;
 }
@@ -102,8 +111,9 @@ interface FileOptions {
 async function fileEntries(path: string, { other, stored, isBase64 }: FileOptions): Promise<Entries> {
 	const bytes = await readBytes(path, { maxBytes: exportBytesMax }).catch((error: unknown) => {
 		if (errorCode(error) === "FILE_TOO_LARGE") throw error;
-		throw new DiscoError("FILE_UNREADABLE", `file ${path} cannot be read: ${fileReason(error)}`);
+		throw new DiscoError("FILE_UNREADABLE", `cannot read file ${path}: ${fileReason(error)}`);
 	});
+
 	const { text, encoding } = textOf(bytes, path);
 	const inText = (name: string) => Buffer.from(name).toString(encoding);
 	const entries = parsePrinted(text, {
@@ -112,10 +122,12 @@ async function fileEntries(path: string, { other, stored, isBase64 }: FileOption
 		known: new Set([...(stored?.keys() ?? [])].map(inText)),
 		encoding,
 	});
+
 	return new Map(
 		entries.map(({ key, value }) => {
 			const name = cleanKey(Buffer.from(key, encoding).toString());
 			if (!isBase64) return [name, value.toString("base64")];
+
 			const decoded = fromBase64(value.toString("latin1"));
 			if (decoded === undefined) {
 				throw new DiscoError("KV_EXPORT_INVALID", `${path}: the value of key ${JSON.stringify(name)} is not base64`);
@@ -125,7 +137,10 @@ async function fileEntries(path: string, { other, stored, isBase64 }: FileOption
 	);
 }
 
-/** Decodes a file. `kv get -recurse` also prints values that are not text; their bytes are kept as Latin-1. */
+/**
+ * Decodes a file. `kv get -recurse` also prints binary values, so a file that is not UTF-8 is decoded as Latin-1 to
+ * preserve its bytes.
+ */
 function textOf(bytes: Buffer, path: string): { readonly text: string; readonly encoding: "utf8" | "latin1" } {
 	try {
 		return { text: decodeText(bytes, path), encoding: "utf8" };

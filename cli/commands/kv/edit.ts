@@ -11,7 +11,7 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 
 export const kvEdit = simpleCommand({
 	usage: "[options] KEY",
-	about: `Change a value in the editor that VISUAL or EDITOR names (default: vi). A key that does not exist is created. The value is written only if
+	about: `Edit a value in the editor set by VISUAL or EDITOR (default: vi). A key that does not exist is created. The value is written only if
 no other client changed it in the meantime.`,
 	examples: ["disco kv edit app/config", "EDITOR='code --wait' disco kv edit app/config"],
 	flags: {
@@ -22,23 +22,28 @@ no other client changed it in the meantime.`,
 		requireArguments(rest, 1, 1, "one KEY");
 		const [key = ""] = rest;
 		const editor = io.env["VISUAL"] || io.env["EDITOR"] || "vi";
+
 		return withClient(values, io, async (client) => {
 			const present = (await client.kv.get(key)).value;
 			const before = present === undefined ? Buffer.alloc(0) : kvBytes(present);
-			// Only this user may read the folder, because a value may be a secret.
+
+			// Only this user can read the directory, because the value may be a secret.
 			const dir = await mkdtemp(join(tmpdir(), "disco-edit-"));
-			// Keep the name, because editors choose the highlighting by it.
+			// Name the file after the key, because editors choose the syntax highlighting by file name.
 			const file = join(dir, key.replace(/^.*\//, "").replace(/[^\w.-]/g, "_") || "value");
+
 			let isDone = false;
 			try {
 				await writeFile(file, before, { mode: 0o600 });
 				await runEditor(editor, file);
 				const after = await readBytes(file);
+
 				isDone = present !== undefined && after.equals(before);
 				if (isDone) {
 					io.stdout(`Unchanged: ${key}\n`);
 					return 0;
 				}
+
 				isDone = await client.kv.put(key, after, {
 					cas: present?.ModifyIndex ?? 0,
 					...(present === undefined ? {} : { flags: present.Flags }),
@@ -47,9 +52,9 @@ no other client changed it in the meantime.`,
 				io.stdout(`Written: ${key}\n`);
 				return 0;
 			} catch (error) {
-				// Text that could not be written is kept, because it may be much work.
+				// Keep text that could not be written, because the user may have put a lot of work into it.
 				isDone = isDone || (await readBytes(file).catch(() => before)).equals(before);
-				if (!isDone) io.stderr(`Your text is kept in ${file}\n`);
+				if (!isDone) io.stderr(`Your changes are saved in ${file}\n`);
 				throw error;
 			} finally {
 				if (isDone) await rm(dir, { recursive: true, force: true });
@@ -73,6 +78,6 @@ async function runEditor(editor: string, file: string): Promise<void> {
 	if (exitCode !== 0)
 		throw new DiscoError(
 			"EDITOR_FAILED",
-			`the editor (${editor}) ended with ${exitCode ?? "a signal"}; nothing was written`,
+			`the editor (${editor}) exited with ${exitCode ?? "a signal"}; nothing was written`,
 		);
 }

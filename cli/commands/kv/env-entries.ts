@@ -9,7 +9,12 @@ import { dataArgument } from "../../input/data-argument.ts";
 const fileBytesMax = 1024 * 1024;
 const quotingAdvice = "to keep a dollar sign, put the value in single quotes";
 
-/** Reads the variables of a `.env` file as keys. `given` is its path, with or without `@`, or `-`. Errors: `FILE_*`, `ARGUMENT_INVALID`. */
+/**
+ * Reads the variables of a `.env` file as keys. `given` is the file's path, with or without `@`, or `-` for standard
+ * input.
+ *
+ * Errors: `FILE_*`, `ARGUMENT_INVALID`.
+ */
 export async function readEnvEntries(given: string, io: CommandIo): Promise<readonly KvEntry[]> {
 	const name = given === "-" ? "standard input" : given.replace(/^@/, "");
 	const data = await dataArgument(given === "-" ? given : `@${name}`, io, { maxBytes: fileBytesMax });
@@ -25,8 +30,8 @@ export async function readEnvEntries(given: string, io: CommandIo): Promise<read
 }
 
 /**
- * Reads a `.env` file like Compose, but refuses the lines from which Compose would drop a part of a value. Messages
- * name only lines and keys, because even the name after a dollar sign can be the rest of a password.
+ * Parses a `.env` file like Compose, but rejects lines where Compose would drop part of a value. Messages mention only
+ * line numbers and keys, because even the name after a dollar sign can be part of a password.
  */
 export function parseVariables(
 	text: string,
@@ -55,16 +60,16 @@ interface Expanded {
 
 function inheritValue(value: string | undefined): Expanded {
 	if (value !== undefined) return { value };
-	return { warning: "skipped, because it has no value; write NAME=value, with quotes around a value of several lines" };
+	return { warning: "skipped, because it has no value; use NAME=value, and put quotes around a multi-line value" };
 }
 
 function expandValue({ name, line, isLiteral, hasTail }: Assignment, written: string, lookUp: Lookup): Expanded {
 	const refuse = (problem: string) =>
 		new DiscoError("ARGUMENT_INVALID", `line ${line}: the value of ${name} ${problem}`);
-	if (hasTail) throw refuse("continues after its closing quote; write a backslash before a quote that belongs to it");
+	if (hasTail) throw refuse("continues after its closing quote; use a backslash to escape quotes inside the value");
 	if (isLiteral) return { value: written };
 
-	// Braces show that a variable is meant, but `$word` and `$$` also occur in passwords and their hashes.
+	// Braces show that a variable is intended, but `$word` and `$$` also occur in passwords and password hashes.
 	let mayBeAccident = written.includes("$$");
 	let lacksVariable = false;
 	const recordingLookUp: Lookup = (variable, reference) => {
@@ -82,7 +87,7 @@ function expandValue({ name, line, isLiteral, hasTail }: Assignment, written: st
 		throw refuse(`has a variable that is malformed, too long, or required but not set; ${quotingAdvice}`);
 	}
 
-	if (lacksVariable) throw refuse(`uses a variable that is not set; set it, or, ${quotingAdvice}`);
+	if (lacksVariable) throw refuse(`uses a variable that is not set; set it or, ${quotingAdvice}`);
 	if (!mayBeAccident) return { value };
 	return { value, warning: `$NAME or $$ in the value of ${name} was replaced; ${quotingAdvice}` };
 }

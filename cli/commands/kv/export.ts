@@ -8,6 +8,7 @@ export const kvExport = simpleCommand({
 	flags: { ...serverFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 1, "at most one PREFIX");
+
 		return withClient(values, io, async (client, read) => {
 			const entries = (await client.kv.list(rest[0] ?? "", read)).value.map(
 				(pair) =>

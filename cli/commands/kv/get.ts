@@ -11,10 +11,10 @@ export const kvGet = simpleCommand({
 	examples: ["disco kv get app/version", "disco kv get -recurse app/", "disco kv get -keys app/"],
 	flags: {
 		base64: { kind: "bool", usage: "Print values in base64" },
-		detailed: { kind: "bool", usage: "Print indexes, flags and session, too" },
-		keys: { kind: "bool", usage: "Print names only" },
+		detailed: { kind: "bool", usage: "Also print indexes, flags and session" },
+		keys: { kind: "bool", usage: "Print only key names" },
 		recurse: { kind: "bool", usage: "Print everything below the prefix" },
-		separator: { kind: "string", usage: "Text at which -keys folds names (default: /)" },
+		separator: { kind: "string", usage: "Separator at which -keys groups names (default: /)" },
 		...formatFlags,
 		...serverFlags,
 		...clientFlags,
@@ -23,10 +23,12 @@ export const kvGet = simpleCommand({
 		const json = wantsJson(values.format);
 		const many = values.keys === true || values.recurse === true;
 		requireArguments(rest, many ? 0 : 1, 1, many ? "at most one PREFIX" : "one KEY");
+
 		const key = rest[0] ?? "";
 		const shown = (pair: KvPair) => (values.base64 === true ? (pair.Value ?? "") : kvBytes(pair));
 		// An empty list may be correct, so the exit code stays 0.
 		const noKeys = () => io.stderr(key === "" ? "No keys exist\n" : `No key begins with ${key}\n`);
+
 		return withClient(values, io, async (client, read) => {
 			if (values.keys === true) {
 				const names = await client.kv.keys(key, { ...read, separator: values.separator ?? "/" });
@@ -34,6 +36,7 @@ export const kvGet = simpleCommand({
 				io.stdout(json ? jsonText(names.value) : names.value.map((name) => `${name}\n`).join(""));
 				return 0;
 			}
+
 			if (values.recurse === true) {
 				const entries = (await client.kv.list(key, read)).value;
 				if (entries.length === 0) noKeys();
@@ -45,12 +48,14 @@ export const kvGet = simpleCommand({
 					});
 				return 0;
 			}
+
 			const found = (await client.kv.get(key, read)).value;
 			if (found === undefined) {
 				const hasMore = (await client.kv.keys(key, { ...read, separator: "/" })).value.length > 0;
 				io.stderr(`Error: no key ${key} exists${hasMore ? "; -recurse prints the keys that begin with it" : ""}\n`);
 				return 1;
 			}
+
 			if (json) io.stdout(jsonText(found));
 			else if (values.detailed === true) line(io.stdout, details(found), shown(found));
 			else line(io.stdout, "", shown(found));
@@ -64,7 +69,7 @@ function line(stdout: (text: string | Uint8Array) => void, before: string, value
 	stdout(Buffer.concat([Buffer.from(before), Buffer.from(value), Buffer.from("\n")]));
 }
 
-/** Returns everything about a key up to its value, which the caller prints in the last column. */
+/** Formats all fields of a key except the value, which the caller prints in the last column. */
 function details(pair: KvPair): string {
 	const rows = columns([
 		["CreateIndex", String(pair.CreateIndex)],
@@ -75,5 +80,6 @@ function details(pair: KvPair): string {
 		["Session", pair.Session ?? "-"],
 		["Value", "|"],
 	]);
+
 	return rows.slice(0, rows.lastIndexOf("|"));
 }

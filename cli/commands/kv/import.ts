@@ -11,7 +11,7 @@ import { createProgress } from "../../output/progress.ts";
 
 export const kvImport = simpleCommand({
 	usage: "[options] DATA",
-	about: `Write keys and values that kv export or the API printed. DATA is the JSON itself, @FILE, or - for standard input. All of it is checked
+	about: `Import keys and values from the output of kv export or the API. DATA is the JSON itself, @FILE, or - for standard input. All data is validated
 before the first key is written. Existing keys are overwritten.
 
 With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments and variables follow the rules of Docker Compose.`,
@@ -24,7 +24,7 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 		format: { kind: "string", usage: "Format of DATA: json (default) or env", placeholder: "format" },
 		prefix: {
 			kind: "string",
-			usage: "Directory for the keys, with or without a slash at its end",
+			usage: "Directory for the keys, with or without a trailing slash",
 			placeholder: "prefix",
 		},
 		...clientFlags,
@@ -33,6 +33,7 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "the DATA");
 		const { format = "json", prefix = "" } = values;
+
 		const read = await readEntries(rest[0] ?? "", format, io);
 		const entries = read.map((entry) => ({ ...entry, key: cleanKey(`${prefix}/${entry.key}`) }));
 		if (entries.length === 0 && !isCompatible(io)) io.stderr("Nothing was written: the data has no keys\n");
@@ -42,8 +43,10 @@ With -format env, DATA is a file with NAME=value lines, or -. Quotes, comments a
 				for (const { key } of entries) io.stdout(`Written: ${key}\n`);
 				return 0;
 			}
+
 			await tryDoubtful(client, entries);
 			const progress = createProgress("keys written", entries.length);
+
 			for (const [at, { key, flags, value }] of entries.entries()) {
 				await client.kv.put(key, value, { flags }).catch((error: unknown) => {
 					progress.end();
@@ -64,46 +67,52 @@ async function readEntries(given: string, format: string, io: CommandIo): Promis
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is neither json nor env`);
 
 	if (!/^\s*(?:[[{@]|-$|$)/.test(given) && existsSync(given))
-		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; write @${given} to read it`);
+		throw new DiscoError("ARGUMENT_INVALID", `DATA is the name of a file; use @${given} to read it`);
 
 	const name = given.startsWith("@") ? given.slice(1) : "the data";
 	const text = decodeText(await dataArgument(given, io, { maxBytes: exportBytesMax }), name);
 	if (/^(?:export )?\w+=/m.test(text))
-		throw new DiscoError("ARGUMENT_INVALID", `${name} has NAME=value lines instead of JSON; add -format env`);
+		throw new DiscoError("ARGUMENT_INVALID", `${name} contains NAME=value lines instead of JSON; add -format env`);
 	return parseExport(text, name);
 }
 
-/** Writes all keys in one step. Returns false if the agent cannot do this, because it is Consul's or because they are too large. */
+/**
+ * Writes all keys atomically. Returns false if that is impossible, because the agent is Consul or the data is too
+ * large.
+ */
 async function importAtOnce(client: Client, entries: readonly KvEntry[]): Promise<boolean> {
 	const sizeBytes = entries.reduce((sum, { value }) => sum + value.length, 0);
 	if (entries.length < 2 || entries.length > entriesAtOnceMax || sizeBytes > bytesAtOnceMax) return false;
+
 	const pairs = entries.map(({ key, value, flags }) => ({ Key: key, Value: value.toString("base64"), Flags: flags }));
 	try {
-		// Consul closes the connection while it gets a large body for an unknown path, so its refusal would be lost. Ask with a small one first.
+		// Try a small request first. Consul closes the connection while it receives a large body for an unknown path, so
+		// its error response would be lost.
 		const [first] = entries;
 		await client.kv.import([{ Key: first?.key ?? "", Value: "", Flags: 0 }], { overwrite: true, dry: true });
 		await client.kv.import(pairs, { overwrite: true });
 		return true;
 	} catch (error) {
-		// If the agent refuses an entry, the next steps find out which one.
+		// If the agent rejects an entry, the caller falls back to single writes, which reveal the offending key.
 		if ([400, 404, 413].some((status) => isHttpStatus(error, status))) return false;
 		throw error;
 	}
 }
 
-/** More keys or larger values are never written in one step, so they are not sent for nothing. */
+/** The agent never writes more keys or bytes than this atomically, so a larger request is not even sent. */
 const entriesAtOnceMax = 4_096;
 const bytesAtOnceMax = 2 * 1024 * 1024;
 
-/** An index that no key has: the agent checks the request, but writes nothing. */
+/** An index that no key has, so the agent validates the request but writes nothing. */
 const indexOfNoKey = Number.MAX_SAFE_INTEGER;
 
 /**
- * Asks the agent whether it accepts the entries that it is most likely to refuse: the largest value, and a key with control characters.
- * This way, an import fails before the first key is written, not halfway.
+ * Checks whether the agent accepts the entries that it is most likely to reject: the largest value, and a key with
+ * control characters. This way, an import fails before the first key is written, not halfway through.
  */
 async function tryDoubtful(client: Client, entries: readonly KvEntry[]): Promise<void> {
 	if (entries.length < 2) return;
+
 	const largest = entries.reduce((found, each) => (each.value.length > found.value.length ? each : found));
 	const unprintable = entries.find(({ key }) => /\p{Cc}/u.test(key));
 	for (const { key, value } of new Set([largest, ...(unprintable === undefined ? [] : [unprintable])])) {

@@ -10,7 +10,7 @@ import { shownValue } from "./shown.ts";
 export const kvLog = simpleCommand({
 	usage: "[options] KEY",
 	about:
-		"Print the latest values of a key, oldest first, with their authors and notes. kv rollback takes the index of the value that you want back.",
+		"Print the latest values of a key, oldest first, with their authors and notes. To restore a value, pass its index to kv rollback.",
 	examples: ["disco kv log app/config", "disco kv log -format=json app/config"],
 	flags: {
 		...formatFlags,
@@ -20,12 +20,14 @@ export const kvLog = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one KEY");
 		const json = wantsJson(values.format);
+
 		const revisions = await withClient(values, io, (client) => kvRevisions(client, rest[0] ?? ""));
 		if (json) {
 			io.stdout(jsonText(revisions));
 			return 0;
 		}
-		if (revisions.length === 0) io.stderr(`No earlier value of ${rest[0]} is kept; ${historyAdvice}\n`);
+
+		if (revisions.length === 0) io.stderr(`No earlier value of ${rest[0]} is stored; ${historyAdvice}\n`);
 		else
 			io.stdout(
 				fittedColumns(withNotes([["Index", "Time", "Author", "Value"], ...revisions.map(row)], revisions), {
@@ -39,14 +41,14 @@ export const kvLog = simpleCommand({
 
 /** Explains which keys have a history. */
 export const historyAdvice =
-	'agents keep 10 values of each key, unless their setting kv_history says otherwise, for example kv_history { "app/" = "20" }';
+	'agents keep 10 values of each key, unless their kv_history setting overrides that, as in kv_history { "app/" = "20" }';
 
 /** Reads the revisions of a key. Fails with `NOT_SUPPORTED` if the agent keeps no history, like Consul's agents. */
 export async function kvRevisions(client: Client, key: string): Promise<readonly KvRevision[]> {
 	try {
 		return (await client.kv.history(key)).value;
 	} catch (error) {
-		if (isHttpStatus(error, 404)) throw new DiscoError("NOT_SUPPORTED", "this agent keeps no history of keys");
+		if (isHttpStatus(error, 404)) throw new DiscoError("NOT_SUPPORTED", "this agent does not keep key history");
 		throw error;
 	}
 }

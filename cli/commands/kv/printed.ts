@@ -2,19 +2,22 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { type KvEntry, parseExport } from "../../../lib/formats/kv-export.ts";
 
 interface PrintedOptions {
-	/** Name of the file in errors. */
+	/** The file's name, for error messages. */
 	readonly name: string;
-	/** The prefix of all keys. It distinguishes keys from lines of a value that contain a colon, too. */
+	/** The prefix of all keys. It distinguishes keys from value lines that also contain a colon. */
 	readonly prefix: string;
-	/** Keys that may be in the file. They show where a key that contains colons ends. */
+	/** Keys that may be in the file. They are used to find the end of a key that contains colons. */
 	readonly known: ReadonlySet<string>;
-	/** `latin1` if the file is not UTF-8, because a value is not text. `prefix` and `known` then have the same encoding. */
+	/**
+	 * `latin1` if the file is not UTF-8, because it contains a binary value. `prefix` and `known` then use the same
+	 * encoding.
+	 */
 	readonly encoding?: "utf8" | "latin1";
 }
 
 /**
- * Parses keys and values that disco, Consul or the API printed: the JSON of `kv export` and `/v1/kv/PREFIX?recurse`, and the text of
- * `kv get -recurse` and `kv get -detailed`. Fails with `KV_EXPORT_INVALID`.
+ * Parses keys and values from the output of disco, Consul or the API: the JSON of `kv export` and
+ * `/v1/kv/PREFIX?recurse`, and the text of `kv get -recurse` and `kv get -detailed`. Fails with `KV_EXPORT_INVALID`.
  */
 export function parsePrinted(text: string, options: PrintedOptions): readonly KvEntry[] {
 	const start = text.trimStart();
@@ -23,14 +26,17 @@ export function parsePrinted(text: string, options: PrintedOptions): readonly Kv
 	return /^CreateIndex\s+\d+\s*\n/.test(start) ? parseDetailed(start, options) : parseLines(text, options);
 }
 
-/** Returns whether the text is JSON that a program printed, and not lines with keys. */
+/** Returns whether the output is JSON rather than lines of keys and values. */
 export function isPrintedJson(text: string): boolean {
 	return /^\s*(?:\[\s*[{\]]|\{|null\b)/.test(text);
 }
 
 const detailedKey = /^(CreateIndex|Flags|Key|LockIndex|ModifyIndex|Partition|Namespace|Session) {2,}(.*)$/;
 
-/** Parses blocks of `Name  value` lines. The value comes last and may have several lines, so a block ends where the next one begins. */
+/**
+ * Parses blocks of `Name  value` lines. The value comes last and may have several lines, so a block ends where the next
+ * one begins.
+ */
 function parseDetailed(text: string, { name, encoding }: PrintedOptions): readonly KvEntry[] {
 	const blocks = text.replace(/\n$/, "").split(/\n\n(?=CreateIndex +\d+ *\n)/);
 	return blocks.map((block) => {
@@ -42,6 +48,7 @@ function parseDetailed(text: string, { name, encoding }: PrintedOptions): readon
 				return match === null ? [] : [[match[1] ?? "", match[2]?.trimEnd() ?? ""] as const];
 			}),
 		);
+
 		const key = fields.get("Key");
 		const flags = fields.get("Flags") ?? "0";
 		if (valueAt < 0 || key === undefined || !/^\d+$/.test(flags))
@@ -49,6 +56,7 @@ function parseDetailed(text: string, { name, encoding }: PrintedOptions): readon
 				"KV_EXPORT_INVALID",
 				`${name} is not the output of kv get -detailed: ${JSON.stringify(lines[0] ?? "")}`,
 			);
+
 		const first = (lines[valueAt] ?? "").slice(valueColumn(lines[0] ?? ""));
 		return { key, flags: BigInt(flags), value: Buffer.from([first, ...lines.slice(valueAt + 1)].join("\n"), encoding) };
 	});
@@ -59,7 +67,9 @@ function valueColumn(line: string): number {
 	return /^CreateIndex +/.exec(line)?.[0].length ?? 0;
 }
 
-/** Parses `KEY:VALUE` lines, which are sorted by key. A line that cannot begin an entry belongs to the value before it. */
+/**
+ * Parses `KEY:VALUE` lines, which are sorted by key. A line that cannot begin an entry belongs to the value before it.
+ */
 function parseLines(text: string, { name, prefix, known, encoding }: PrintedOptions): readonly KvEntry[] {
 	const found: { readonly key: string; readonly lines: string[] }[] = [];
 	for (const line of text.replace(/\n$/, "").split("\n")) {
@@ -67,6 +77,7 @@ function parseLines(text: string, { name, prefix, known, encoding }: PrintedOpti
 		const key = line.slice(0, Math.max(0, colon));
 		const last = found.at(-1);
 		const isEntry = colon > 0 && key.startsWith(prefix) && (last === undefined || isAfter(key, last.key));
+
 		if (isEntry) found.push({ key, lines: [line.slice(colon + 1)] });
 		else if (last === undefined)
 			throw new DiscoError(
@@ -75,13 +86,14 @@ function parseLines(text: string, { name, prefix, known, encoding }: PrintedOpti
 			);
 		else last.lines.push(line);
 	}
+
 	return found.map(({ key, lines }) => ({ key, flags: 0n, value: Buffer.from(lines.join("\n"), encoding) }));
 }
 
 /** Limits how many colons of a line are checked. A key has only a few; the others belong to the value. */
 const colonsMax = 32;
 
-/** Returns the position of the colon after the key: after the longest known key, otherwise the first colon. */
+/** Returns the position of the colon that ends the key: the one after the longest known key, or else the first one. */
 function colonAfterKey(line: string, start: number, known: ReadonlySet<string>): number {
 	const first = line.indexOf(":", start);
 	let found = first;
@@ -90,7 +102,7 @@ function colonAfterKey(line: string, start: number, known: ReadonlySet<string>):
 	return found;
 }
 
-/** Returns whether a key comes after another one in the order of bytes, in which keys are listed. */
+/** Returns whether `key` sorts after `before` in byte order, which is how keys are listed. */
 function isAfter(key: string, before: string): boolean {
 	return Buffer.compare(Buffer.from(key), Buffer.from(before)) > 0;
 }

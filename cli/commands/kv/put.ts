@@ -14,13 +14,16 @@ export const kvPut = simpleCommand({
 		"disco kv put -cas -modify-index 42 app/version 1.2.4",
 	],
 	flags: {
-		acquire: { kind: "bool", usage: "Acquire the lock of the key for -session" },
-		base64: { kind: "bool", usage: "Decode the value, which is base64, before it is written" },
-		cas: { kind: "bool", usage: "Write only if the key's ModifyIndex is -modify-index; 0: only if it does not exist" },
+		acquire: { kind: "bool", usage: "Acquire the key's lock for -session" },
+		base64: { kind: "bool", usage: "Decode the value from base64 before writing it" },
+		cas: {
+			kind: "bool",
+			usage: "Write only if the key's ModifyIndex is -modify-index (0 means that the key must not exist)",
+		},
 		flags: { kind: "string", usage: "Number to store with the value, 0 to 2^64-1", placeholder: "number" },
 		"modify-index": { kind: "int", usage: "Index for -cas", placeholder: "index" },
-		note: { kind: "string", usage: "Reason for the change, which kv log shows", placeholder: "text" },
-		release: { kind: "bool", usage: "Release the lock of -session" },
+		note: { kind: "string", usage: "Reason for the change, shown by kv log", placeholder: "text" },
+		release: { kind: "bool", usage: "Release the lock held by -session" },
 		session: { kind: "string", usage: "Session for -acquire and -release", placeholder: "id" },
 		...serverFlags,
 		...clientFlags,
@@ -29,14 +32,17 @@ export const kvPut = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 2, "KEY and at most one VALUE");
 		const [key = "", valueText = ""] = rest;
+
 		const locking = values.acquire === true || values.release === true;
 		if (locking && values.session === undefined) {
-			throw new DiscoError("ARGUMENT_INVALID", "-acquire and -release need the id of a session: add -session");
+			throw new DiscoError("ARGUMENT_INVALID", "-acquire and -release need a session ID; add -session");
 		}
 		if (rest.length === 1 && !locking && !isCompatible(io)) refuseAssignment(key);
+
 		const given = await dataArgument(valueText, io);
 		const value = values.base64 === true ? decoded(given, io) : given;
 		const flags = flagsNumber(values.flags ?? "0");
+
 		return withClient(values, io, async (client) => {
 			const written = await client.kv.put(key, value, {
 				...(flags === 0n ? {} : { flags }),
@@ -45,6 +51,7 @@ export const kvPut = simpleCommand({
 				...(values.acquire === true ? { acquire: values.session ?? "" } : {}),
 				...(values.release === true ? { release: values.session ?? "" } : {}),
 			});
+
 			if (!written) {
 				const reason = locking
 					? "another session holds its lock"
@@ -52,29 +59,31 @@ export const kvPut = simpleCommand({
 				io.stderr(`Error: ${key} was not written: ${reason}\n`);
 				return 1;
 			}
+
 			io.stdout(`Written: ${key}\n`);
 			return 0;
 		});
 	},
 });
 
-/** Refuses `KEY=VALUE`, which would put the value, often a password, into the name of an empty key. */
+/** Rejects `KEY=VALUE`, which would put the value, often a password, into the name of an empty key. */
 function refuseAssignment(word: string): void {
 	const [, key] = /^([^=]+)=[^=]/.exec(word) ?? [];
 	if (key === undefined) return;
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
-		`write a space instead of "=": disco kv put ${shellWord(key)} VALUE; if "=" belongs to the key, add '' as its value`,
+		`use a space instead of "=": disco kv put ${shellWord(key)} VALUE; if "=" is part of the key, add '' as its value`,
 	);
 }
 
 function decoded(given: Buffer, io: CommandIo): Buffer {
 	const bytes = fromBase64(given.toString("latin1").trim());
 	if (bytes !== undefined) return bytes;
+
 	const problem = "the value is not base64";
 	if (!isCompatible(io)) throw new DiscoError("ARGUMENT_INVALID", `${problem}; nothing was written`);
 	// Consul prints an error, but then writes an empty value and succeeds.
-	io.stderr(`Error: ${problem}; an empty value is written\n`);
+	io.stderr(`Error: ${problem}; writing an empty value\n`);
 	return Buffer.alloc(0);
 }
 

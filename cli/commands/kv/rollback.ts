@@ -7,7 +7,7 @@ import { historyAdvice, kvRevisions } from "./log.ts";
 export const kvRollback = simpleCommand({
 	usage: "[options] KEY",
 	about:
-		"Restore an earlier value of a key, with its flags; after a delete, too. This is a new write, and the history keeps the value that it replaces, so a second rollback undoes the first. It fails if another client writes the key at the same time.",
+		"Restore an earlier value of a key, with its flags, even after a delete. This is a new write, and the history keeps the value that it replaces, so a second rollback undoes the first. It fails if another client writes the key at the same time.",
 	examples: ["disco kv rollback app/config", "disco kv rollback -index=123 app/config"],
 	flags: {
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
@@ -17,20 +17,23 @@ export const kvRollback = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one KEY");
 		const [key = ""] = rest;
+
 		return withClient(values, io, async (client) => {
 			const present = (await client.kv.get(key)).value;
 			const presentIndex = present?.ModifyIndex ?? 0;
 			const revisions = await kvRevisions(client, key);
-			// Without an index, find the newest earlier value. Revisions that deleted the key do not have one.
+
+			// Without an index, find the newest earlier value. Skip deletions, because they have no value.
 			const wanted =
 				values.index === undefined
 					? revisions.findLast(({ Index, Deleted }) => Index !== presentIndex && !Deleted)
 					: revisions.findLast(({ Index }) => Index <= (values.index ?? 0));
 			if (wanted === undefined) {
 				const hasEarlier = revisions.some(({ Index }) => Index !== presentIndex);
-				const next = !hasEarlier ? historyAdvice : `disco kv log ${shellWord(key)} lists those that are`;
-				throw new DiscoError("KV_NOT_FOUND", `no such value of ${key} is kept; ${next}`);
+				const next = !hasEarlier ? historyAdvice : `disco kv log ${shellWord(key)} lists the stored values`;
+				throw new DiscoError("KV_NOT_FOUND", `no such value of ${key} is stored; ${next}`);
 			}
+
 			const done = wanted.Deleted
 				? present === undefined || (await client.kv.delete(key, { cas: presentIndex }))
 				: await client.kv.put(key, Buffer.from(wanted.Value ?? "", "base64"), {
@@ -40,8 +43,9 @@ export const kvRollback = simpleCommand({
 			if (!done)
 				throw new DiscoError(
 					"KV_CONFLICT",
-					`another client changed ${key} at this moment; look at its value and try again`,
+					`another client changed ${key} at the same time; check its value and try again`,
 				);
+
 			io.stdout(wanted.Deleted ? `Removed again: ${key}\n` : `Restored: ${key} (value of index ${wanted.Index})\n`);
 			return 0;
 		});

@@ -13,8 +13,8 @@ export const kvSearch = simpleCommand({
 printed. The search is case-insensitive. The exit code is 1 if no key was found.`,
 	examples: ["disco kv search smtp", "disco kv search -values -prefix=app/ smtp.example.com"],
 	flags: {
-		prefix: { kind: "string", usage: "Search only keys that begin with this", placeholder: "prefix" },
-		values: { kind: "bool", usage: "Search the values, too" },
+		prefix: { kind: "string", usage: "Search only keys that begin with this prefix", placeholder: "prefix" },
+		values: { kind: "bool", usage: "Also search the values" },
 		...formatFlags,
 		...serverFlags,
 		...clientFlags,
@@ -23,6 +23,7 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 100, "at least one WORD");
 		const json = wantsJson(values.format);
+
 		const found: KvPageEntry[] = [];
 		await withClient(values, io, async (client, read) => {
 			const options = { ...read, search: rest.join(" "), values: values.values === true };
@@ -36,17 +37,18 @@ printed. The search is case-insensitive. The exit code is 1 if no key was found.
 			}
 			return 0;
 		});
+
 		if (json) io.stdout(jsonText(found));
 		return found.length === 0 ? exitCodeNothingFound : 0;
 	},
 });
 
 function lineOf({ Name, Line }: KvPageEntry): string {
-	// A value can contain control characters, which would change the terminal.
+	// A value can contain control characters, which the terminal would interpret.
 	return `${Name}${Line === undefined ? "" : `: ${Line.replace(/\p{Cc}/gu, "\ufffd")}`}\n`;
 }
 
 function refuseOther(error: unknown): never {
 	if (!isHttpStatus(error, 404)) throw error;
-	throw new DiscoError("NOT_SUPPORTED", "this agent cannot search keys; print all names with kv get -keys");
+	throw new DiscoError("NOT_SUPPORTED", "this agent cannot search keys; list all names with kv get -keys");
 }

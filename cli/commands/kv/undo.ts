@@ -6,25 +6,27 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 export const kvUndo = simpleCommand({
 	usage: "[options] INDEX",
 	about: `Restore all keys that were written at an index to their previous state, for example after a prefix was copied or deleted. kv log prints the
-index. This is a new write, so it can be undone, too. It fails if one of the keys was written again, and then changes nothing.`,
+index. This is a new write, so it can be undone, too. If any of the keys has been written since, it fails and changes nothing.`,
 	examples: ["disco kv undo 81204", "disco kv undo -dry-run 81204"],
 	flags: {
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
-		"dry-run": { kind: "bool", usage: "Print what would change, and change nothing" },
-		note: { kind: "string", usage: "Reason for the change, which kv log shows", placeholder: "text" },
+		"dry-run": { kind: "bool", usage: "Print what would change, without changing anything" },
+		note: { kind: "string", usage: "Reason for the change, shown by kv log", placeholder: "text" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one INDEX");
 		const [index = ""] = rest;
 		if (!/^\d{1,15}$/.test(index))
-			throw new DiscoError("ARGUMENT_INVALID", `${index} is not an index; kv log prints them`);
+			throw new DiscoError("ARGUMENT_INVALID", `${index} is not an index; use kv log to find the index`);
+
 		return withClient(values, io, async (client) => {
 			const options = { dry: values["dry-run"] === true, ...(values.note === undefined ? {} : { note: values.note }) };
 			const { New, Changed, Deleted } = await client.kv.undo(Number(index), options).catch((error: unknown) => {
 				if (!isHttpStatus(error, 404)) throw error;
-				throw new DiscoError("NOT_SUPPORTED", "this agent keeps no history of keys");
+				throw new DiscoError("NOT_SUPPORTED", "this agent does not keep key history");
 			});
+
 			const [restored, removed] = options.dry ? ["Would restore", "Would remove"] : ["Restored", "Removed again"];
 			for (const key of [...New, ...Changed]) io.stdout(`${restored}: ${key}\n`);
 			for (const key of Deleted) io.stdout(`${removed}: ${key}\n`);

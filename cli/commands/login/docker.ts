@@ -18,7 +18,10 @@ interface Inspected {
 	readonly HostConfig: { readonly NetworkMode: string };
 }
 
-/** Copies the profile of a disco-edge container to this user. A server that has joined its cluster first gets a management token. */
+/**
+ * Copies the profile of a disco-edge container into the user's profile. If the container is a server that joined its
+ * cluster, it first obtains a management token.
+ */
 export async function loginWithDocker(container: string, io: CommandIo): Promise<number> {
 	await requireEdge(container, io);
 	const { profile, kind } = await awaitProfile(container, io);
@@ -42,13 +45,13 @@ async function requireEdge(container: string, io: CommandIo): Promise<void> {
 	const text = await docker(["container", "inspect", "--format={{json .}}", "--", container], io).catch(
 		(error: unknown) => {
 			if (!/no such/i.test(errorMessage(error)) || /connect/i.test(errorMessage(error))) throw error;
-			throw failed(`no container "${container}" exists; start disco-edge, or name it with -container`);
+			throw failed(`no container "${container}" exists; start disco-edge, or specify its name with -container`);
 		},
 	);
 	const { State, Config, HostConfig } = JSON.parse(text) as Inspected;
 
 	if (!Config.Env?.includes(`XDG_CONFIG_HOME=${configDir}`))
-		throw failed(`container "${container}" is not disco-edge; name the right one with -container`);
+		throw failed(`container "${container}" is not disco-edge; specify the right one with -container`);
 	if (!State.Running) throw failed(`container "${container}" is not running; run: docker start ${container}`);
 	if (HostConfig.NetworkMode !== "host")
 		throw failed(
@@ -56,7 +59,10 @@ async function requireEdge(container: string, io: CommandIo): Promise<void> {
 		);
 }
 
-/** A container that has just started needs a few seconds for its profile and its agent. */
+/**
+ * Waits for the container's profile. A container that has just started needs a few seconds to write it and to start its
+ * agent.
+ */
 async function awaitProfile(container: string, io: CommandIo) {
 	const endMs = nodeClock.monotonicMs() + timeoutMs;
 	for (;;) {
@@ -81,7 +87,7 @@ async function readContainerProfile(container: string, io: CommandIo): Promise<P
 	}
 }
 
-/** Runs Docker's own client, so that it finds the same engine as the user's other commands. */
+/** Runs the `docker` CLI, so that it reaches the same engine as the user's other commands. */
 function docker(args: readonly string[], { env }: CommandIo): Promise<string> {
 	return new Promise((resolve, reject) => {
 		execFile("docker", args, { env, timeout: timeoutMs }, (error, stdout, stderr) => {
@@ -89,7 +95,9 @@ function docker(args: readonly string[], { env }: CommandIo): Promise<string> {
 			if (error.code === "ENOENT") return reject(failed("docker is not on the PATH"));
 
 			const reason = stderr.trim().replace(/^Error: /, "") || error.message;
-			const advice = /permission denied while/i.test(reason) ? "; join the group docker, or run disco with sudo" : "";
+			const advice = /permission denied while/i.test(reason)
+				? "; add your user to the docker group, or run disco with sudo"
+				: "";
 			reject(failed(reason + advice));
 		});
 	});

@@ -4,7 +4,7 @@ import { createClient, isHttpStatus, type Profile, profilePath, readProfile } fr
 import { DiscoError } from "../../../lib/errors.ts";
 import type { CommandIo } from "../../command.ts";
 
-/** Asks the profile's agent what its token is. */
+/** Asks the profile's agent what kind of token the profile has. */
 export async function tokenKind({
 	address,
 	token,
@@ -25,7 +25,10 @@ export async function tokenKind({
 	}
 }
 
-/** Fails with `PROFILE_UNWRITABLE` if the user has a profile that is not `isOwn`, because it may have the only copy of a token. */
+/**
+ * Fails with `PROFILE_UNWRITABLE` if the user has a profile that fails `isOwn`, because it may contain the only copy of
+ * a token.
+ */
 export function requireReplaceable({ env }: CommandIo, isOwn: (present: Profile) => boolean): void {
 	const path = profilePath(env);
 	const present = readProfile(env);
@@ -33,7 +36,7 @@ export function requireReplaceable({ env }: CommandIo, isOwn: (present: Profile)
 
 	throw new DiscoError(
 		"PROFILE_UNWRITABLE",
-		`${path} has another token, and is not overwritten; move it away, or set XDG_CONFIG_HOME to another directory`,
+		`${path} contains a different token and will not be overwritten; move it elsewhere, or set XDG_CONFIG_HOME to another directory`,
 	);
 }
 

@@ -12,7 +12,10 @@ import { reportLogin, requireReplaceable, tokenKind } from "./profiles.ts";
 
 const edgeDataDir = "/data/agent";
 
-/** Stores a management token of the server on this machine in the user's profile, unless the profile has one already. */
+/**
+ * Obtains a management token from the server on this machine and stores it in the user's profile, unless the profile
+ * already has one.
+ */
 export async function loginAtServer(
 	givenDir: string | undefined,
 	givenAddress: string | undefined,
@@ -23,12 +26,12 @@ export async function loginAtServer(
 	if (identity === undefined)
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			`${dir} does not belong to a secure cluster; give -data-dir, or with disco-edge run disco login -docker`,
+			`${dir} does not belong to a secure cluster; specify -data-dir, or run disco login -docker if you use disco-edge`,
 		);
 	if (identity.kind !== "server")
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			"this machine is a client, which knows no management token; log in on a server",
+			"this machine is a client and has no management token; log in on a server",
 		);
 
 	const { node, tokens, authorities } = identity;

@@ -8,7 +8,7 @@ const connectMsMax = 3_000;
 /** Tells a server of Consul or disco that TLS follows on its RPC port. */
 const tlsFollows = Uint8Array.of(3);
 
-/** The part of a server's certificate on which the other agents' trust depends. */
+/** The fields of a server's certificate that determine whether other agents trust it. */
 export interface ServerCertificate {
 	readonly issuer: string;
 	/** Names such as `DNS:server.dc1.consul`. */
@@ -16,25 +16,26 @@ export interface ServerCertificate {
 	readonly validToMs: number;
 }
 
-/** Compares the certificates of both leaders, because the other agents trust the old servers. */
+/** Compares the certificates of the old and the new leader, because the other agents are known to trust the old one. */
 export async function* certificateObstacles(
 	from: Side,
 	to: Side,
 	{ nowMs, trustsBoth }: { readonly nowMs: number; readonly trustsBoth: boolean },
 ): AsyncGenerator<Finding> {
 	if (!from.usesTls || !to.usesTls) return;
+
 	const [old, fresh] = await Promise.all([from, to].map((side) => certificateOf(side)));
 	if (old === undefined || fresh === undefined) {
 		const { leaderAddress } = old === undefined ? from : to;
 		yield warning(
 			"CERTIFICATES_UNCHECKED",
-			`the certificate of the server at ${leaderAddress} could not be read from this machine`,
-			"make sure that all agents trust the authority of the new servers' certificates; otherwise they refuse the new servers",
+			`cannot read the certificate of the server at ${leaderAddress} from this machine`,
+			"make sure that all agents trust the CA of the new servers' certificates; otherwise they will reject the new servers",
 		);
 	} else yield* distrust(old, fresh, { nowMs, trustsBoth });
 }
 
-/** Returns the reasons why agents that trust the old certificate may refuse the new one. */
+/** Returns the reasons why agents that trust the old certificate may reject the new one. */
 export function* distrust(
 	old: ServerCertificate,
 	fresh: ServerCertificate,
@@ -43,25 +44,27 @@ export function* distrust(
 	if (fresh.validToMs < nowMs)
 		yield critical(
 			"CERTIFICATE_EXPIRED",
-			"the certificate of the new servers has expired, so the other agents would refuse it",
-			"give the new servers new certificates",
+			"the new servers' certificate has expired, so the other agents would reject it",
+			"renew the new servers' certificates",
 		);
+
 	if (old.issuer !== fresh.issuer && !trustsBoth)
 		yield critical(
 			"AUTHORITY_DIFFERENT",
-			`the certificate of the new servers comes from "${fresh.issuer}", that of the old ones from "${old.issuer}", so the other agents may refuse the new servers`,
-			"create the certificates of the new servers with the old authority, or add -trusts-both if ca_file of every agent has both authorities",
+			`the new servers' certificate was issued by "${fresh.issuer}" and the old servers' by "${old.issuer}", so the other agents may reject the new servers`,
+			"issue the new servers' certificates from the old CA, or add -trusts-both if every agent's ca_file contains both CAs",
 		);
+
 	const missing = old.names.filter((name) => /^DNS:server\./.test(name) && !fresh.names.includes(name));
 	if (missing.length > 0)
 		yield critical(
 			"CERTIFICATE_NAME_MISSING",
-			`the certificate of the new servers lacks the name ${missing.map((name) => name.slice("DNS:".length)).join(", ")}, so agents with verify_server_hostname would refuse it`,
-			"create the certificates of the new servers with this name (docs/operate/tls.md)",
+			`the new servers' certificate lacks the name ${missing.map((name) => name.slice("DNS:".length)).join(", ")}, so agents with verify_server_hostname would reject it`,
+			"reissue the new servers' certificates with this name (docs/operate/tls.md)",
 		);
 }
 
-/** Reads the certificate of the leader at its RPC port; returns undefined if it cannot be read. */
+/** Reads the leader's certificate from its RPC port. Returns undefined if it cannot be read. */
 function certificateOf({ leaderAddress, datacenter }: Side): Promise<ServerCertificate | undefined> {
 	return new Promise((resolve) => {
 		const socket = connect({ host: hostOf(leaderAddress), port: portOf(leaderAddress) });
@@ -69,11 +72,12 @@ function certificateOf({ leaderAddress, datacenter }: Side): Promise<ServerCerti
 			socket.destroy();
 			resolve(found === undefined ? undefined : partsOf(found));
 		};
+
 		socket.setTimeout(connectMsMax, () => end());
 		socket.on("error", () => end());
 		socket.on("connect", () => {
 			socket.write(tlsFollows);
-			// The certificate is only compared, and nothing is sent to the server.
+			// Verification is off, because the certificate is only compared and nothing is sent to the server.
 			const secure = connectTls({ socket, rejectUnauthorized: false, servername: `server.${datacenter}.consul` });
 			secure.on("error", () => end());
 			secure.on("secureConnect", () => end(secure.getPeerX509Certificate()));

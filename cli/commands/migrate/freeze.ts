@@ -5,9 +5,12 @@ import type { Move } from "./move.ts";
 import { hostOf, portOf } from "./side.ts";
 
 const pollMs = 50;
-/** Time for the user to stop the servers. */
+/** How long the user has to stop the servers. */
 const stoppedMsMax = 600_000;
-/** Time without a leader after which servers that this machine never reached count as stopped. It is longer than an election of running ones. */
+/**
+ * Servers that this machine could never reach count as stopped after this long without a leader. Running servers would
+ * elect one sooner.
+ */
 const unreachedMs = 15_000;
 
 /** Returns the servers whose RPC port accepts connections from here. */
@@ -17,8 +20,8 @@ export async function reachedServers({ portState }: Pick<Move, "portState">, ser
 }
 
 /**
- * Divides the other old servers: the first ones can be stopped while writes continue. After that, each write needs all that still run, so that another
- * leader could confirm no write that the old leader does not have in its log.
+ * Splits the other old servers into two groups. The `first` can be stopped while writes continue. After that, every
+ * write needs all remaining servers, so no other leader can commit a write that is missing from the old leader's log.
  */
 export function stopOrder(servers: readonly RaftServer[], leader: string) {
 	const others = servers.filter(({ Node }) => Node !== leader);
@@ -41,18 +44,19 @@ export async function waitUntilStopped(parts: Move, reached: readonly RaftServer
 }
 
 /**
- * Returns the term of the newest entry in the old leader's log, and the index of the newest applied one. Another leader would have added an entry with a higher
- * term.
+ * Returns the term of the newest entry in the old leader's log, and the index of the newest applied entry. A different
+ * leader would have added an entry with a higher term.
  */
 export async function logEnd({ fromClient }: Move): Promise<{ readonly term: string; readonly appliedIndex: string }> {
 	const raft = (await fromClient.agent.self()).Stats?.["raft"] ?? {};
-	// disco has no `last_log_term`, but its term only rises if a majority votes for another leader.
+	// disco has no `last_log_term`, but its term increases only if a quorum votes for another leader.
 	return { term: raft["last_log_term"] ?? raft["term"] ?? "", appliedIndex: raft["applied_index"] ?? "" };
 }
 
 /**
- * Resolves when the old leader can confirm no more writes, so that its state is final. It is not enough that it has no leader: on a busy machine, it can
- * be elected again while the other servers are still stopping. `reached` are the servers whose port was open before they were stopped.
+ * Resolves when the old leader can no longer commit writes, so that its state is final. Losing leadership is not
+ * enough: on a busy machine, it can be re-elected while the other servers are still stopping. `reached` lists the
+ * servers whose port was open before they were stopped.
  */
 export async function waitUntilFrozen(
 	parts: Move,
@@ -61,22 +65,29 @@ export async function waitUntilFrozen(
 	const { clock } = parts;
 	const endMs = clock.monotonicMs() + stoppedMsMax;
 	const neededMs = reached.length === others.length ? 0 : unreachedMs;
+
 	let sinceMs: number | undefined;
 	for (;;) {
 		const running = await reachedServers(parts, reached);
 		const nowMs = clock.monotonicMs();
-		// The leader is asked after the ports, because only then is its answer final.
+
+		// Query the leader after checking the ports, because only then is its response final.
 		if ((await assertSameLeader(parts)) !== "" || running.length > 0) sinceMs = undefined;
 		else {
 			sinceMs ??= nowMs;
 			if (nowMs - sinceMs >= neededMs) return;
 		}
-		if (nowMs > endMs) throw new DiscoError("MIGRATION_TIMEOUT", "waited too long for the old leader to refuse writes");
+
+		if (nowMs > endMs)
+			throw new DiscoError("MIGRATION_TIMEOUT", "waited too long for the old leader to stop accepting writes");
 		await pause(pollMs, clock);
 	}
 }
 
-/** Returns the leader that the old leader knows: itself, or none. Another one may have writes that the old leader does not have. */
+/**
+ * Returns the current leader according to the old leader: its own address, or an empty string. Fails if another server
+ * leads, because that one may have writes that the old leader lacks.
+ */
 export async function assertSameLeader({ from, fromClient }: Move): Promise<string> {
 	const leader = (await fromClient.status.leader()) ?? "";
 	if (leader !== "" && leader !== from.leaderAddress) throw leaderChanged(from);
@@ -86,6 +97,6 @@ export async function assertSameLeader({ from, fromClient }: Move): Promise<stri
 export function leaderChanged({ node }: Move["from"]): DiscoError {
 	return new DiscoError(
 		"LEADER_CHANGED",
-		`${node} does not lead the old servers any more, so it may lack the last writes; begin again with the address of the new leader`,
+		`${node} is no longer the leader of the old servers, so it may be missing the latest writes; start over with the address of the new leader`,
 	);
 }

@@ -3,19 +3,19 @@ import type { Clock } from "../../../lib/env/index.ts";
 import type { PortState } from "../port-state.ts";
 import type { Side } from "./side.ts";
 
-/** What each step of a move needs. */
+/** The context that every step of a migration needs. */
 export interface Move {
 	readonly from: Side;
 	readonly to: Side;
 	readonly fromClient: Client;
 	readonly toClient: Client;
-	/** Talks to the new servers with the token of the old ones, because the tokens are moved, too. */
+	/** Talks to the new servers with the old servers' token, because the tokens are migrated too. */
 	readonly movedClient: Client;
-	/** Runs for each old server, to stop it; undefined if the user does it. */
+	/** The command that stops one old server; undefined if the user stops them by hand. */
 	readonly stopCommand: string | undefined;
-	/** Keeps the state of the old servers. */
+	/** Saves a snapshot of the old servers' state. */
 	readonly keep: (snapshot: Uint8Array) => Promise<void>;
-	/** Connects to a port of an old server. */
+	/** Probes a port of an old server. */
 	readonly portState: (host: string, port: number) => Promise<PortState>;
 	readonly clock: Clock;
 	readonly print: (text: string) => void;

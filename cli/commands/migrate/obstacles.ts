@@ -3,13 +3,13 @@ import { critical, type Finding, warning } from "../doctor/finding.ts";
 import { sharedAgents } from "./pools.ts";
 import { hostOf, programOf, type Side } from "./side.ts";
 
-/** Maps kinds of records that the new servers do not know to their number in the state of the old ones. */
+/** Maps each record type that the new servers do not support to its count in the old servers' state. */
 export type LeftOut = ReadonlyMap<string, number>;
 
-/** Records of disco that no program needs: former values of keys, and the authority for certificates of agents. */
+/** disco's own record types that no program needs: previous values of keys, and the CA for agent certificates. */
 const harmless: ReadonlySet<string> = new Set(["kv-history-rule", "kv-revision", "authority"]);
 
-/** Returns what prevents or endangers the move. It must not begin while one of them is critical. */
+/** Returns everything that prevents or endangers the migration. It must not start while any finding is critical. */
 export function obstacles(from: Side, to: Side, leftOut: LeftOut): readonly Finding[] {
 	return [...differences(from, to), ...serversOf(from, to), ...contentOf(from, to, leftOut)];
 }
@@ -19,44 +19,48 @@ function* differences(from: Side, to: Side): Generator<Finding> {
 		const text = `the old servers belong to datacenter ${from.datacenter}, the new ones to ${to.datacenter}`;
 		yield critical("DATACENTER_DIFFERENT", text, `start the new servers with -datacenter=${from.datacenter}`);
 	}
+
 	if (from.gossipKey !== to.gossipKey) {
-		const which = to.gossipKey === undefined ? "no key" : "another key";
-		const text = `gossip of the new servers uses ${which}, so the agents would not talk to them`;
+		const which = to.gossipKey === undefined ? "no key" : "a different key";
+		const text = `the new servers use ${which} for gossip, so the agents would not talk to them`;
 		const advice =
 			from.gossipKey === undefined
 				? "start the new servers without a key"
-				: "give the new servers the key of the old ones (encrypt); it is in DATA_DIR/serf/local.keyring of each old agent";
+				: "set encrypt on the new servers to the old servers' key, which is in DATA_DIR/serf/local.keyring on each old agent";
 		yield critical("GOSSIP_KEY_DIFFERENT", text, advice);
 	}
 	if (!from.hasOneKey) {
-		const text = "agents of the old servers encrypt gossip with different keys";
-		yield critical("GOSSIP_KEYS_IN_CHANGE", text, "finish the change of the key first");
+		const text = "the agents in the old cluster encrypt gossip with different keys";
+		yield critical("GOSSIP_KEYS_IN_CHANGE", text, "finish the key rotation first");
 	}
+
 	if (from.usesTls && !to.usesTls) {
 		const text = "the old servers use TLS, the new ones do not";
-		const advice = `give the new servers certificates for server.${from.datacenter}.consul from the same authority (docs/operate/tls.md)`;
+		const advice = `give the new servers certificates for server.${from.datacenter}.consul from the same CA (docs/operate/tls.md)`;
 		yield critical("TLS_MISSING", text, advice);
 	}
 	if (!from.usesTls && to.usesTls) {
 		const text = "the new servers use TLS, the old ones do not";
 		const advice =
-			"give all agents certificates first, unless the new servers accept connections without (verify_incoming)";
+			"give all agents certificates first, unless the new servers accept connections without one (verify_incoming)";
 		yield warning("TLS_NEW", text, advice);
 	}
+
 	if (from.hasAcls !== to.hasAcls) {
 		const [on, off] = from.hasAcls ? ["old", "new"] : ["new", "old"];
-		const text = `access control is on at the ${on} servers and off at the ${off} ones`;
-		yield critical("ACCESS_CONTROL_DIFFERENT", text, "use the same settings in acl at the new servers");
+		const text = `access control is enabled on the ${on} servers but disabled on the ${off} ones`;
+		yield critical("ACCESS_CONTROL_DIFFERENT", text, "use the same acl settings on the new servers");
 	}
 }
 
 function* serversOf(from: Side, to: Side): Generator<Finding> {
 	if (!from.isLeader) {
 		const leader = from.servers.find(({ Leader }) => Leader);
-		const text = `${from.node} does not lead the old servers, so it may lack the last writes`;
-		const advice = `give the HTTP address of the leader with -from${leader === undefined ? "" : `: ${leader.Node} (${hostOf(leader.Address)})`}`;
+		const text = `${from.node} is not the leader of the old servers, so it may be missing the latest writes`;
+		const advice = `pass the leader's HTTP address with -from${leader === undefined ? "" : `: ${leader.Node} (${hostOf(leader.Address)})`}`;
 		yield critical("OLD_LEADER_NEEDED", text, advice);
 	}
+
 	if (from.isOnEtcd) {
 		const text =
 			"the old servers keep their state in etcd, so the last one would still accept writes when the others are stopped";
@@ -64,34 +68,41 @@ function* serversOf(from: Side, to: Side): Generator<Finding> {
 			"pause the programs that write, and move the state with disco snapshot save and restore (docs/operate/etcd-engine.md)";
 		yield critical("OLD_STATE_IN_ETCD", text, advice);
 	}
+
 	if (from.leavesWhenStopped) {
-		const text = "the old servers leave the cluster when they are stopped, which takes long and prevents the way back";
+		const text =
+			"the old servers leave the cluster when they are stopped, which is slow and makes a rollback impossible";
 		yield critical(
 			"SERVERS_LEAVE",
 			text,
-			"set leave_on_terminate = false at the old servers, and restart them one by one",
+			"set leave_on_terminate = false on the old servers, and restart them one by one",
 		);
 	}
+
 	const taken = new Set(from.servers.map(({ Node }) => Node.toLowerCase()));
 	const same = to.servers.filter(({ Node }) => taken.has(Node.toLowerCase())).map(({ Node }) => Node);
 	if (same.length > 0) {
 		const text = `old and new servers have the same names: ${same.join(", ")}`;
 		const advice =
-			"give the address of a new server with -http-addr, and start the new servers with other names (-node) and empty data directories";
+			"pass the address of a new server with -http-addr, and start the new servers with different names (-node) and empty data directories";
 		yield critical("NAMES_TAKEN", text, advice);
 	}
+
 	if ((to.hasData && !from.hasData) || (to.clients.length > 0 && from.clients.length === 0)) {
-		const text = "the new servers are in use and the old ones are not, and a move replaces the data of the new ones";
-		yield critical("SIDES_SWAPPED", text, "give the old servers with -from, and the new ones with -http-addr");
+		const text =
+			"the new servers are in use and the old ones are not, but migrating would replace the new servers' data";
+		yield critical("SIDES_SWAPPED", text, "specify the old servers with -from, and the new ones with -http-addr");
 	}
+
 	const shared = same.length > 0 ? [] : sharedAgents(from, to);
 	if (shared.length > 0 || to.remoteServers.length > 0) {
-		const who = shared.length > 0 ? `these agents (${shared.join(", ")})` : "servers of other datacenters";
-		const text = `${who} already know the new servers, and writes that the new servers accept before the move would be lost`;
+		const who = shared.length > 0 ? `these agents (${shared.join(", ")})` : "servers in other datacenters";
+		const text = `${who} already know the new servers, and writes that the new servers accept before the migration would be lost`;
 		const advice =
-			"stop the new servers, and start them with other names, empty data directories, retry_join with only each other's addresses, and no retry_join_wan (docs/start/move.md)";
+			"stop the new servers, and start them with different names, empty data directories, only each other's addresses in retry_join, and no retry_join_wan (docs/start/move.md)";
 		yield critical("AGENTS_USE_BOTH", text, advice);
 	}
+
 	if (to.servers.length === 0 || !to.servers.some(({ Leader }) => Leader)) {
 		const text = "the new servers have no leader";
 		yield critical(
@@ -100,27 +111,41 @@ function* serversOf(from: Side, to: Side): Generator<Finding> {
 			"start all new servers, and wait until disco operator raft list-peers shows a leader",
 		);
 	}
+
 	if (to.servers.length < from.servers.length) {
 		const text = `there are ${to.servers.length} new servers for ${from.servers.length} old ones`;
-		yield warning("FEWER_SERVERS", text, "start more servers, now or afterwards; three survive the loss of one");
+		yield warning(
+			"FEWER_SERVERS",
+			text,
+			"start more servers, now or afterwards; three servers can survive the loss of one",
+		);
 	}
+
 	if (from.servers.length === 1) {
-		const text = "with one old server, writes cannot be stopped before the snapshot, so the last moment may be lost";
+		const text =
+			"with only one old server, writes cannot be stopped before the snapshot, so the last few writes may be lost";
 		yield warning("ONE_OLD_SERVER", text, "pause the programs that write");
 	}
 }
 
-/** Warns about old servers whose ports this machine cannot reach, because the command then sees later that they have stopped. */
+/**
+ * Warns about old servers whose ports this machine cannot reach, because it then takes longer to detect that they have
+ * stopped.
+ */
 export function* unreached(others: readonly RaftServer[], reached: readonly RaftServer[]): Generator<Finding> {
 	const names = others.filter((server) => !reached.includes(server)).map(({ Node, Address }) => `${Node} (${Address})`);
 	if (names.length === 0) return;
-	const text = `this machine cannot connect to ${names.join(", ")}, so writes wait 15 s longer, until it is certain that these servers have stopped`;
-	yield warning("OLD_SERVERS_UNREACHED", text, "run this command on a machine that reaches them, such as a new server");
+	const text = `this machine cannot connect to ${names.join(", ")}, so writes will be paused 15 s longer to make sure that these servers have stopped`;
+	yield warning(
+		"OLD_SERVERS_UNREACHED",
+		text,
+		"run this command on a machine that can reach them, such as a new server",
+	);
 }
 
 function* contentOf(from: Side, to: Side, leftOut: LeftOut): Generator<Finding> {
 	const lost = [...leftOut].filter(([kind]) => !harmless.has(kind)).map(([kind, count]) => `${kind}=${count}`);
 	if (lost.length === 0) return;
-	const text = `${programOf(to)} does not have these records of ${programOf(from)}: ${lost.join(", ")}`;
+	const text = `${programOf(to)} does not support these records from ${programOf(from)}: ${lost.join(", ")}`;
 	yield warning("CONTENT_LEFT_OUT", text, "do not continue if programs need them; they belong to the service mesh");
 }

@@ -7,43 +7,43 @@ const alive = 1;
 const keyringAttemptsMax = 5;
 const keyringPauseMs = 1_000;
 
-/** One of the two groups of servers. */
+/** One side of a migration: the old servers or the new ones. */
 export interface Side {
-	/** The address that the user gave. */
+	/** The address that the user specified. */
 	readonly address: string;
 	readonly isConsul: boolean;
 	readonly version: string;
 	readonly datacenter: string;
-	/** Name of the agent that answered, and whether it leads. */
+	/** The name of the agent that responded, and whether it is the leader. */
 	readonly node: string;
 	readonly isLeader: boolean;
 	/** Whether its servers leave the cluster when they are stopped with SIGTERM. */
 	readonly leavesWhenStopped: boolean;
 	readonly hasAcls: boolean;
 	readonly usesTls: boolean;
-	/** Whether the servers keep their log in etcd. A single one of them can then write. */
+	/** Whether the servers keep their log in etcd. If so, a single server can still write on its own. */
 	readonly isOnEtcd: boolean;
-	/** Those that vote. A leader of Consul also lists disco's servers in its pool, but without a vote. */
+	/** The voting servers. A Consul leader also lists disco's servers in its pool, but as non-voters. */
 	readonly servers: readonly RaftServer[];
-	/** RPC address of the leader that the agent knows, or an empty text. */
+	/** The leader's RPC address according to the agent, or an empty string. */
 	readonly leaderAddress: string;
 	/** Names of all agents that are alive. */
 	readonly members: readonly string[];
 	/** Agents that are alive and not servers. */
 	readonly clients: readonly AgentMember[];
-	/** Values of `retry_join` that lead to the servers. */
+	/** The `retry_join` addresses of the servers. */
 	readonly joinAddresses: readonly string[];
 	/** Servers of other datacenters that are alive. */
 	readonly remoteServers: readonly AgentMember[];
-	/** Whether there are keys, or services besides the servers' own. */
+	/** Whether there are any keys, or any services other than `consul`. */
 	readonly hasData: boolean;
 	/** The key with which the pool encrypts gossip; undefined without encryption. */
 	readonly gossipKey: string | undefined;
-	/** Whether the agents that answered the question about keys have more than one key in use. */
+	/** Whether the agents that responded to the keyring query all use the same primary key. */
 	readonly hasOneKey: boolean;
 }
 
-/** Reads what the checks need. Fails like any request. */
+/** Reads everything about one side that the checks need. Fails if any request fails. */
 export async function readSide(client: Client, address: string): Promise<Side> {
 	const stale = { consistency: "stale" } as const;
 	const [self, members, wanMembers, raft, leaderAddress, keyNames, services] = await Promise.all([
@@ -55,13 +55,16 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		client.kv.keys("", { separator: "/", ...stale }),
 		client.catalog.services(stale),
 	]);
-	// Without encryption, Consul answers with an error.
+
+	// Without encryption, Consul responds to a keyring query with an error.
 	const isEncrypted = self.Stats?.["serf_lan"]?.["encrypted"] === "true";
 	const rings = isEncrypted ? await keyrings(client) : [];
+
 	const servers = raft.Servers.filter(({ Voter }) => Voter);
 	const names = new Set(servers.map(({ Node }) => Node));
 	const own = members.filter(({ Name }) => names.has(Name));
 	const keys = Object.keys(rings.find(({ WAN }) => !WAN)?.PrimaryKeys ?? {});
+
 	return {
 		address,
 		isConsul: !self.Config.Revision.startsWith("disco-"),
@@ -71,7 +74,7 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 		isLeader: self.Stats?.["consul"]?.["leader"] === "true",
 		leavesWhenStopped: self.DebugConfig?.["LeaveOnTerm"] === true,
 		hasAcls: self.Stats?.["consul"]?.["acl"] === "enabled" || self.DebugConfig?.["ACLsEnabled"] === true,
-		// Only servers have this tag, and a client agent may have answered.
+		// Only servers have this tag, and the agent that responded may be a client.
 		usesTls: own.some(({ Tags }) => Tags["use_tls"] === "1"),
 		isOnEtcd: own.some(({ Tags }) => Tags["disco_engine"] === "etcd"),
 		servers,
@@ -87,17 +90,17 @@ export async function readSide(client: Client, address: string): Promise<Side> {
 }
 
 /**
- * Makes an agent exchange its list of members with the servers, so that it knows every agent. It may not have heard of those that joined in the last half
- * minute, and a move would not connect them with the new servers.
+ * Makes an agent exchange member lists with the servers, so that it knows every agent. It may not yet have heard of
+ * agents that joined in the last 30 seconds, and the migration would not connect those to the new servers.
  */
 export async function completeMembers(client: Client): Promise<void> {
 	const members = await client.agent.members();
 	const servers = members.filter(({ Tags, Status }) => Tags["role"] === "consul" && Status === alive);
-	// A server that does not answer is found by the checks.
+	// The checks will detect a server that does not respond.
 	await Promise.all(servers.map((server) => client.agent.join(placeOf(server)).catch(() => undefined)));
 }
 
-/** Asks again if some members do not answer, as in the first seconds after a start. */
+/** Reads the keyrings. Retries if some members do not respond, which happens in the first seconds after a start. */
 async function keyrings(client: Client): Promise<readonly Keyring[]> {
 	for (let attempt = 1; ; attempt++) {
 		try {
@@ -109,12 +112,12 @@ async function keyrings(client: Client): Promise<readonly Keyring[]> {
 	}
 }
 
-/** Returns how a group of servers is called in messages. */
+/** Returns the product name that messages use for a group of servers. */
 export function programOf({ isConsul, version }: Side): string {
 	return isConsul ? `Consul ${version}` : "disco";
 }
 
-/** Returns the address of a member's gossip, as `retry_join` and `disco join` accept it. */
+/** Returns a member's gossip address, in the form that `retry_join` and `disco join` accept. */
 export function placeOf({ Addr, Port }: AgentMember): string {
 	const host = Addr.includes(":") ? `[${Addr}]` : Addr;
 	return `${host}:${Port}`;

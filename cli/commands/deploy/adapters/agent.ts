@@ -19,26 +19,29 @@ const renewMs = 4_000;
 const aliveStatus = 1;
 const reading = { consistency: "consistent" } as const;
 
-/** The calls that a deployment makes at the agent of one host. Their arguments and results are JSON. */
+/** The calls that a deployment makes to the agent of one host. All arguments and results are JSON values. */
 export type DeployAgent = Pick<DirectAgent, keyof DirectAgent>;
 
+/** Implements `DeployAgent` with the agent's HTTP API. */
 export class DirectAgent {
 	readonly #client: Client;
 	readonly #maintenance: Maintenance;
 	#session: string | undefined;
 	#renewal: NodeJS.Timeout | undefined;
 
-	/** `maintenance` needs `service:write`, and `client` the permissions of a balancer. */
+	/** `maintenance` needs `service:write`, and `client` needs the permissions of a balancer. */
 	constructor(client: Client, maintenance: Maintenance) {
 		this.#client = client;
 		this.#maintenance = maintenance;
 	}
 
-	/** Returns the node, and the IDs and names of all nodes in its cluster. Fails without a quorum. */
+	/** Returns this node's name and ID, and those of all nodes in its cluster. Fails if the cluster has no quorum. */
 	async identify(): Promise<{ node: string; id: string; clusterIds: readonly string[]; nodes: readonly string[] }> {
 		const { value: nodes } = await this.#client.catalog.nodes(reading).catch((error: unknown) => {
 			if (!isClientError(error) || !/leader|quorum/i.test(error.message)) throw error;
-			throw deployError("the cluster has no quorum, so no server leads; disco status says which servers are missing");
+			throw deployError(
+				"the cluster has no quorum and therefore no leader; run disco status to see which servers are missing",
+			);
 		});
 
 		const { NodeName, NodeID } = (await this.#client.agent.self()).Config;
@@ -74,7 +77,10 @@ export class DirectAgent {
 		return this.#maintenance.set(ids, mode);
 	}
 
-	/** Asks all balancers, and with a token for probes. The silence of a machine that has failed or left does not count. */
+	/**
+	 * Collects the traffic reports of all balancers. A `probe` token also requests probes. Nodes that have failed or left
+	 * are not listed as silent.
+	 */
 	async traffic(services: readonly string[], probe?: string): Promise<TrafficReport> {
 		const report = await this.#client.consumers.traffic({ Services: services, ...(probe && { Probe: probe }) });
 		if (report.Silent.length === 0) return report;
@@ -83,7 +89,7 @@ export class DirectAgent {
 		return { ...report, Silent: report.Silent.filter((node) => !gone.some(({ Name }) => Name === node)) };
 	}
 
-	/** Returns the last hour of the routes of these services. */
+	/** Returns the last hour of traffic on the routes of these services. */
 	recentTraffic(services: readonly string[]): Promise<TrafficReport> {
 		return this.#client.consumers.traffic({ Services: services, View: "summary" });
 	}
@@ -103,7 +109,9 @@ export class DirectAgent {
 		return { holder: pair.Session === this.#session ? "self" : "other", progress };
 	}
 
-	/** Takes or keeps the lock, and stores the progress in it. Returns false if another command has the lock. */
+	/**
+	 * Acquires or keeps the lock, and stores the progress as its value. Returns false if another command holds the lock.
+	 */
 	async writeLock(project: string, progress: DeploymentProgress): Promise<boolean> {
 		this.#session ??= await this.#openSession(`disco deploy ${project}`);
 		return this.#client.kv.put(deploymentKey(project, "lock"), JSON.stringify(progress), { acquire: this.#session });
@@ -113,7 +121,7 @@ export class DirectAgent {
 		await this.#client.kv.put(deploymentKey(project, "result"), JSON.stringify(result), { note: result.Text, author });
 	}
 
-	/** Returns the text of the project's record of releases, which is empty if it has none. */
+	/** Returns the project's release history as text, or an empty string if there is none. */
 	async readReleases(project: string): Promise<string> {
 		const { value: pair } = await this.#client.kv.get(releasesKey(project), reading);
 		return pair ? kvText(pair) : "";
@@ -123,7 +131,7 @@ export class DirectAgent {
 		await this.#client.kv.put(releasesKey(project), text);
 	}
 
-	/** Ends the holds, and releases the lock. */
+	/** Ends all `hold` maintenance, and releases the lock. */
 	async close(): Promise<void> {
 		clearInterval(this.#renewal);
 		await this.#maintenance.close();
@@ -140,7 +148,8 @@ export class DirectAgent {
 			NodeChecks: [],
 		});
 
-		// The next renewal is the retry. If the session expires, the deployment notices that it has lost the lock.
+		// A failed renewal is retried at the next interval. If the session expires, the deployment notices that it has lost
+		// the lock.
 		const renew = () =>
 			this.#client.session.renew(session).catch((error: unknown) => {
 				if (!isClientError(error)) throw error;

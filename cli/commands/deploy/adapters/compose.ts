@@ -7,33 +7,41 @@ import type { DockerCli } from "./docker-cli.ts";
 
 const withLocalImages = ["--no-build", "--pull=never"];
 
-/** Earlier versions include `depends_on` in a service's hash, but not with `--no-deps`, so our containers look outdated. */
+/**
+ * Earlier versions include `depends_on` in a service's hash, except with `--no-deps`, so the containers that we start
+ * would always look outdated.
+ */
 const versionForDependencies = "2.29.3";
 
-/** A line of `--progress plain`, such as `Container shop-web-1  Recreate`. Compose 2.26 has no JSON progress. */
+/**
+ * Matches a line of `--progress plain`, such as `Container shop-web-1  Recreate`. Compose 2.26 has no JSON progress
+ * output.
+ */
 const progressLine = /^\s*(?:DRY-RUN MODE -\s+)?(Container|Network|Volume|Image) (\S+)\s+(\w+)/;
 
-/** The user's Compose, for one project on one host. */
+/** Runs the user's `docker compose` for one project on one host. */
 export class Compose {
 	readonly #cli: DockerCli;
 	readonly #options: readonly string[];
 	readonly #config: string | undefined;
 
-	/** `config` takes the place of the user's files. It has secrets, so Compose reads it from its input. */
+	/** `config` replaces the user's Compose files. It contains secrets, so it is passed on standard input. */
 	constructor(cli: DockerCli, options: readonly string[], config?: string) {
 		this.#cli = cli;
 		this.#options = options;
 		this.#config = config;
 	}
 
-	/** Returns the selected services with their dependencies, and Compose's warnings, such as those about unset variables. */
+	/**
+	 * Returns the selected services with their dependencies, and Compose's warnings, such as those about unset variables.
+	 */
 	async read(selected: readonly string[]): Promise<{ project: Project; warnings: readonly string[] }> {
 		const warnings = new Set<string>();
 
-		// The other services say which ones are jobs, and which depend on the selected ones.
+		// The whole project is needed to find out which services are jobs, and which depend on the selected ones.
 		const readWhole = () =>
 			this.#readConfig([]).catch((error: unknown) => {
-				warnings.add(`services that depend on the selected ones are unknown: ${errorMessage(error)}`);
+				warnings.add(`cannot determine which services depend on the selected ones: ${errorMessage(error)}`);
 				return undefined;
 			});
 		const [{ stdout, stderr }, whole] = await Promise.all([
@@ -47,13 +55,13 @@ export class Compose {
 		return { project, warnings: [...warnings] };
 	}
 
-	/** Returns the names of all services, also those of inactive profiles. */
+	/** Returns the names of all services, including those of inactive profiles. */
 	async listServices(): Promise<readonly string[]> {
 		const { stdout } = await this.#run(["--profile=*", "config", "--services"]);
 		return stdout.split("\n").map((line) => line.trim());
 	}
 
-	/** Returns a Compose for the same project, in which these services have the given images. */
+	/** Returns a Compose for the same project, in which each of these services uses its given image. */
 	async withImages(services: readonly Service[]): Promise<Compose> {
 		if (services.length === 0) return this;
 
@@ -64,7 +72,7 @@ export class Compose {
 	}
 
 	#withConfig(config: object): Compose {
-		// The project's directory has the `.env` from which secrets may come.
+		// Keep the project directory, because secrets may come from its `.env` file.
 		const file = this.#options.find((option) => option.startsWith("--file="))?.slice("--file=".length);
 		const others = this.#options.filter((option) => !option.startsWith("--file="));
 		const options = ["--file=-", `--project-directory=${dirname(file ?? ".")}`, ...others];
@@ -74,7 +82,7 @@ export class Compose {
 	#readConfig(selected: readonly string[]): Promise<{ stdout: string; stderr: string }> {
 		return this.#run(["config", "--format=json", "--", ...selected]).catch((error: unknown) => {
 			const isMissing = /unknown (?:flag|command)|not a docker command/.test(errorMessage(error));
-			const reason = isMissing ? "install the Compose plugin of Docker" : withoutLogFields(errorMessage(error));
+			const reason = isMissing ? "install the Docker Compose plugin" : withoutLogFields(errorMessage(error));
 			throw deployError(`failed to read the Compose project: ${reason}`);
 		});
 	}
@@ -84,7 +92,7 @@ export class Compose {
 	}
 
 	/**
-	 * Returns the names of the containers that `up` would recreate. It asks a dry run, because `config --hash` leaves out
+	 * Returns the names of the containers that `up` would recreate. Uses a dry run, because `config --hash` ignores
 	 * images, networks and, before Compose 5.5, `env_file`.
 	 */
 	async findOutdated({ services }: Project, containers: readonly Container[]): Promise<ReadonlySet<string>> {
@@ -93,6 +101,7 @@ export class Compose {
 			const count = containers.filter((container) => serviceName(container) === name).length;
 			return `--scale=${name}=${definition.container_name === undefined ? Math.max(count, replicas) : 1}`;
 		});
+
 		const names = services.map(({ name }) => name);
 		const skipsDependencies = services.some(({ definition }) =>
 			Object.keys(definition.depends_on ?? {}).some((dependency) => !names.includes(dependency)),
@@ -106,17 +115,18 @@ export class Compose {
 			"--",
 			...names,
 		];
+
 		const { stdout, stderr } = await this.#run(["--dry-run", "--progress=plain", ...up]).catch((error: unknown) => {
 			const lines = withoutLogFields(errorMessage(error)).split("\n");
 			const reason = lines.filter((line) => !progressLine.test(line)).join("\n");
-			throw deployError(`the dry run of Compose failed: ${reason.trim() || lines.at(-1)}`);
+			throw deployError(`the Compose dry run failed: ${reason.trim() || lines.at(-1)}`);
 		});
 
 		const events = `${stdout}\n${stderr}`.split("\n").map((line) => progressLine.exec(line)?.slice(1) ?? []);
 		const subjects = (wanted: string, steps: RegExp) =>
 			events.filter(([kind, , step = ""]) => kind === wanted && steps.test(step)).map(([, name = ""]) => name);
 
-		// Compose 2 finds a network by its name, and Compose 5.2 and later by its key.
+		// Compose 2 identifies a network by its name; Compose 5.2 and later identify it by its key.
 		const [network] = subjects("Network", /^Remov/);
 		if (network !== undefined)
 			throw deployError(
@@ -126,24 +136,26 @@ export class Compose {
 		// Output that we do not understand must not look like an unchanged project.
 		const mentioned = subjects("Container", /^(?:Running|Recreate|Stop)/);
 		if (mentioned.length === 0 && containers.some((each) => isRunning(each) && each.RestartCount === 0))
-			throw deployError("the dry run of Compose names no running container; disco deploy needs Compose 2.26 or later");
+			throw deployError(
+				"the Compose dry run did not list any running container; disco deploy needs Compose 2.26 or later",
+			);
 
 		return new Set(subjects("Container", /^(?:Recreate|Remov)/));
 	}
 
-	/** Pulls or builds the images of these services, whatever their `pull_policy` is. */
+	/** Pulls or builds the images of these services, regardless of their `pull_policy`. */
 	async fetchImages(how: "pull" | "build", services: readonly string[], signal: AbortSignal): Promise<void> {
 		const command = how === "pull" ? ["--progress=quiet", "pull", "--policy=always"] : ["--progress=plain", "build"];
 		await this.#run([...command, "--", ...services], signal).catch((error: unknown) => {
-			// We build such an image ourselves.
+			// Drop Compose's advice to build the image, because we do that ourselves.
 			const advice = /^.*must be built from source.*\n?(?: +docker compose build .*\n?)?/m;
 			throw deployError(withoutLogFields(errorMessage(error)).replace(advice, ""));
 		});
 	}
 
 	/**
-	 * Builds a service with several `build.platforms` for one platform, as `up` does. `build` has no option for that, so it
-	 * gets the project without these lists on its input.
+	 * Builds a service that has several `build.platforms` for just one platform, as `up` does. `build` has no option for
+	 * this, so we pass it a copy of the project without these lists.
 	 */
 	async buildForOnePlatform({ services }: Project, service: string, signal: AbortSignal): Promise<void> {
 		const names = services.map(({ name }) => name);
@@ -161,7 +173,10 @@ export class Compose {
 		await this.#cli.run(["pull", "--quiet", ...options, "--", image], signal);
 	}
 
-	/** Is quiet, so that Compose writes to no closed pipe, and completes its work if we are killed. */
+	/**
+	 * Starts a service. Compose runs quietly, so that it never writes to a closed pipe and can finish its work if we are
+	 * killed.
+	 */
 	async up(service: string, options: readonly string[]): Promise<void> {
 		const up = ["up", "--detach", "--no-deps", ...withLocalImages, ...options, "--", service];
 		await this.#run(["--progress=quiet", ...up]);
@@ -175,7 +190,7 @@ export class Compose {
 		const [version] = /\d+\.\d+\.\d+/.exec(stdout) ?? [];
 		if (version !== undefined && version.localeCompare(versionForDependencies, "en", { numeric: true }) < 0)
 			throw deployError(
-				`Compose ${version} would replace ${dependent.name} in every run, because it depends on another service; install Compose ${versionForDependencies} or later, such as Docker's package docker-compose-plugin`,
+				`Compose ${version} would replace ${dependent.name} on every run, because it depends on another service; install Compose ${versionForDependencies} or later, for example from Docker's docker-compose-plugin package`,
 			);
 	}
 }

@@ -10,8 +10,8 @@ const errorLengthMax = 4_000;
 const notInstalled = "docker is not on the PATH";
 
 /**
- * Runs Docker's own client, which knows contexts, TLS and `ssh://`. Each process has its own group, so that Ctrl-C
- * neither interrupts Compose between two steps nor cuts the connections that the rollback needs.
+ * Runs the `docker` CLI, which supports contexts, TLS and `ssh://`. Each child runs in its own process group, so that
+ * Ctrl-C neither interrupts Compose between two steps nor cuts the connections that the rollback needs.
  */
 export class DockerCli {
 	readonly #env: CommandIo["env"];
@@ -21,12 +21,15 @@ export class DockerCli {
 		this.#env = withSharedSsh(host === undefined ? env : { ...env, DOCKER_HOST: host, DOCKER_CONTEXT: undefined });
 	}
 
-	/** Is aborted when the host has stopped responding. */
+	/** Aborts when the host stops responding. */
 	get lost(): AbortSignal {
 		return this.#lost.signal;
 	}
 
-	/** Gives the command no input by default, so that Compose's offer to delete a changed volume is declined. */
+	/**
+	 * Runs a command to completion. It has no standard input by default, so that Compose's prompt to delete a changed
+	 * volume is declined.
+	 */
 	async run(
 		args: readonly string[],
 		signal?: AbortSignal,
@@ -34,7 +37,7 @@ export class DockerCli {
 	): Promise<{ stdout: string; stderr: string }> {
 		const cancelSignal = AbortSignal.any([this.#lost.signal, ...(signal ? [signal] : [])]);
 		const child = execa("docker", args, {
-			// The default attestation has the time of the build, so an unchanged image would get a new ID.
+			// The default attestation contains the build time, so an unchanged image would get a new ID.
 			env: { BUILDX_NO_DEFAULT_ATTESTATIONS: "1", ...this.#env, COMPOSE_REMOVE_ORPHANS: "false" },
 			extendEnv: false,
 			...(input === undefined ? { stdin: "ignore" } : { input }),
@@ -43,7 +46,8 @@ export class DockerCli {
 			cancelSignal,
 		});
 
-		// Compose would wait for a dead SSH connection to close its streams, and so keep ours open.
+		// Kill the whole group, because Compose would wait for a dead SSH connection to close its streams, and would keep
+		// ours open meanwhile.
 		const killGroup = () => child.pid !== undefined && signalGroup(child.pid, "SIGKILL");
 		this.#lost.signal.addEventListener("abort", killGroup);
 		const result = await child;
@@ -54,15 +58,15 @@ export class DockerCli {
 		if (result.code === "ENOENT") throw deployError(notInstalled);
 
 		const lastLines = result.stderr.trim().split("\n").slice(-30).join("\n");
-		throw deployError(lastLines || `docker ended with ${result.signal ?? `exit code ${result.exitCode}`}`);
+		throw deployError(lastLines || `docker terminated with ${result.signal ?? `exit code ${result.exitCode}`}`);
 	}
 
-	/** Ends all commands, because they have no time limit of their own. */
+	/** Aborts all commands, because they have no timeout of their own. */
 	hostIsLost(): void {
-		this.#lost.abort(deployError("the host does not respond"));
+		this.#lost.abort(deployError("the host is not responding"));
 	}
 
-	/** Starts a command that exits when its input ends. `onEnd` gets the reason. */
+	/** Starts a command that runs until its input is closed. When it exits, `onEnd` is called with the reason. */
 	open(args: readonly string[], onEnd: (reason: string) => void): ChildProcessWithoutNullStreams {
 		const child = spawn("docker", args, { env: this.#env, detached: true });
 
@@ -70,6 +74,7 @@ export class DockerCli {
 		child.stderr.setEncoding("utf8").on("data", (text: string) => {
 			reason = (reason + text).slice(0, errorLengthMax);
 		});
+
 		child.stdin.on("error", () => child.stdin.destroy());
 		child.on("error", (error) => onEnd(errorCode(error) === "ENOENT" ? notInstalled : error.message));
 		child.on("close", () => onEnd(reason.trim() || "the connection was closed"));

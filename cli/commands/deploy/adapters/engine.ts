@@ -8,20 +8,20 @@ import type { Hook } from "../plan/project.ts";
 const responseMs = 60_000;
 const logLines = 30;
 
-/** The calls of Docker's API for what Compose cannot do: act on single containers. None of them deletes a volume. */
+/** A client for Docker's API. It acts on individual containers, which Compose cannot do. No method deletes a volume. */
 export class Engine {
 	readonly #name: string;
 	readonly #connections: Agent;
 	readonly #lost: AbortSignal;
 
-	/** `lost` fails all calls, so that the rollback of other hosts does not wait for this one. */
+	/** Aborting `lost` fails all calls, so that the rollback of other hosts does not wait for this one. */
 	constructor(connections: Agent, name: string, lost = new AbortController().signal) {
 		this.#name = name;
 		this.#connections = connections;
 		this.#lost = lost;
 	}
 
-	/** Returns the containers with all these labels, also stopped ones, in the order of their names. */
+	/** Returns the containers that have all these labels, including stopped ones, sorted by name. */
 	async containers(labels: readonly string[]): Promise<readonly Container[]> {
 		const filters = encodeURIComponent(JSON.stringify({ label: labels }));
 		const listed = await this.#json<{ Id: string }[]>("GET", `/containers/json?all=1&filters=${filters}`);
@@ -45,14 +45,17 @@ export class Engine {
 		return response !== undefined;
 	}
 
-	/** Returns all names of the images that have a name with this pattern. */
+	/** Returns all names of every image that has a name matching this pattern. */
 	async imageNames(pattern: string): Promise<readonly string[]> {
 		const filters = encodeURIComponent(JSON.stringify({ reference: [pattern] }));
 		const images = await this.#json<{ RepoTags: string[] | null }[]>("GET", `/images/json?filters=${filters}`);
 		return images.flatMap(({ RepoTags }) => RepoTags ?? []);
 	}
 
-	/** Docker deletes the image with its last name, and refuses that while a container uses it. */
+	/**
+	 * Removes one name of an image. Removing the last name deletes the image, which Docker rejects while a container uses
+	 * it.
+	 */
 	async removeImageName(name: string): Promise<void> {
 		await this.#call("DELETE", `/images/${encodeURIComponent(name)}`).catch(unlessMissing);
 	}
@@ -63,7 +66,7 @@ export class Engine {
 		return (Processes ?? []).map((columns) => columns.at(-1) ?? "");
 	}
 
-	/** Returns the host's time, by which Docker dates log lines. */
+	/** Returns the host's current time, which Docker uses to timestamp log lines. */
 	async nowMs(): Promise<number> {
 		return Date.parse((await this.#json<{ SystemTime: string }>("GET", "/info")).SystemTime);
 	}
@@ -72,13 +75,14 @@ export class Engine {
 		const query = `stdout=1&stderr=1&tail=${logLines}&since=${sinceMs / 1_000}`;
 		let rest = await this.#call("GET", `/containers/${id}/logs?${query}`);
 
-		// Without a terminal, each part has a header of eight bytes with its stream and length.
+		// Without a TTY, each frame begins with an 8-byte header that contains its stream and length.
 		const parts: Buffer[] = [];
 		while (rest.length >= 8 && rest.readUInt32LE(0) <= 2) {
 			const end = 8 + rest.readUInt32BE(4);
 			parts.push(rest.subarray(8, end));
 			rest = rest.subarray(end);
 		}
+
 		return Buffer.concat([...parts, rest])
 			.toString()
 			.split(/\r?\n/)
@@ -101,7 +105,7 @@ export class Engine {
 		await this.#call("POST", `/containers/${Id}/stop`, undefined, stopTimeoutMs(Config)).catch(unlessMissing);
 	}
 
-	/** Docker completes this even if we are gone. */
+	/** Restarts a container. Docker completes the restart even if this process dies. */
 	async restart({ Id, Config }: Container): Promise<void> {
 		await this.#call("POST", `/containers/${Id}/restart`, undefined, stopTimeoutMs(Config));
 	}
@@ -111,7 +115,7 @@ export class Engine {
 		await this.#call("DELETE", `/containers/${container.Id}`).catch(unlessMissing);
 	}
 
-	/** Returns a tar archive with the file. */
+	/** Returns a tar archive that contains the file, or undefined if the file does not exist. */
 	download(id: string, path: string): Promise<Buffer | undefined> {
 		return this.#call("GET", `/containers/${id}/archive?path=${encodeURIComponent(path)}`).catch(unlessMissing);
 	}
@@ -163,6 +167,7 @@ export class Engine {
 
 		const { statusCode = 500, statusMessage } = response;
 		if (statusCode < 400) return content;
+
 		const isJson = response.headers["content-type"] === "application/json";
 		const reason = isJson ? (JSON.parse(content.toString()) as { message: string }).message : statusMessage;
 		throw new DiscoError(statusCode === 404 ? "DOCKER_NOT_FOUND" : "DOCKER_REFUSED", `${this.#name}: ${reason}`);

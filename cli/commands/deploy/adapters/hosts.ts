@@ -9,7 +9,7 @@ import { Engine } from "./engine.ts";
 import { EngineConnections } from "./engine-connections.ts";
 import { openTunnel } from "./tunnel.ts";
 
-/** A Docker engine with its agent. */
+/** A Docker engine and the agent that runs next to it. */
 export interface Host {
 	readonly node: string;
 	/** The names of all nodes in its cluster. */
@@ -17,11 +17,14 @@ export interface Host {
 	readonly engine: Engine;
 	readonly compose: Compose;
 	readonly agent: DeployAgent;
-	/** The container of disco-edge or disco-all; undefined with a separate agent. */
+	/** The disco-edge or disco-all container; undefined with a separate agent. */
 	readonly disco: Container | undefined;
-	/** Returns the containers of the project or of one service, without those of `docker compose run`. */
+	/** Returns the containers of the project or of one service, excluding those from `docker compose run`. */
 	containers(service?: string): Promise<readonly Container[]>;
-	/** Lets the host start the service again if it loses this command before `endGuard`. A separate agent cannot do that. */
+	/**
+	 * Asks the host to start the service again if the connection to this command is lost before `endGuard`. Has no effect
+	 * with a separate agent.
+	 */
 	guard(service: string, recreation: Omit<Recreation, "labels">): Promise<void>;
 	endGuard(): Promise<void>;
 }
@@ -32,11 +35,14 @@ interface HostOptions {
 	readonly composeOptions: readonly string[];
 	readonly env: Readonly<Record<string, string | undefined>>;
 	readonly separateAgent: DeployAgent | undefined;
-	/** Receives everything that the caller must close, also after a failure. */
+	/** Collects everything that the caller must close, even after a failure. */
 	readonly opened: { close(): unknown }[];
 }
 
-/** Connects to all hosts, or without an address to Docker's default one. They must be different machines of one cluster. */
+/**
+ * Connects to all hosts, or to Docker's default host if no address is given. The hosts must be different machines in
+ * the same cluster.
+ */
 export async function connectHosts(
 	addresses: readonly string[],
 	options: HostOptions,
@@ -51,7 +57,7 @@ export async function connectHosts(
 	const [first] = hosts;
 	for (const host of hosts) {
 		if (!first.clusterIds.includes(host.id))
-			throw deployError(`${first.name} and ${host.name} belong to different clusters; deploy to one after the other`);
+			throw deployError(`${first.name} and ${host.name} belong to different clusters; deploy to them separately`);
 
 		const twin = hosts.find((other) => other !== host && other.id === host.id);
 		if (twin !== undefined) throw deployError(`${host.name} and ${twin.name} are the same machine`);
@@ -73,13 +79,14 @@ async function connect(
 	const agent = separateAgent ?? tunnel;
 	if (agent === undefined)
 		throw deployError(
-			`${name} runs neither disco-edge nor disco-all; start one, or name the host's agent with -http-addr`,
+			`${name} runs neither disco-edge nor disco-all; start one, or specify the host's agent with -http-addr`,
 		);
 	opened.push(agent);
 
 	const labels = [`com.docker.compose.project=${project}`, "com.docker.compose.oneoff=False"];
 	const labelsOf = (service?: string) =>
 		service === undefined ? labels : [...labels, `com.docker.compose.service=${service}`];
+
 	return {
 		...(await agent.identify()),
 		name,
@@ -94,7 +101,7 @@ async function connect(
 	};
 }
 
-/** Waits for a container that has only just started, because its agent and tokens may not exist yet. */
+/** Finds the disco container. Waits while it is still starting, because its agent and tokens may not exist yet. */
 async function findDisco(engine: Engine, context: Context): Promise<Container | undefined> {
 	let disco: Container | undefined;
 	for await (const _ of polls(context)) {

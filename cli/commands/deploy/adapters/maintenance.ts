@@ -2,15 +2,15 @@ import { type Client, isClientError, isHttpStatus } from "../../../../client/ind
 import { serviceMaintenancePrefix } from "../../../../lib/api/index.ts";
 import { replacementReason } from "../../../../lib/catalog/deployments.ts";
 
-/** `drain` expires soon after the command has ended, `hold` ends with the command, and `pause` lasts until the next run. */
+/** `drain` expires soon after the command exits, `hold` ends with the command, and `pause` lasts until the next run. */
 export type MaintenanceMode = "drain" | "hold" | "pause" | "off";
 
 const ttls = { drain: "15s", hold: "15s", pause: "480h" };
 const renewMs = 3_000;
 
 /**
- * Takes instances out of rotation with a maintenance check that has a TTL. The registrator leaves that check alone while
- * we renew it, and removes it when it has expired, so that a killed command leaves no route without an instance.
+ * Takes instances out of rotation with a maintenance check that has a TTL. The registrator leaves the check alone while
+ * we renew it, and removes it once it expires, so that a killed command never leaves a route without an instance.
  */
 export class Maintenance {
 	readonly #agent: Client["agent"];
@@ -21,7 +21,10 @@ export class Maintenance {
 		this.#agent = client.agent;
 	}
 
-	/** Leaves an operator's maintenance as it is, and takes over that of an interrupted run. */
+	/**
+	 * Sets the maintenance mode of instances. Maintenance that an operator started is left alone; maintenance from an
+	 * interrupted run is taken over.
+	 */
 	async set(ids: readonly string[], mode: MaintenanceMode): Promise<void> {
 		const checks = await this.#agent.checks();
 
@@ -39,7 +42,7 @@ export class Maintenance {
 		}
 	}
 
-	/** Ends the holds, and lets the rest expire. */
+	/** Ends all `hold` maintenance, and lets the other modes expire. */
 	async close(): Promise<void> {
 		clearInterval(this.#renewal);
 
@@ -53,17 +56,17 @@ export class Maintenance {
 		const check = { ID: checkIdOf(id), ServiceID: id, Name: "Service Maintenance Mode", Notes: replacementReason, TTL };
 		try {
 			await this.#agent.registerCheck({ ...check, Status: "critical" });
-			// A check that is registered again keeps its output, which may say that it has expired.
+			// A re-registered check keeps its previous output, which may say that it has expired.
 			await this.#agent.failCheck(check.ID);
 		} catch (error) {
-			// Its container may have exited meanwhile.
+			// The instance's container may have exited in the meantime.
 			if (!isHttpStatus(error, 404) && id in (await this.#agent.services())) throw error;
 		}
 	}
 
 	#renew(): void {
 		for (const id of this.#modes.keys()) {
-			// The next renewal is the retry, and a removed container needs none.
+			// A failed renewal is retried at the next interval, and a removed container needs no renewal.
 			void this.#agent.failCheck(checkIdOf(id)).catch((error: unknown) => {
 				if (!isClientError(error)) throw error;
 			});

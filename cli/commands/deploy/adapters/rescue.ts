@@ -4,10 +4,16 @@ import { planRescue, type Recreation } from "../plan/rescue.ts";
 import type { Engine } from "./engine.ts";
 
 const pollMs = 200;
-/** The Compose of a killed command continues its work. It counts as gone when no container changes for this long. */
+/**
+ * Compose keeps working after `disco deploy` is killed. We assume that it has stopped once no container has changed for
+ * this long.
+ */
 const stalledMs = 3_000;
 
-/** Starts a service again after its command has lost the connection between the stop and the start. Runs on the host. */
+/**
+ * Starts a service again if the connection to `disco deploy` was lost between stopping and starting it. Runs on the
+ * host.
+ */
 export async function rescue(recreation: Recreation, engine: Engine, clock: Clock): Promise<void> {
 	let last = { state: "", sinceMs: clock.monotonicMs() };
 	const deadlineMs = last.sinceMs + recreation.graceMs + 3 * stalledMs;
@@ -26,12 +32,12 @@ export async function rescue(recreation: Recreation, engine: Engine, clock: Cloc
 	}
 }
 
-/** Starts a container, and removes the stopped one that competes for its name. Both have the same volumes. */
+/** Starts a container, and removes the stopped container that competes for its name. Both have the same volumes. */
 async function start(container: Container, all: readonly Container[], engine: Engine): Promise<void> {
 	const name = finalName(container);
 	const rival = all.find((other) => other !== container && finalName(other) === name);
 
-	// A Compose that is merely slow cannot remove a running container, so one of the two always remains.
+	// If Compose is only slow, it still cannot remove a running container, so one of the two always remains.
 	if (container.Name === name) await engine.start(container.Id);
 	if (rival !== undefined) await engine.stopAndRemove(rival);
 	if (container.Name === name) return;

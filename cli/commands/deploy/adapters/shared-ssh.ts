@@ -8,20 +8,26 @@ import { sshWrapper } from "./ssh-wrapper.ts";
 
 type Environment = CommandIo["env"];
 
-/** A socket's path has at most 103 bytes on macOS, and ssh gives spaces and `%` a meaning. */
+/** A socket path can be at most 103 bytes long on macOS, and ssh treats spaces and `%` specially. */
 const usableParent = /^\/[\w./-]{1,27}$/;
 const unwritable = ["EACCES", "ENOENT", "ENOSPC", "EPERM", "EROFS"];
 const stopMs = 1_000;
 
-/** Waits for the end of its input, which also comes after `kill -9`. The pause lets an ssh that has just started bind its socket. */
+/**
+ * Removes the directory once its input closes, which happens even after `kill -9`. The pause lets an ssh that has just
+ * started bind its socket.
+ */
 const janitorScript = 'read -r _; [ -d "$1" ] || exit 0; rm -f "$1/ssh"; sleep 2; rm -rf "$1"';
 
-/** Each host has its own directory, because ssh gives one socket name to equal addresses behind different jump hosts. */
+/**
+ * Each host has its own directory, because ssh would use the same socket name for identical addresses behind different
+ * jump hosts.
+ */
 const directories = new Map<string | undefined, string | undefined>();
 
 /**
- * Returns an environment in which Docker's client, Compose and buildx share one SSH connection until this process ends.
- * They all find `ssh` on the PATH, so it does not matter whether the host comes from DOCKER_HOST or a context.
+ * Returns an environment in which Docker's client, Compose and buildx share one SSH connection until this process
+ * exits. They all find `ssh` on the PATH, so it does not matter whether the host comes from DOCKER_HOST or a context.
  */
 export function withSharedSsh(env: Environment): Environment {
 	const { DOCKER_HOST: host, DOCKER_CONTEXT: context, PATH: path } = env;
@@ -35,7 +41,10 @@ export function withSharedSsh(env: Environment): Environment {
 	return directory === undefined ? env : { ...env, PATH: `${directory}:${path}` };
 }
 
-/** Creates a private directory with the wrapper. Returns undefined on a read-only system, where each command logs in itself. */
+/**
+ * Creates a private directory that contains the wrapper. Returns undefined on a read-only system, where each command
+ * then opens its own connection.
+ */
 function createDirectory(env: Environment, path: string): string | undefined {
 	let directory: string;
 	try {
@@ -56,7 +65,10 @@ function createDirectory(env: Environment, path: string): string | undefined {
 	return directory;
 }
 
-/** Lets each connection end with its last session. One that does not respond ends by its own time limits. */
+/**
+ * Tells each shared connection to close after its last session, and removes the directories. An unresponsive connection
+ * closes through its own timeouts.
+ */
 function removeDirectories(env: Environment): void {
 	for (const directory of directories.values()) {
 		if (directory === undefined || !existsSync(directory)) continue;

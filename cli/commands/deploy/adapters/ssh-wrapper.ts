@@ -1,6 +1,12 @@
-/** sshd allows ten sessions on a connection by default. One is spare, because a session ends later there than here. */
+/**
+ * sshd allows ten sessions per connection by default. We leave one spare, because a session ends later on the server
+ * than here.
+ */
 const sessionsMax = 9;
-/** A command waits this many tenths of a second for a session. After that, ssh logs in again if sshd refuses one. */
+/**
+ * A command waits this many tenths of a second for a free session. After that, ssh opens a new connection if sshd
+ * rejects the session.
+ */
 const waitsMax = 50;
 
 /**
@@ -12,9 +18,9 @@ const sharingOptions = "-o ControlMaster=auto -o ControlPersist=5 -o ServerAlive
 /**
  * Returns a script named `ssh` that runs the user's own ssh from `path`, with a control socket in `directory`.
  *
- * Compose opens a connection for each image at the same time, so the script also queues the sessions. The file `slot.N`
- * has the ID of the process that uses session N. When that process has ended, the first one to create
- * `slot.N.ID` takes over. Zombies count as ended, because CI containers often have no init process.
+ * Compose opens one connection per image, all at the same time, so the script also queues the sessions. The file
+ * `slot.N` contains the ID of the process that uses session N. When that process has exited, the first process to
+ * create `slot.N.ID` takes over. Zombies count as exited, because CI containers often have no init process.
  */
 export function sshWrapper(directory: string, path: string): string {
 	return `#!/bin/sh

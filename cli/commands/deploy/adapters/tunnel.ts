@@ -1,4 +1,4 @@
-/** Carries the calls of a `DeployAgent` through `docker exec` as lines of JSON, so that no token leaves disco's container. */
+/** Tunnels `DeployAgent` calls through `docker exec` as JSON lines, so that no token leaves disco's container. */
 
 import { existsSync, readFileSync } from "node:fs";
 import { Agent } from "node:http";
@@ -18,7 +18,9 @@ import { Engine } from "./engine.ts";
 import { Maintenance } from "./maintenance.ts";
 import { rescue } from "./rescue.ts";
 
-/** Changes whenever the command needs more of `Tunnel`. The container also serves the command of 0.5.0. */
+/**
+ * Increases whenever the command needs something new from `Tunnel`. The container still supports `disco deploy` 0.5.0.
+ */
 const protocol = 3;
 const oldestProtocol = 2;
 /** Both ends send an empty line this often, and give up after `silenceMs` without a line. */
@@ -28,13 +30,14 @@ const silenceMs = 30_000;
 const guardedSilenceMs = 10_000;
 
 interface Tunnel extends DeployAgent {
-	/** Announces a recreation, or with null its end. */
+	/** Announces that a recreation is starting, or that it has ended if `recreation` is null. */
 	guard(recreation: Recreation | null): Promise<void>;
 }
 
 type Call = Readonly<{ id: number; method: keyof Tunnel; args: readonly unknown[] }>;
 type Reply = Readonly<{ id: number; result?: unknown; error?: string }>;
 
+/** Starts `disco deploy -serve` in disco's container, and returns an agent that forwards each call to it. */
 export function openTunnel(cli: DockerCli, container: string, hostName: string): Tunnel {
 	const waiting = new Map<number, (reply: Reply) => void>();
 	let lastId = 0;
@@ -43,12 +46,14 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 	const child = cli.open(["exec", "--interactive", container, "disco", "deploy", `-serve=${protocol}`], end);
 	const heartbeat = setInterval(() => child.stdin.write("\n"), heartbeatMs);
 	const silence = setTimeout(() => {
-		end("it does not respond");
+		end("not responding");
 		cli.hostIsLost();
 	}, silenceMs);
 
 	function end(reason: string): void {
-		failure ??= /unknown command/.test(reason) ? "this version has no disco deploy; upgrade its container" : reason;
+		failure ??= /unknown command/.test(reason)
+			? "this version does not support disco deploy; upgrade its container"
+			: reason;
 		clearInterval(heartbeat);
 		clearTimeout(silence);
 		if (child.pid !== undefined && child.exitCode === null) signalGroup(child.pid, "SIGKILL");
@@ -58,7 +63,8 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 	createInterface(child.stdout).on("line", (line) => {
 		silence.refresh();
 		if (line === "") return;
-		// Docker prints some of its own errors here.
+
+		// Docker prints some of its own errors to standard output.
 		if (!/^\{"id":.*\}$/s.test(line)) return end(line);
 
 		const reply = JSON.parse(line) as Reply;
@@ -98,13 +104,17 @@ export function openTunnel(cli: DockerCli, container: string, hostName: string):
 	};
 }
 
-/** Runs in disco's container until the command is gone, and then releases what that has held or stopped. */
+/**
+ * Serves calls inside disco's container until the command disconnects. It then releases the command's holds and lock,
+ * and starts any service that was left stopped.
+ */
 export async function serveTunnel(version: number, io: CommandIo): Promise<void> {
 	if (version < oldestProtocol || version > protocol)
-		throw deployError("the command and the container need the same version of disco");
+		throw deployError("the CLI and the container must run the same version of disco");
 
 	const [client, maintainer] = [toolClient("balancer", io), toolClient("registrator", io)];
 	const maintenance = new Maintenance(maintainer);
+
 	const lines = createInterface(process.stdin);
 	const heartbeat = setInterval(() => io.stdout("\n"), heartbeatMs);
 	let silence = setTimeout(() => lines.close(), silenceMs);
@@ -122,6 +132,7 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 	try {
 		for await (const line of lines) {
 			if (line === "") continue;
+
 			const { id, method, args } = JSON.parse(line) as Call;
 			const reply = await (Reflect.apply(agent[method], agent, args) as Promise<unknown>).then(
 				(result) => ({ id, result }),
@@ -144,7 +155,10 @@ export async function serveTunnel(version: number, io: CommandIo): Promise<void>
 	}
 }
 
-/** Uses Docker's socket if the container has it anyway. It sends nothing to a socket proxy at a TCP address. */
+/**
+ * Runs the rescue through Docker's socket, if the container already has access to it. Nothing is sent to a socket proxy
+ * at a TCP address.
+ */
 async function rescueLocally(recreation: Recreation | null, { env }: CommandIo): Promise<void> {
 	if (recreation === null) return;
 	const address = dockerAddress(env, { exists: existsSync, readText: (path) => readFileSync(path, "utf8") }, false);
@@ -154,7 +168,10 @@ async function rescueLocally(recreation: Recreation | null, { env }: CommandIo):
 	await rescue(recreation, new Engine(connections, address.text), nodeClock);
 }
 
-/** Every machine with disco-edge has the tokens of these tools, also one without a management token. disco-all has none. */
+/**
+ * Returns a client that uses a tool's token. Every disco-edge machine has these tokens, even if it has no management
+ * token. disco-all has no tokens.
+ */
 function toolClient(tool: string, { env }: CommandIo) {
 	const tokenFile = `/data/agent/cluster/${tool}.token`;
 	const access = existsSync(tokenFile) ? { tokenFile } : clientOptionsFromEnvironment(env);

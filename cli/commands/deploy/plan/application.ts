@@ -11,8 +11,8 @@ interface Observed {
 }
 
 /**
- * Returns the services that make up the application, as opposed to its databases. Only these go back to an older image
- * although they have data, because a database cannot read the files of its next version.
+ * Returns the services that make up the application, as opposed to its databases. Of the services that store data, only
+ * these are rolled back to an older image, because a database cannot read files written by a newer version.
  */
 export function findApplication(
 	project: Project,
@@ -25,7 +25,7 @@ export function findApplication(
 
 	const routedProxies = routed.filter(({ name }) => proxies.has(name));
 
-	// A database also has a routed service in front of it, so other signs must show that this is not one.
+	// A database also sits behind a routed service, so we need additional evidence that this service is not a database.
 	const isBehindProxy = (service: Service) => {
 		const fronts = routed.filter((front) => dependsOn(front, service)).flatMap(containersOf);
 		if (containersOf(service).some((own) => fronts.some((front) => sharesMount(own, front)))) return true;
@@ -36,6 +36,7 @@ export function findApplication(
 		const hasDataVolume = Object.keys(images.get(service.image)?.Config?.Volumes ?? {}).length > 0;
 		const dependents = findDependents(project, service.name);
 		const servesOnlyProxies = dependents.every(({ name }) => proxies.has(name));
+
 		return (
 			!hasDataVolume &&
 			routedProxies.some((proxy) => dependents.includes(proxy)) &&

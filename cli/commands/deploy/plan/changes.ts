@@ -1,7 +1,7 @@
 import { variablesOf } from "./container.ts";
 import { changedMounts, type Versions } from "./mounts.ts";
 
-/** The differences between two versions that the plan names. It has no values, because these may be secrets. */
+/** The differences between two versions that the plan shows. It lists only names, because values may be secrets. */
 export interface Changes {
 	readonly variables: readonly string[];
 	readonly mounts: readonly string[];
@@ -16,7 +16,8 @@ export function findChanges(versions: Versions): Changes {
 	const before = variablesOf(container.Config);
 	const declared = Object.entries(service.definition.environment ?? {}).filter(([, value]) => value !== null);
 
-	// The variables of another image are unknown, so a removed one could not be told from these.
+	// If the image has changed, a variable that the user removed cannot be distinguished from one that the previous image
+	// set.
 	const isSameImage = container.Image === image?.Id;
 	const after = { ...(isSameImage && variablesOf(image.Config)), ...Object.fromEntries(declared) };
 	const names = Object.keys({ ...(isSameImage && before), ...after });

@@ -49,11 +49,11 @@ export interface Instance {
 	readonly container: string;
 	readonly hasRoute: boolean;
 	readonly isHttp: boolean;
-	/** Whether Docker's health check has not decided yet. That does not count as a failing check. */
+	/** Whether Docker's health check has no result yet. This does not count as a failing check. */
 	readonly isStarting: boolean;
 	/** Whether a deployment has put it into maintenance. */
 	readonly isDraining: boolean;
-	/** The name and the output of another check that is critical. */
+	/** The name and output of any other critical check. */
 	readonly failingCheck?: string;
 }
 
@@ -89,7 +89,10 @@ export function listAddresses(containers: readonly Container[]): string {
 	return addresses.filter(Boolean).sort().join();
 }
 
-/** Names the images of containers. One that was restored after its tag had moved may have only an ID. */
+/**
+ * Lists the images of these containers. A container that was restored after its tag had moved may have only an image
+ * ID.
+ */
 export function listImages(containers: readonly Container[]): string {
 	const names = containers.map(({ Config }) => Config.Image.replace(/^sha256:(\w{12})\w+$/, "$1"));
 	return [...new Set(names)].join(" and ");

@@ -8,14 +8,14 @@ interface ImageFields {
 	readonly pre_start?: readonly { readonly image?: string }[];
 }
 
-/** An image that a service needs: its own, that of a `pre_start` hook, or that of a volume. */
+/** An image that a service needs, either for itself, for a `pre_start` hook, or for a volume. */
 export interface ImageUse {
 	readonly image: string;
 	readonly service: Service;
 	readonly kind: "service" | "hook" | "volume";
 	readonly platform: string | undefined;
 	readonly policy: string;
-	/** The service that can build the image, which may be another one. */
+	/** The service that can build the image. It may differ from `service`. */
 	readonly builder: Service | undefined;
 }
 
@@ -28,13 +28,17 @@ const architectureAliases: Readonly<Record<string, string>> = {
 	i386: "386",
 };
 
-/** Lists the images of a project. A service without replicas counts only if it builds, because others may use its image. */
+/**
+ * Lists the images that a project needs. A service with zero replicas is included only if it builds an image, because
+ * other services may use that image.
+ */
 export function listImageUses(project: Project): readonly ImageUse[] {
 	const builders = project.services.filter(({ definition }) => definition.build !== undefined);
 	const services = project.services.filter((service) => service.replicas > 0 || builders.includes(service));
 
 	return services.flatMap((service) => {
 		const { pull_policy: policy = "missing", volumes = [] } = service.definition;
+
 		const use = (kind: ImageUse["kind"], image: string, policy: string): ImageUse => {
 			const builder = [service, ...builders].find((each) => builds(each, image));
 			return {
@@ -47,7 +51,7 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 			};
 		};
 
-		// The source of a volume may also be the name of a service that builds.
+		// The source of an image volume may also be the name of a service that builds an image.
 		const volumeImages = volumes
 			.filter(({ type }) => type === "image")
 			.map(({ source = "" }) => builders.find(({ image }) => image === `${project.name}-${source}`)?.image ?? source);
@@ -60,7 +64,7 @@ export function listImageUses(project: Project): readonly ImageUse[] {
 	});
 }
 
-/** Returns the images of a service's hooks, other than its own. */
+/** Returns the images of a service's hooks, excluding the service's own image. */
 export function hookImages(service: Service): readonly string[] {
 	const images = (fields(service).pre_start ?? []).map(({ image }) => image ?? service.image);
 	return images.filter((image) => image !== service.image);
@@ -70,7 +74,10 @@ export function buildsSeveralPlatforms(service: Service): boolean {
 	return (fields(service).build?.platforms ?? []).length > 1;
 }
 
-/** Compares an image with a service's `platform`, such as `linux/arm64/v8`. Parts that either side leaves out match. */
+/**
+ * Compares an image with a service's `platform`, such as `linux/arm64/v8`. A component that either side omits counts as
+ * a match.
+ */
 export function matchesPlatform(image: Image, platform: string | undefined): boolean {
 	const { Architecture, Variant } = image as { Architecture?: string; Variant?: string };
 	const [architecture, variant] = (platform ?? "")

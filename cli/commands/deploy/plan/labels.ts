@@ -7,7 +7,7 @@ export const routeLabel = /^SERVICE_(?:\d+_)?ROUTE(?:_\d+)?$/i;
 const foreignRouteLabel = /^(?:VIRTUAL_HOST|caddy(?:_\d+)?)$/;
 const traefikRule = /^traefik\.\w+\.routers\..+\.rule$/i;
 
-/** Returns the variables and labels of the new version that have a value. The registrator reads both. */
+/** Returns the new version's non-empty environment variables and labels. The registrator reads both. */
 export function newLabels({ service: { definition }, image }: Versions): Labels {
 	const all = {
 		...variablesOf(image?.Config),
@@ -22,7 +22,7 @@ export function declaresRoute(versions: Versions): boolean {
 	return newLabels(versions).some(([name]) => routeLabel.test(name));
 }
 
-/** Returns whether the new version asks for an address of this container. */
+/** Returns whether the new version claims one of this container's route addresses. */
 export function claimsRouteOf(versions: Versions, { Config }: Container): boolean {
 	const wanted = listAddresses(newLabels(versions));
 	const present = listAddresses(Object.entries({ ...variablesOf(Config), ...Config.Labels }));

@@ -15,7 +15,7 @@ const plainPath = (path: string) => posix.resolve("/", path.replace(/:.*/, ""));
 const isWritable = ({ Type, RW }: Mount) => RW && Type !== "tmpfs";
 const mountSource = ({ Name, Source }: Mount) => Name ?? Source;
 
-/** Returns the paths at which one of the versions may keep data. */
+/** Returns the paths at which either version may store data. */
 export function writablePaths(versions: Versions): readonly string[] {
 	const { volumes = [], volumes_from = [] } = versions.service.definition;
 	const declared = volumes.filter(({ type, read_only }) => !read_only && type !== "tmpfs" && type !== "image");
@@ -30,7 +30,7 @@ export function writablePaths(versions: Versions): readonly string[] {
 	return [...new Set(paths), ...lenders.map((lender) => `the volumes of ${lender}`)];
 }
 
-/** Returns the paths at which the new version gets a volume without a name. */
+/** Returns the paths at which the new version gets an anonymous volume. */
 export function anonymousVolumes({ service, image }: Versions): readonly string[] {
 	const { volumes = [], tmpfs = [] } = service.definition;
 	const declared = volumes.filter(({ type, source }) => type === "volume" && !source).map(({ target }) => target);
@@ -51,7 +51,7 @@ export function isSharedAlready(path: string, { containers }: Versions, peers: r
 	});
 }
 
-/** Returns whether a container has a mount to which the other one writes. */
+/** Returns whether `other` mounts something that `writer` can write to. */
 export function sharesMount(writer: Container, other: Container): boolean {
 	const sources = writer.Mounts.filter(isWritable).map(mountSource);
 	return other.Mounts.some((mount) => sources.includes(mountSource(mount)));
@@ -67,7 +67,7 @@ export function findSharedData({ service }: Versions, container: Container): str
 	return mounted.find((source) => sources.includes(source) && !source.endsWith(".sock"));
 }
 
-/** Describes each path at which the new version would no longer find the data of the previous one. */
+/** Describes each path at which the new version would no longer find the previous version's data. */
 export function findMovedData(versions: Versions): readonly string[] {
 	const moves = versions.containers.flatMap((container) =>
 		container.Mounts.filter(isWritable).flatMap((mount) => {
@@ -79,11 +79,12 @@ export function findMovedData(versions: Versions): readonly string[] {
 	return [...new Set(moves)];
 }
 
-/** Returns the paths that only one of the versions mounts, or that get another source. */
+/** Returns the paths that only one of the versions mounts, or whose source changes. */
 export function changedMounts(versions: Versions): readonly string[] {
 	const { service, containers } = versions;
 	const [before] = containers;
 	if (before === undefined) return [];
+
 	const declared = (service.definition.volumes ?? []).filter(({ type }) => type === "bind" || type === "volume");
 
 	const differing = declared.filter(({ target, source, read_only = false }) => {
@@ -100,10 +101,13 @@ export function changedMounts(versions: Versions): readonly string[] {
 	const dropped = before.Mounts.filter(
 		(mount) => isWritable(mount) && !isBorrowed && !kept.includes(mount.Destination),
 	);
+
 	return [...differing.map(({ target }) => target), ...dropped.map(({ Destination }) => `${Destination} (removed)`)];
 }
 
-/** Returns the volume's name, or the path as Compose gave it, because Docker Desktop reports another one. */
+/**
+ * Returns the volume's name, or the host path as Compose specified it, because Docker Desktop reports a different path.
+ */
 function givenSource({ HostConfig }: Container, { Name, Source = "", Destination }: Mount): string {
 	const binds = (HostConfig.Binds ?? []).map((bind) => /^(.+?):(\/[^:]*)(?::[^:]*)?$/.exec(bind) ?? []);
 	const fromBinds = binds.find(([, , target = ""]) => plainPath(target) === Destination)?.[1];
@@ -112,13 +116,16 @@ function givenSource({ HostConfig }: Container, { Name, Source = "", Destination
 	return Name ?? withoutFinalSlash(fromBinds ?? fromMounts ?? Source);
 }
 
-/** Returns undefined if the new version inherits the mount, or has none at its path. */
+/**
+ * Returns the source of this mount in the new version. Returns undefined if the new version inherits the mount, or
+ * mounts nothing at its path.
+ */
 function nextSource(versions: Versions, container: Container, { Type, Destination }: Mount): string | undefined {
 	const { service } = versions;
 	const declared = [...service.sources].find(([target]) => plainPath(target) === Destination);
 	if (declared !== undefined) return withoutFinalSlash(declared[1]);
 
-	// Compose passes a volume on only within one service.
+	// Compose hands a volume over only between containers of the same service.
 	const inherits = Type === "volume" && serviceName(container) === service.name;
 	return !inherits && anonymousVolumes(versions).includes(Destination) ? "a new anonymous volume" : undefined;
 }

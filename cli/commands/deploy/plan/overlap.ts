@@ -3,8 +3,8 @@ import { newLabels, routeLabel } from "./labels.ts";
 import { anonymousVolumes, isSharedAlready, type Versions, writablePaths } from "./mounts.ts";
 
 /**
- * Returns why two versions must not run at the same time, or undefined if they may. `peers` are the containers that show
- * whether the application can share its data.
+ * Returns why the two versions must not run at the same time, or undefined if they may. `peers` are the containers to
+ * check for evidence that the application can share its data.
  */
 export function overlapObstacle(
 	versions: Versions,
@@ -14,7 +14,7 @@ export function overlapObstacle(
 	const { order } = versions.service;
 	const conflict = findConflict(versions);
 	if (conflict !== undefined || order === "start-first") return conflict;
-	if (order === "stop-first") return "its update_config says so";
+	if (order === "stop-first") return "its update_config requires it";
 
 	const advice = "(order: start-first overrides this)";
 	const path = writablePaths(versions).find((each) => !isSharedAlready(each, versions, peers));
@@ -22,6 +22,10 @@ export function overlapObstacle(
 	return hasRoute ? undefined : `it has no route ${advice}`;
 }
 
+/**
+ * Returns why Docker or the balancer cannot run both versions side by side. `order: start-first` does not override
+ * these reasons.
+ */
 function findConflict(versions: Versions): string | undefined {
 	const { container_name, network_mode = "", ports, networks, mac_address, pre_start } = versions.service.definition;
 	if (container_name !== undefined) return "it has a container_name";
@@ -30,13 +34,13 @@ function findConflict(versions: Versions): string | undefined {
 	if (ports?.some(({ published = "" }) => !/^0?$/.test(published))) return "it publishes a fixed port";
 
 	const hasAddress = Object.values(networks ?? {}).some(
-		(to) => to?.ipv4_address ?? to?.ipv6_address ?? to?.mac_address,
+		(network) => network?.ipv4_address ?? network?.ipv6_address ?? network?.mac_address,
 	);
 	if (hasAddress || mac_address !== undefined) return "it has a fixed address";
 
 	const [volume] = anonymousVolumes(versions);
 	if (volume !== undefined) return `an additional container would not get its anonymous volume ${volume}`;
-	if (pre_start !== undefined) return "Compose skips pre_start while a replica runs";
+	if (pre_start !== undefined) return "Compose skips pre_start while a replica is running";
 
 	const labels = newLabels(versions);
 	if (labels.some(([name]) => /^SERVICE_(?:\d+_)?ID$/i.test(name))) return "it has a fixed SERVICE_ID";
@@ -45,5 +49,5 @@ function findConflict(versions: Versions): string | undefined {
 	const isBalanced = labels.some(
 		([name, value]) => /^SERVICE_.*_BALANCE$/i.test(name) && /^(?:true|1|on|yes)$/i.test(value),
 	);
-	return hasTcpName && !isBalanced ? "its TCP name leads to a single instance" : undefined;
+	return hasTcpName && !isBalanced ? "its TCP name points to a single instance" : undefined;
 }

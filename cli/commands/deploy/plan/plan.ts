@@ -20,7 +20,7 @@ import { assignOrphans, findRivalWriter } from "./renames.ts";
 /** The state of the project on one host. */
 export interface HostState {
 	readonly node: string;
-	/** All containers of the project, also those of services that are not selected. */
+	/** All containers of the project, including those of unselected services. */
 	readonly containers: readonly Container[];
 	/** The containers whose services are no longer in the Compose file. */
 	readonly orphans: readonly Container[];
@@ -39,17 +39,20 @@ export interface Update {
 	/** `SERVICE@NODE` */
 	readonly key: string;
 	readonly service: Service;
-	/** `start` replaces nothing: it creates, starts, scales, or checks what an interrupted run has left. */
+	/**
+	 * `start` replaces no container. It creates, starts or scales the service, or checks what an interrupted run left
+	 * behind.
+	 */
 	readonly action: "none" | "job" | "start" | "start-first" | "stop-first";
-	/** Why it stops first. */
+	/** Why the action is `stop-first`. */
 	readonly reason: string | undefined;
-	/** Its containers, and those that it had under its previous name. */
+	/** The service's containers, including those from before a rename. */
 	readonly containers: readonly Container[];
-	/** The containers that are gone after the update, because they are outdated or too many. */
+	/** The containers that the update removes, because they are outdated or surplus. */
 	readonly obsolete: readonly Container[];
-	/** The containers that a rollback returns to. An interrupted run has started the others. */
+	/** The containers that a rollback returns to. Any others were started by an interrupted run. */
 	readonly previous: readonly Container[];
-	/** Whether an interrupted or failed run has left it unfinished. */
+	/** Whether an interrupted or failed run left this update unfinished. */
 	readonly isResumed: boolean;
 	readonly hasNewImage: boolean;
 	readonly changes: Changes;
@@ -60,22 +63,23 @@ export interface Update {
 	readonly dataPath: string | undefined;
 	/** Whether the previous image may be unable to read that data. */
 	readonly isDatabaseUpgrade: boolean;
-	/** Describes the writable mounts that would get another source. */
+	/** Describes the writable mounts whose source would change. */
 	readonly movedData: readonly string[];
 	/** Describes data that a new service would share with an orphan that keeps running. */
 	readonly rivalWriter: string | undefined;
 }
 
-/** Returns an update for each selected service, in the project's order. Pure. */
+/** Returns an update for each selected service, in the project's order. Has no side effects. */
 export function planHost(project: Project, host: HostState): readonly Update[] {
 	const application = findApplication(project, host);
 
-	const own = ({ name }: Service) => host.containers.filter((container) => serviceName(container) === name);
+	const containersOf = ({ name }: Service) => host.containers.filter((container) => serviceName(container) === name);
 
-	const isNew = (service: Service) => own(service).length === 0 || `${service.name}@${host.node}` in host.pending;
+	const isNew = (service: Service) =>
+		containersOf(service).length === 0 || `${service.name}@${host.node}` in host.pending;
 	const added = project.services
 		.filter((service) => isNew(service) && !service.isJob && service.replicas > 0)
-		.map((service) => ({ service, image: host.images.get(service.image), containers: own(service) }));
+		.map((service) => ({ service, image: host.images.get(service.image), containers: containersOf(service) }));
 	const successors = assignOrphans(added, host.orphans, host.removesOrphans);
 	const remaining = host.orphans.filter((orphan) => !successors.has(orphan));
 
@@ -105,12 +109,14 @@ export function isReplacement(action: Update["action"]): boolean {
 	return action === "start-first" || action === "stop-first";
 }
 
-/** Returns whether the service runs to its end, with or without another one that waits for that. */
+/** Returns whether the service runs to completion, whether or not another service waits for it. */
 export function isTask({ action, hasRoute, previous }: Update): boolean {
 	return action === "job" || (!hasRoute && previous.length > 0 && previous.every(hasCompleted));
 }
 
-/** Returns why a version that has run after a stop first must stay, or undefined if it is rolled back. */
+/**
+ * Returns why a failed stop-first update cannot be rolled back once the new version has run, or undefined if it can.
+ */
 export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Update): string | undefined {
 	if (!isDatabaseUpgrade || service.failureAction === "rollback") return undefined;
 	return `the new version may have migrated the data in ${dataPath} (failure_action: rollback overrides this)`;
@@ -119,7 +125,7 @@ export function rollbackObstacle({ service, dataPath, isDatabaseUpgrade }: Updat
 interface Traits {
 	readonly mustRestart: boolean;
 	readonly isApplication: boolean;
-	/** The orphans that it replaces. */
+	/** The orphans that the service replaces. */
 	readonly renamed: readonly Container[];
 }
 
@@ -168,7 +174,7 @@ function planService(
 		reason: action === "stop-first" && !service.isJob ? obstacle : undefined,
 		containers,
 		obsolete: [...outdated, ...surplus],
-		// Without a recorded container that runs, a rollback must not remove those that serve now.
+		// If none of the recorded containers is running, a rollback must keep the ones that are serving now.
 		previous: survivors.some(isRunning) ? survivors : containers,
 		isResumed: recorded !== undefined,
 		hasNewImage,

@@ -2,11 +2,11 @@ import type { InstanceProbe } from "../../../../lib/api/index.ts";
 import type { Reading } from "./readings.ts";
 
 const ranks = { pending: -1, fails: 0, responds: 1, works: 2 };
-/** With these, an application or its proxy says that it is not ready yet. */
+/** An application or its proxy returns these statuses while it is not ready yet. */
 const startingStatuses = [502, 503, 504];
 const badRequest = 400;
 
-/** Why a probe does not let an instance pass. Only `worse` is unlikely to end by itself. */
+/** The reason why an instance fails its probe. Only `worse` is unlikely to resolve by itself. */
 export interface ProbeObstacle {
 	readonly kind: "pending" | "silent" | "starting" | "worse";
 	readonly text: string;
@@ -23,10 +23,11 @@ export function findProbeObstacle(
 	before: InstanceProbe | undefined,
 ): ProbeObstacle | undefined {
 	if (probe === undefined) return undefined;
+
 	const { State, Status, Text } = probe;
 	if (State === "pending") return { kind: "pending", text: Text };
 
-	// Some applications always fail at this path. The visitors' requests then decide.
+	// Some applications always fail at the probed path. In that case, the visitors' requests decide.
 	const failsAsBefore = State === "fails" && before?.State === "fails" && Status === before.Status;
 	if (failsAsBefore && (Status !== undefined || Reachable === true)) return undefined;
 	if (State === "fails" && Status === undefined) return { kind: "silent", text: Text };
@@ -35,7 +36,8 @@ export function findProbeObstacle(
 	if (State === "fails" && (before === undefined || before.State === "fails")) return { kind: "starting", text };
 	if (before === undefined) return undefined;
 
-	// An API may have no front page, but 400 says that it rejects the request itself, for example because of its host.
+	// An API may have no front page, but a 400 means that it rejects the request itself, for example because of the Host
+	// header.
 	const isWorse = ranks[State] < ranks[before.State] || (Status === badRequest && before.Status !== badRequest);
 	if (!isWorse) return undefined;
 	return { kind: startingStatuses.includes(Status ?? 0) ? "starting" : "worse", text };

@@ -55,18 +55,18 @@ export interface Service {
 	readonly monitorMs: number;
 	readonly parallelism: number;
 	readonly graceMs: number;
-	/** For each path in the container, the host's path or the name of Docker's volume. */
+	/** Maps each path in the container to a host path or a Docker volume name. */
 	readonly sources: ReadonlyMap<string, string>;
 	readonly definition: Definition;
 }
 
 export interface Project {
 	readonly name: string;
-	/** The services to deploy. Each follows those that it depends on. */
+	/** The services to deploy. Each one comes after its dependencies. */
 	readonly services: readonly Service[];
-	/** These and the other active services, in the same kind of order. */
+	/** All active services, including unselected ones, also in dependency order. */
 	readonly all: readonly Service[];
-	/** The paths of the secrets that come from files, by their names. */
+	/** The paths of file-based secrets, by name. */
 	readonly secretFiles: ReadonlyMap<string, string>;
 }
 
@@ -78,8 +78,8 @@ interface Config {
 }
 
 /**
- * Reads the output of `docker compose config --format json`, which doubles each dollar sign. `wholeJson` is that output
- * without a selection of services.
+ * Parses the output of `docker compose config --format json`, in which every dollar sign is doubled. `wholeJson` is the
+ * same output for all services, not just the selected ones.
  */
 export function parseProject(json: string, wholeJson = "{}"): Project {
 	const [selected, whole] = [json, wholeJson].map((text) => JSON.parse(text.replaceAll("$$", "$"))) as [Config, Config];
@@ -88,13 +88,13 @@ export function parseProject(json: string, wholeJson = "{}"): Project {
 
 	const definitions = new Map(Object.entries(services));
 	const names = Object.keys(selected.services ?? {});
-	if (names.length === 0) throw deployError("the Compose file has no active service");
+	if (names.length === 0) throw deployError("the Compose file has no active services");
 
 	const provided = names.find((name) => definitions.get(name)?.provider !== undefined);
 	if (provided !== undefined)
-		throw deployError(`service ${provided} has a provider instead of containers; start it with docker compose up -d`);
+		throw deployError(`service ${provided} uses a provider instead of containers; start it with docker compose up -d`);
 
-	// Compose has already refused cycles.
+	// Sort the services by dependency. Compose has already rejected cycles.
 	const ordered = new Map<string, Service>();
 	const visit = (name: string) => {
 		const definition = definitions.get(name);
@@ -112,7 +112,7 @@ export function parseProject(json: string, wholeJson = "{}"): Project {
 	return { name: config.name, services: all.filter(({ name }) => names.includes(name)), all, secretFiles };
 }
 
-/** Returns the services that depend on this one, also through others, in the project's order. */
+/** Returns the services that depend on this one, directly or indirectly, in the project's order. */
 export function findDependents({ all }: Project, name: string): readonly Service[] {
 	const reached = new Set([name]);
 	for (const { name, definition } of all)

@@ -1,10 +1,10 @@
 import type { InstanceTraffic, TrafficCounts, TrafficHistory, TrafficReport } from "../../../../lib/api/index.ts";
 import { addCounts, countsSince, noCounts } from "../../../../lib/traffic/index.ts";
 
-/** The usual traffic of a route is that of its last minutes, as far back as it takes to find this many requests. */
+/** A route's usual traffic is taken from its most recent minutes, going back until this many requests are covered. */
 const usualRequests = 200;
 
-/** An instance of one route at one balancer. */
+/** The traffic of one instance of one route, as reported by one balancer. */
 export interface Reading extends InstanceTraffic {
 	readonly balancer: string;
 	readonly route: string;
@@ -22,7 +22,7 @@ export function readingsOf(report: TrafficReport, node: string, ids: readonly st
 
 export const readingKey = ({ balancer, route, Node, ID }: Reading) => `${balancer} ${route} ${Node} ${ID}`;
 
-/** The counters of a route or of some of its instances, each under a name that lasts. */
+/** The counters of a route or of some of its instances, each under a stable key. */
 export type Counters = ReadonlyMap<string, TrafficCounts>;
 
 export function instanceCounters(readings: readonly Reading[]): Counters {
@@ -37,12 +37,15 @@ export function routeCounters({ Balancers }: TrafficReport, route: string): Coun
 	);
 }
 
-/** Adds up the requests between two readings. Each counter is compared with itself, because a balancer may restart. */
+/**
+ * Sums the requests between two readings. Each counter is compared with its own earlier value, because a balancer may
+ * restart.
+ */
 export function countsBetween(earlier: Counters, now: Counters): TrafficCounts {
 	return [...now].map(([name, counts]) => countsSince(earlier.get(name), counts)).reduce(addCounts, noCounts);
 }
 
-/** Returns the recent requests of a route at all balancers, from the view `summary`. */
+/** Returns a route's recent requests across all balancers. The report must use the `summary` view. */
 export function recentCounts({ Balancers }: TrafficReport, route: string): TrafficCounts {
 	const details = Balancers.flatMap(({ Routes }) => Routes).filter(({ Address }) => Address === route);
 	return details.map(({ History }) => (History ? lastSteps(History) : noCounts)).reduce(addCounts, noCounts);
@@ -73,7 +76,7 @@ function lastSteps({ Total }: TrafficHistory): TrafficCounts {
 
 const isGated = ({ Role }: InstanceTraffic) => Role === "waits" || Role === "held";
 
-/** Returns the balancers that do not use an instance yet, on all of its routes that other instances serve. */
+/** Returns the balancers that do not yet use an instance on every one of its routes that is being served. */
 export function balancersWithout(report: TrafficReport, node: string, id: string): readonly string[] {
 	const isLoaded = (instance: InstanceTraffic) =>
 		instance.InRotation || instance.Ejected || (instance.StandsBy === true && !isGated(instance));

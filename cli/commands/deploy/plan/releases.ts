@@ -1,4 +1,7 @@
-/** The record of the images that a project has run. It has no variables. Pure. */
+/**
+ * The history of the images that a project has run. It stores no environment variables, and this module has no side
+ * effects.
+ */
 import { fieldsOf, parseObject } from "../../../../lib/catalog/deployments.ts";
 import { imageBaseName } from "./renames.ts";
 
@@ -6,24 +9,24 @@ const releasesMax = 3;
 export const keptRepository = "disco-release";
 
 export interface ReleasedImage {
-	/** The name in the Compose file, which may belong to another image by now. */
+	/** The name in the Compose file, which may point to a different image by now. */
 	readonly Name: string;
 	readonly Id: string;
 }
 
-/** By `SERVICE@NODE`. */
+/** Keyed by `SERVICE@NODE`. */
 export type ReleasedImages = Readonly<Record<string, ReleasedImage>>;
 
 export interface Release {
 	readonly Time: string;
-	/** Empty if disco found these images running. */
+	/** Empty if these images were already running when disco found them. */
 	readonly Author: string;
 	readonly Images: ReleasedImages;
-	/** Set if a later deployment has changed only settings. */
+	/** Set if a later deployment changed only settings. */
 	readonly HasNewSettings?: true;
 }
 
-/** Returns the releases, newest first. It skips whatever another program has written. */
+/** Returns the releases, newest first. Skips invalid entries, which another program may have written. */
 export function parseReleases(text: string): readonly Release[] {
 	const { Releases } = parseObject(text);
 
@@ -44,12 +47,13 @@ export function formatReleases(releases: readonly Release[]): string {
 }
 
 /**
- * Returns our own name for an image, which keeps Docker from dropping it. It ends like the original one, because the
- * registrator names services after their images.
+ * Returns the name that we tag an image with, so that Docker does not delete it. The base name stays the same, because
+ * the registrator names services after their images.
  */
 export function keptName(project: string, { Name, Id }: ReleasedImage): string {
 	const baseName = imageBaseName(Name) ?? "image";
-	return `${keptRepository}/${baseName}:${`${Id.replace(/^sha256:/, "").slice(0, 12)}.${project}`.slice(0, 128)}`;
+	const tag = `${Id.replace(/^sha256:/, "").slice(0, 12)}.${project}`.slice(0, 128);
+	return `${keptRepository}/${baseName}:${tag}`;
 }
 
 export function isKeptName(project: string, name: string): boolean {
@@ -57,12 +61,17 @@ export function isKeptName(project: string, name: string): boolean {
 	return owner === project;
 }
 
-/** Returns whether one of the services has another image in the release. Services that only one side has do not count. */
+/**
+ * Returns whether any service has a different image in the release. Services that appear on only one side are ignored.
+ */
 export function differs(images: ReleasedImages, { Images }: Release): boolean {
 	return Object.entries(images).some(([key, { Id }]) => (Images[key]?.Id ?? Id) !== Id);
 }
 
-/** Records the images that run now. Services and hosts that this deployment has left alone keep their last ones. */
+/**
+ * Records the images that are running now. Services and hosts that this deployment did not touch keep their last
+ * images.
+ */
 export function addRelease(
 	releases: readonly Release[],
 	next: Release,
@@ -77,7 +86,7 @@ export function addRelease(
 	return [{ Time: next.Time, Author: next.Author, Images }, ...releases].slice(0, releasesMax);
 }
 
-/** Takes the images that were rolled back out of the newer releases, so that another rollback goes further back. */
+/** Removes the images that were rolled back from the newer releases, so that the next rollback goes further back. */
 export function undoReleases(
 	releases: readonly Release[],
 	target: Release,

@@ -8,8 +8,9 @@ export function imageBaseName(image: string): string | undefined {
 }
 
 /**
- * Finds for each orphan the new service that replaces it, so that the two never run together unless they may. A service
- * that claims its route always does. With `-remove-orphans`, so does one that needs its name, port or data, or has its image.
+ * Maps each orphan to the new service that replaces it, so that the two run together only if that is safe. A service
+ * that claims the orphan's route always replaces it. With `-remove-orphans`, so does a service that needs the orphan's
+ * name, port or data, or uses the same image.
  */
 export function assignOrphans(
 	candidates: readonly Versions[],
@@ -29,7 +30,10 @@ export function assignOrphans(
 	return successors;
 }
 
-/** Returns 0 if nothing connects the two. Each sign outweighs all later ones together. */
+/**
+ * Scores how likely the service is to be the orphan's successor; 0 means unrelated. Each sign outweighs all later signs
+ * combined.
+ */
 function rateLikeness(versions: Versions, orphan: Container, removesOrphans: boolean): number {
 	const { image, definition } = versions.service;
 	const bindings = Object.values(orphan.HostConfig.PortBindings ?? {}).flatMap((each) => each ?? []);
@@ -50,13 +54,13 @@ function hasSameCommand({ service, image }: Versions, { Config }: Container): bo
 	return JSON.stringify(service.definition.command ?? image?.Config?.Cmd ?? []) === JSON.stringify(Config.Cmd ?? []);
 }
 
-/** Describes the data that a new service would write to while an orphan that it does not replace still does. */
+/** Describes data that a new service would write to while an orphan that it does not replace is still writing to it. */
 export function findRivalWriter(versions: Versions, orphans: readonly Container[]): string | undefined {
 	if (versions.service.order === "start-first") return undefined;
 
 	for (const orphan of orphans.filter(isRunning)) {
 		const source = findSharedData(versions, orphan);
-		if (source !== undefined) return `${source} while ${orphan.Name} does`;
+		if (source !== undefined) return `${source} while ${orphan.Name} is writing to it`;
 	}
 	return undefined;
 }

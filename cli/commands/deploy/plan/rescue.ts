@@ -1,6 +1,6 @@
 import { type Container, isRunning, isUnstarted } from "./container.ts";
 
-/** A replacement of containers during which no version of the service runs. */
+/** A container replacement during which no version of the service is running. */
 export interface Recreation {
 	/** The labels of the service's containers. */
 	readonly labels: readonly string[];
@@ -13,8 +13,8 @@ export interface Recreation {
 }
 
 /**
- * Returns the containers to start after a recreation was cut off. It prefers the replaced version, unless a successor has
- * run and may have migrated the data. The two versions never run together.
+ * Returns the containers to start after an interrupted recreation. Prefers the replaced version, unless a successor has
+ * already run and may have migrated the data. The two versions never run together.
  */
 export function planRescue(recreation: Recreation, containers: readonly Container[]): readonly Container[] {
 	const replaced = containers.filter(({ Id }) => recreation.replaced.includes(Id));

@@ -12,38 +12,49 @@ import {
 const failuresMin = 5;
 const refusalsMin = 10;
 const overdueMin = 3;
-/** How rarely chance may explain more failures than usual. A route that always has some is tested many times in a watch. */
+/**
+ * Significance levels for an increase in failures. A route that always has some failures gets the stricter level,
+ * because it is tested many times during a watch.
+ */
 const chances = { firstFailures: 1e-4, usualFailures: 1e-7 };
-/** A symptom that needs confirmation must appear again in the requests that follow after this time. */
+/** A symptom that needs confirmation must recur in the requests that arrive after this time. */
 const burstMs = 1_000;
-/** A cold start is slow, so a request may always take the first time. Without earlier responses, it may take the second. */
+/**
+ * A request may always take `min`, because cold starts are slow. If there are no earlier responses to compare with, it
+ * may take `unknown`.
+ */
 const overdueMs = { min: 5_000, unknown: 30_000 };
-/** The watch lasts up to this many times as long while a few failures leave the outcome open. */
+/**
+ * While a few failures leave the outcome undecided, the watch is extended to at most this many times its normal length.
+ */
 const extensionMax = 3;
 
 const share = (hits: number, total: number) => (total === 0 ? 0 : hits / total);
 const failedShare = (counts: TrafficCounts) => share(failedRequests(counts), finishedRequests(counts));
 const refusedShare = (counts: TrafficCounts) => share(counts.ClientErrors, finishedRequests(counts));
 
-/** Compares the requests since a switch with those before the deployment. Pure. */
+/** Compares the requests since a switch with those before the deployment. Does no I/O. */
 export class TrafficWindow {
 	/** The requests so far. */
 	counts = noCounts;
 	readonly usual: TrafficCounts;
 	readonly #toleratesBurst: boolean;
 	readonly #startMs: number;
-	/** When the number of requests was read, as far back as a request may wait. */
+	/** Timestamped request counts, going back as far as a request is allowed to wait. */
 	#arrivals: { readonly atMs: number; readonly requests: number }[] = [];
 	#suspicion: { readonly atMs: number; counts: TrafficCounts } | undefined;
 
-	/** `toleratesBurst` is for containers that were not replaced: their pooled connections may fail once. */
+	/** `toleratesBurst` is for containers that were not replaced, because their pooled connections may fail once. */
 	constructor(usual: TrafficCounts, toleratesBurst: boolean, startMs: number) {
 		this.usual = usual;
 		this.#toleratesBurst = toleratesBurst;
 		this.#startMs = startMs;
 	}
 
-	/** Takes the counts since the window's start. Describes how they are worse than usual, or returns undefined. */
+	/**
+	 * Takes the counts since the start of the window. Describes how they are worse than usual, or returns undefined if
+	 * they are not.
+	 */
 	update(counts: TrafficCounts, nowMs: number): string | undefined {
 		this.counts = counts;
 
@@ -65,12 +76,12 @@ export class TrafficWindow {
 		return (this.hasMoreFailures || this.#suspicion !== undefined) && watchedMs < extensionMax * monitorMs;
 	}
 
-	/** Judges a quiet route at the end of the watch, when no additional requests can be awaited. */
+	/** Evaluates a low-traffic route at the end of the watch, when there is no time left to wait for more requests. */
 	conclude(): string | undefined {
 		const { counts, usual } = this;
 		const [failed, now, before] = [failedRequests(counts), failedShare(counts), failedShare(usual)];
 
-		// A quiet site never has enough requests for a statistical test.
+		// A low-traffic site never has enough requests for a statistical test.
 		const failsMost = failed >= 2 && now > 0.5 && before <= 0.25;
 		const failsOften = failed >= 3 && now >= 0.2 && finishedRequests(usual) > 0 && before <= now / 4;
 
@@ -78,7 +89,7 @@ export class TrafficWindow {
 		return (failsMost || failsOften) && !isPastBurst ? this.#describeErrors(counts) : undefined;
 	}
 
-	/** Whether more requests have failed than usual, although that may be chance. */
+	/** Whether more requests have failed than usual, although that may be due to chance. */
 	get hasMoreFailures(): boolean {
 		return failedShare(this.counts) > 2 * failedShare(this.usual) + 0.02;
 	}
@@ -121,7 +132,10 @@ export class TrafficWindow {
 		return usual.Requests === 0 ? "" : ` (previous version: ${count(usual)} of ${finishedRequests(usual)})`;
 	}
 
-	/** One page that asks for the previous version's files, or one pool of stale connections, is over within a moment. */
+	/**
+	 * Returns the symptom only if it persists. A single page that requests the previous version's files, or a pool of
+	 * stale connections, causes only a brief burst.
+	 */
 	#confirm(symptom: string | undefined, nowMs: number): string | undefined {
 		if (symptom === undefined) {
 			this.#suspicion = undefined;
@@ -143,7 +157,8 @@ export class TrafficWindow {
 		const due = this.#arrivals[last]?.requests ?? 0;
 		this.#arrivals = this.#arrivals.slice(Math.max(0, last));
 
-		// Requests that were waiting before the deployment, such as long polls, show how many may wait now.
+		// The number of requests that were waiting before the deployment, such as long polls, shows how many may be waiting
+		// now.
 		const overdue = due - finishedRequests(counts);
 		if (overdue < overdueMin + usual.Waiting || unansweredRequests(counts) <= counts.Requests / 2) return undefined;
 
@@ -151,7 +166,10 @@ export class TrafficWindow {
 		return `left ${unansweredRequests(counts)} of ${counts.Requests} requests unanswered, some for over ${limit}`;
 	}
 
-	/** The slowest response may be one of a kind, so it counts only up to what most requests could plausibly take. */
+	/**
+	 * How long a request may wait before it is overdue. The slowest response may be an outlier, so the limit is capped at
+	 * what most requests could plausibly take.
+	 */
 	get #overdueMs(): number {
 		const { usual } = this;
 		if (usual.Responses === 0) return overdueMs.unknown;

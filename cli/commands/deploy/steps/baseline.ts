@@ -11,23 +11,23 @@ import { type Member, Members } from "./members.ts";
 import { Prober } from "./prober.ts";
 import { describeSilence, silenceError, silenceMsMax } from "./reports.ts";
 
-/** A probe waits ten seconds for its response. */
+/** A probe itself times out after ten seconds. */
 export const probeMsMax = 13_000;
-/** An instance that no balancer has after this time was refused. */
+/** If no balancer lists an instance after this time, it was rejected. */
 const registrationMs = 5_000;
 
 /** The state of a route before the deployment. */
 export interface RouteBaseline {
 	/** The best result among its instances; undefined if none was probed. */
 	readonly probe: InstanceProbe | undefined;
-	/** The result of each container, by its ID. */
+	/** The result for each container, by container ID. */
 	readonly probes: ReadonlyMap<string, InstanceProbe | undefined>;
 	readonly containers: readonly Container[];
 	readonly usual: TrafficCounts;
 }
 
 export interface Baseline {
-	/** By address. */
+	/** Keyed by address. */
 	readonly routes: ReadonlyMap<string, RouteBaseline>;
 	/** All instances of these routes at all balancers. */
 	readonly report: TrafficReport;
@@ -37,8 +37,8 @@ export interface Baseline {
 type Probed = Reading & { readonly container: Container };
 
 /**
- * Probes all routes of the project, and reads their recent requests. `unproven` are the containers of an unfinished run, and
- * `earlier` has the requests from before a failed one.
+ * Probes all routes of the project, and reads their recent requests. `unproven` lists the containers of an unfinished
+ * run. `earlier` contains the request counts from before a failed run.
  */
 export async function readBaseline(
 	hosts: readonly [Host, ...Host[]],
@@ -50,14 +50,14 @@ export async function readBaseline(
 	const members = await Members.read(hosts);
 	context.output.waiting("probing the routes");
 
-	// A failure lowers the bar for the new version, so it has to show twice.
+	// A failure lowers the bar for the new version, so it must be confirmed by a second probe.
 	let { report, probed } = await probeOnce(agent, members, unproven, context);
 	const failed = probed.filter((reading) => reading.Probe?.State === "fails" && !members.isCritical(reading));
 	if (failed.length > 0) ({ report, probed } = await probeOnce(agent, members, unproven, context));
 
 	for (const { container, where } of findUnserved(members, listReadings(report)))
 		context.output.warn(
-			`no balancer serves a route of ${container.Name}${where}, so it is not judged; see disco routes`,
+			`no balancer serves a route of ${container.Name}${where}, so that route is not checked; see disco routes`,
 		);
 
 	const recent = probed.length === 0 ? report : await agent.recentTraffic(members.services);
@@ -71,6 +71,7 @@ export async function readBaseline(
 			usual: earlier.get(route) ?? usualTraffic(route, report, recent, own),
 		});
 	}
+
 	return { routes, report, members };
 }
 
@@ -91,7 +92,8 @@ async function probeOnce(agent: DeployAgent, members: Members, unproven: readonl
 		});
 
 		const isPending = probed.some(({ Probe }) => Probe?.State === "pending");
-		const silence = describeSilence(report) ?? (isPending ? "a balancer does not finish its probes" : undefined);
+		const silence = describeSilence(report) ?? (isPending ? "a balancer has not finished its probes" : undefined);
+
 		if (silence !== undefined && elapsedMs > silenceMsMax) throw silenceError(silence);
 		if (silence === undefined && (findUnserved(members, found.readings).length === 0 || elapsedMs > registrationMs))
 			break;
@@ -103,7 +105,10 @@ function findUnserved(members: Members, readings: readonly Reading[]): readonly 
 	return members.all.filter((member) => !readings.some((reading) => members.find(reading) === member));
 }
 
-/** The history has neither the slowest response nor the waiting requests, so these come from the present counts. */
+/**
+ * Returns a route's usual traffic. The history includes neither the slowest response nor the waiting requests, so these
+ * come from the current counts.
+ */
 function usualTraffic(
 	route: string,
 	report: TrafficReport,
@@ -114,7 +119,7 @@ function usualTraffic(
 	const SlowestMs = Math.max(...readings.map(({ Counts }) => Counts.SlowestMs));
 	const waiting = readings.reduce((sum, { Counts }) => sum + Counts.Waiting, 0);
 
-	// Some clients always leave before their long poll has a response.
+	// Some clients always disconnect before their long poll gets a response.
 	const abandoned = readings.reduce((sum, { Counts }) => sum + unansweredRequests(Counts), 0);
 	const Waiting = abandoned > total.Requests / 4 ? Math.max(waiting, abandoned) : waiting;
 

@@ -1,4 +1,4 @@
-/** Observes containers through commands that run in them. */
+/** Checks containers by running commands inside them. */
 
 import type { Clock } from "../../../../lib/env/index.ts";
 import { DiscoError } from "../../../../lib/errors.ts";
@@ -9,7 +9,10 @@ const intervalMs = 1_000;
 /** Docker's default for the `timeout` of a health check. */
 const timeoutMsDefault = 30_000;
 
-/** Exits with 0 if a TCP port is open on all addresses. Only the exit code can be read without attaching to the command. */
+/**
+ * Exits with 0 if a TCP port is listening on all addresses. Without attaching to a command, we can read only its exit
+ * code.
+ */
 export const listensCommand = ["grep", "-qsE", " 0+:[0-9A-F]{4} 0+:0000 0A ", "/proc/net/tcp", "/proc/net/tcp6"];
 
 /** Returns the command of a container's health check; undefined if it has none. */
@@ -19,9 +22,12 @@ export function healthCommand({ Config }: Container): readonly string[] | undefi
 	return kind === "CMD" ? words : undefined;
 }
 
-/** Runs a command in a container once a second, one at a time, until it succeeds. The caller polls, and never waits. */
+/**
+ * Runs a command in a container once a second, without overlapping runs, until it succeeds. The caller polls for the
+ * result and is never blocked.
+ */
 export class RepeatedCommand {
-	/** The result of the last attempt. It is -1 if Docker could not run the command. */
+	/** The exit code of the last attempt, or -1 if Docker could not run the command. */
 	exitCode: number | undefined;
 	readonly #engine: Engine;
 	readonly #container: Container;
@@ -43,7 +49,7 @@ export class RepeatedCommand {
 		try {
 			await this.#advance();
 		} catch (error) {
-			// The container may have stopped meanwhile, which its state will show.
+			// The container may have stopped in the meantime, which its state will show.
 			if (!(error instanceof DiscoError && error.code.startsWith("DOCKER_"))) throw error;
 			this.#readExitCode = undefined;
 			this.exitCode = -1;

@@ -13,17 +13,23 @@ import { readContainers, recordNames, type Target } from "./target.ts";
 
 const drainMs = 5_000;
 const listensMs = 3_000;
-/** Requests are held for 15 seconds by default. A site that works without the service is released before that. */
+/**
+ * Requests are held for 15 seconds by default. If a site works without the service, its requests are released before
+ * that.
+ */
 const releaseMs = 10_000;
 const gatewayErrors = [undefined, 502, 504];
 
-/** The services that depend on one that is replaced, such as the project's own nginx. They reach it past the balancer. */
+/**
+ * The services that depend on the one being replaced, such as the project's own nginx. They connect to it directly,
+ * bypassing the balancer.
+ */
 export class Dependents {
 	readonly #target: Target;
-	/** The addresses that the dependents have last looked up. */
+	/** The service's addresses when the dependents last resolved them. */
 	#known: string;
 	#hasMoved = false;
-	/** The containers that were restarted since the last change of addresses. */
+	/** The containers that were restarted since the addresses last changed. */
 	#restarted: readonly Container[] = [];
 
 	constructor(target: Target) {
@@ -34,7 +40,9 @@ export class Dependents {
 	readonly has = ({ containers }: Finding): boolean =>
 		containers.some((container) => this.#target.dependents.includes(serviceName(container)));
 
-	/** Finds out whether the previous version has an open port, and whether the dependents may need it for a request. */
+	/**
+	 * Checks whether the previous version listens on a port, and whether the dependents may need it to serve a request.
+	 */
 	async observeUse(run: Run): Promise<{ listens: boolean; isNeeded: boolean }> {
 		const previous = this.#target.previous.find(isRunning);
 		const dependents = await this.#read();
@@ -46,13 +54,13 @@ export class Dependents {
 			if (command.exitCode !== undefined || elapsedMs > listensMs) break;
 		}
 
-		// Without a port, it may still have a socket in a shared volume.
+		// Even without a port, the service may listen on a socket in a shared volume.
 		const hasNoPort = command.exitCode === 1 || command.exitCode === 2;
 		const isNeeded = !hasNoPort || dependents.some((dependent) => sharesMount(previous, dependent));
 		return { listens: command.exitCode === 0, isNeeded };
 	}
 
-	/** Lets the balancers hold the requests of the dependents, and waits for the open ones. */
+	/** Makes the balancers hold new requests to the dependents, and waits for open requests to finish. */
 	async hold(run: Run): Promise<void> {
 		const { host } = this.#target;
 		const containers = await this.#read();
@@ -63,7 +71,7 @@ export class Dependents {
 		run.journal.held.set(this, recordNames(this.#target, routed));
 		await run.journal.save();
 
-		// Streams are not awaited, because they may not involve the service at all.
+		// Do not wait for streams, because they may not involve the service at all.
 		const ids = instances.map(({ id }) => id);
 		for await (const elapsedMs of polls(run)) {
 			const report = await host.agent.traffic([...new Set(instances.map(({ service }) => service))]);
@@ -73,12 +81,14 @@ export class Dependents {
 		}
 	}
 
-	/** Returns whether the journal has changed, and needs to be saved. */
+	/** Ends the hold. Returns whether the journal has changed and needs to be saved. */
 	release({ journal }: Run): boolean {
 		return journal.held.delete(this);
 	}
 
-	/** Does some work. If that takes long, it releases the dependents as soon as they pass their probes. */
+	/**
+	 * Runs `work`. If it takes a long time, the held requests are released as soon as the dependents pass their probes.
+	 */
 	async holdDuring(work: () => Promise<void>, run: Run): Promise<void> {
 		const ended = new AbortController();
 		const early = this.#releaseEarly({ ...run, signal: ended.signal }).catch((error: unknown) => {
@@ -116,23 +126,30 @@ export class Dependents {
 		return pinned;
 	}
 
-	/** Restarts the proxies among the dependents if the service's addresses have changed. It holds their requests. */
+	/**
+	 * Restarts the proxies among the dependents if the service's addresses have changed, and holds their requests
+	 * meanwhile.
+	 */
 	async refresh(run: Run): Promise<void> {
 		const addresses = listAddresses(await readContainers(this.#target));
 		if (addresses === this.#known) return;
 		this.#known = addresses;
 		this.#hasMoved = true;
 
-		// A proxy that we have restarted before may have exited, because the service was down.
+		// A proxy that we restarted earlier may have exited, because the service was down.
 		const [running, pinned] = [await this.#read(), await this.findPinned()];
 		const stopped = (await this.#target.host.containers()).filter(
 			(each) => isAmong(this.#restarted, each) && !isAmong(running, each),
 		);
+
 		this.#restarted = [];
 		for (const container of [...stopped, ...pinned]) await this.#restart(container, run);
 	}
 
-	/** Restarts a container once if it cannot reach its upstream after a change of addresses. Returns whether it did. */
+	/**
+	 * Restarts a container once if it cannot reach its upstream after an address change. Returns whether it was
+	 * restarted.
+	 */
 	async repair({ member, status }: Finding, run: Run): Promise<boolean> {
 		if (member === undefined || member.host !== this.#target.host || !this.#hasMoved) return false;
 		const { container, instance } = member;
@@ -154,7 +171,7 @@ export class Dependents {
 		await host.engine.restart(container);
 		if (container.State.Health === undefined) return;
 
-		// Its route is judged next, so a health command that never passes needs no error here.
+		// The container's route is checked next, so there is no need to fail here if the health command never passes.
 		const health = new EarlyHealth(this.#target, container, run);
 		for await (const elapsedMs of polls(run)) if ((await health.hasPassed()) || elapsedMs > run.readyMs) return;
 	}

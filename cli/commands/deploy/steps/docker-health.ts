@@ -1,4 +1,4 @@
-/** Bridges the time between a health command that passes and Docker's own next check, which may be 30 seconds away. */
+/** Bridges the gap between a passing health command and Docker's own next check, which may be 30 seconds away. */
 import type { Host } from "../adapters/hosts.ts";
 import { polls } from "../context.ts";
 import { type Container, instancesOf, isStarting, listNames } from "../plan/container.ts";
@@ -6,10 +6,10 @@ import { healthCommand, RepeatedCommand } from "./commands.ts";
 import type { Run } from "./run-context.ts";
 import { type Place, recordNames } from "./target.ts";
 
-/** The registrator needs much less time than this to pass Docker's result on. */
+/** How long to wait for the registrator to forward Docker's result. It normally takes much less time. */
 const registrationMs = 10_000;
 
-/** Runs a container's health command, and tells the balancers when it has passed. */
+/** Runs a container's health command, and notifies the balancers when it passes. */
 export class EarlyHealth {
 	readonly #command: RepeatedCommand | undefined;
 	readonly #name: string;
@@ -27,13 +27,17 @@ export class EarlyHealth {
 
 		const { journal } = this.#run;
 		if (journal.healthy.has(this.#name)) return true;
+
 		journal.healthy.add(this.#name);
 		await journal.save();
 		return true;
 	}
 }
 
-/** Waits for Docker's own result, because DNS and templates use nothing else, and the balancers need it after the command. */
+/**
+ * Waits for Docker's own health result, because DNS and templates rely on it alone, as do the balancers once the
+ * command has exited.
+ */
 export async function awaitDockerHealth(
 	hosts: readonly Host[],
 	run: Run,

@@ -6,14 +6,17 @@ import { type Container, instancesOf, isRunning, listNames } from "../plan/conta
 import { balancersWithout, readingsOf } from "../plan/readings.ts";
 import type { Place, Target } from "./target.ts";
 
-/** Templates and DNS clients cannot confirm that they have dropped an instance, so they get this time. */
+/** Templates and DNS clients cannot confirm that they have dropped an instance, so we wait this long for them. */
 const unroutedMs = 2_000;
 const returnMs = 15_000;
 const hookMsMin = 60_000;
-/** A balancer may miss single questions, so its confirmation is awaited for this long after the deadline. */
+/** A balancer may miss an occasional query, so we wait this long past the deadline for its confirmation. */
 const confirmationMs = 5_000;
 
-/** New requests wait meanwhile, by default for 15 seconds at most, so most of that time must remain for the start. */
+/**
+ * New requests are held during this drain, by default for at most 15 seconds, so most of that time must be left for the
+ * start.
+ */
 export const holding = { mode: "hold", deadlineMs: 5_000 } as const;
 const rollbackDraining = { mode: "drain", deadlineMs: 10_000 } as const;
 
@@ -22,11 +25,14 @@ interface DrainOptions {
 	readonly deadlineMs: number;
 	/** When the maintenance began (default: now). */
 	readonly startMs?: number;
-	/** Is called during the wait, and ends it by failing. */
+	/** Called repeatedly during the wait. It can end the wait by throwing. */
 	readonly meanwhile?: () => Promise<void>;
 }
 
-/** Starts or ends the maintenance of containers, and returns their instances. An operator's maintenance is not ended. */
+/**
+ * Starts or ends maintenance for containers, and returns their instances. Maintenance that an operator started is left
+ * alone.
+ */
 export async function setMaintenance({ host }: Place, containers: readonly Container[], mode: MaintenanceMode) {
 	const instances = instancesOf(containers, await host.agent.instances());
 	const ids = instances.map(({ id }) => id);
@@ -35,8 +41,8 @@ export async function setMaintenance({ host }: Place, containers: readonly Conta
 }
 
 /**
- * Takes containers out of rotation, and waits until they have no open request, or until the deadline. Returns the
- * balancers that have not confirmed that they send no new requests.
+ * Takes containers out of rotation, and waits until they have no open requests, or until the deadline. Returns the
+ * balancers that have not confirmed that they stopped sending new requests.
  */
 export async function drain(
 	target: Place,
@@ -48,13 +54,14 @@ export async function drain(
 	const { mode, deadlineMs, startMs = context.clock.monotonicMs(), meanwhile } = options;
 	const confirmed = new Set<string>();
 	let unconfirmed: readonly string[] = [];
+
 	if (containers.length === 0) return [];
 	context.output.waiting(`draining ${listNames(containers)}`);
 
 	for await (const _ of polls(context)) {
 		const elapsedMs = context.clock.monotonicMs() - startMs;
 
-		// This is repeated, because a container that restarts loses its maintenance.
+		// Set the maintenance on every poll, because a container loses it when it restarts.
 		const instances = await setMaintenance(target, containers, mode);
 		if (instances.length === 0) return [];
 		if (!instances.some(({ hasRoute }) => hasRoute)) {
@@ -68,6 +75,7 @@ export async function drain(
 			host.node,
 			instances.map(({ id }) => id),
 		);
+
 		const sending = readings.filter(({ InRotation }) => InRotation).map(({ balancer }) => balancer);
 		for (const { Node } of report.Balancers) confirmed.add(Node);
 		for (const balancer of sending) confirmed.delete(balancer);
@@ -91,7 +99,10 @@ export async function drain(
 	return unconfirmed;
 }
 
-/** Drains containers before a rollback removes them. It must not fail, because a bad version would then stay. */
+/**
+ * Drains containers before a rollback removes them. A failure is only a warning, because the bad version would
+ * otherwise stay.
+ */
 export async function drainForRollback(
 	target: Target,
 	containers: readonly Container[],
@@ -104,7 +115,7 @@ export async function drainForRollback(
 	});
 }
 
-/** Ends the maintenance of containers, and gives the balancers time to use them again. */
+/** Ends maintenance for containers, and gives the balancers time to start using them again. */
 export async function returnToRotation(
 	target: Target,
 	containers: readonly Container[],
@@ -123,7 +134,7 @@ export async function returnToRotation(
 	}
 }
 
-/** A hook that fails is only a warning, because the container has to stop or start anyway. */
+/** Runs a container's hooks. A failing hook is only a warning, because the container has to stop or start anyway. */
 export async function runHooks(
 	kind: "pre_stop" | "post_start",
 	{ host, service, where }: Target,
@@ -131,6 +142,7 @@ export async function runHooks(
 	context: Context,
 ): Promise<void> {
 	if (!isRunning(container)) return;
+
 	const limitMs = Math.max(hookMsMin, service.graceMs);
 	const warn = (problem: string) => context.output.warn(`${kind} of ${container.Name}${where} ${problem}`);
 
@@ -140,7 +152,7 @@ export async function runHooks(
 			for await (const elapsedMs of polls(context)) {
 				const code = await readExitCode();
 				if (code === null && elapsedMs < limitMs) continue;
-				if (code !== 0) warn(code === null ? `still runs after ${seconds(limitMs)}` : `exited with code ${code}`);
+				if (code !== 0) warn(code === null ? `is still running after ${seconds(limitMs)}` : `exited with code ${code}`);
 				break;
 			}
 		} catch (error) {

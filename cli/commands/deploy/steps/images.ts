@@ -17,12 +17,15 @@ export interface ImageOptions {
 }
 
 /**
- * These policies pull in every run. Compose measures their period from the image's last tag, and the tags that keep an
- * image for a rollback would start it again each time.
+ * These policies pull on every run. Compose measures their period from the time the image was last tagged, and the tags
+ * that keep an image for a rollback would reset it each time.
  */
 const periodicPolicy = /^(?:daily|weekly|every_)/;
 
-/** Pulls and builds what `docker compose up` would, so that a missing image stops the command before its first change. */
+/**
+ * Pulls and builds the images that `docker compose up` would, so that a missing image stops the command before it
+ * changes anything.
+ */
 export async function fetchImages(project: Project, host: Host, always: ImageOptions, context: Context): Promise<void> {
 	const uses = listImageUses(project);
 	const fetcher = new ImageFetcher(project, host, always, context);
@@ -42,7 +45,7 @@ class ImageFetcher {
 	readonly #host: Host;
 	readonly #always: ImageOptions;
 	readonly #context: Context;
-	/** Has the error of each pull, or undefined after a success. */
+	/** The error of each pull, or undefined if it succeeded. */
 	readonly #pulls = new Map<string, string | undefined>();
 	readonly #built = new Set<string>();
 
@@ -68,7 +71,7 @@ class ImageFetcher {
 			throw deployError(`failed to pull ${use.image} on ${this.#host.node}: ${failure}`);
 
 		const isBuilt = isMissing || use.builder?.definition.pull_policy === "build";
-		const instead = isBuilt ? "it is built instead" : "the host's own copy is used";
+		const instead = isBuilt ? "it will be built instead" : "the host's local copy will be used";
 		if (isFirst)
 			this.#context.output.warn(`failed to pull ${use.image} on ${this.#host.node}, so ${instead}: ${failure}`);
 	}
@@ -98,7 +101,7 @@ class ImageFetcher {
 	async #isPullDue(use: ImageUse): Promise<boolean> {
 		const { builder, policy } = use;
 
-		// No registry has the name that Compose makes up for a service without `image`.
+		// No registry knows the name that Compose generates for a service without `image`.
 		if (builder !== undefined && (this.#always.build || builder.definition.image === undefined)) return false;
 		if (this.#always.pull) return true;
 
@@ -106,13 +109,14 @@ class ImageFetcher {
 		return policy === "always" || periodicPolicy.test(policy) || this.#isMissing(use);
 	}
 
-	/** Returns the reason if the pull fails. */
+	/** Pulls an image. Returns the error message if the pull fails. */
 	async #pull({ image, service, kind, platform }: ImageUse): Promise<string | undefined> {
 		const { compose } = this.#host;
 		const { signal } = this.#context;
 		this.#announce("Pulling", image);
 
-		// Compose also reads DOCKER_DEFAULT_PLATFORM from `.env`, but it cannot pull a service's image without those of its hooks.
+		// Prefer Compose, because it also reads DOCKER_DEFAULT_PLATFORM from `.env`. However, it cannot pull a service's
+		// image without also pulling those of its hooks.
 		const isForCompose = kind === "service" && hookImages(service).length === 0;
 		try {
 			if (isForCompose) await compose.fetchImages("pull", [service.name], signal);

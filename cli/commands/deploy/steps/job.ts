@@ -3,7 +3,7 @@ import { seconds } from "../output.ts";
 import { type Container, hasCompleted, isRunning, listNames } from "../plan/container.ts";
 import { Rollout } from "./rollout.ts";
 
-/** Runs a service to its end, such as a migration. It has no time limit, and is never stopped or undone. */
+/** Runs a service to completion, such as a migration. A job has no timeout, and is never stopped or undone. */
 export class Job extends Rollout {
 	async apply(): Promise<void> {
 		const { clock, output } = this.run;
@@ -13,7 +13,8 @@ export class Job extends Rollout {
 		// An interrupted deployment may have left it running.
 		const earlier = before.some(isRunning) ? await this.#awaitExit() : undefined;
 		const isDone = obsolete.length === 0 && earlier?.every(hasCompleted) === true;
-		// Compose starts an unchanged container again, and its log still has the earlier runs.
+
+		// Compose reuses an unchanged container, so its log still contains the earlier runs.
 		const sinceMs = await host.engine.nowMs();
 		if (!isDone) await this.composeUp(...(obsolete.length > 0 ? ["--force-recreate"] : []));
 
@@ -27,7 +28,7 @@ export class Job extends Rollout {
 	}
 
 	async rollBack(): Promise<string> {
-		return "the work of a job cannot be undone";
+		return "a job cannot be undone";
 	}
 
 	async #awaitExit(): Promise<readonly Container[]> {
@@ -37,7 +38,7 @@ export class Job extends Rollout {
 		for await (const elapsedMs of polls(this.run)) {
 			containers = await this.containers();
 
-			// With `restart: on-failure`, a migration tries again until its database accepts connections.
+			// With `restart: on-failure`, a migration retries until its database accepts connections.
 			const willRetry = containers.some(({ State }) => State.Status === "restarting" && State.ExitCode !== 0);
 			if (willRetry && elapsedMs < this.run.readyMs) continue;
 			if (!containers.some(isRunning)) break;

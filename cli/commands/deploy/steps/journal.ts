@@ -8,24 +8,27 @@ import { type Context, polls } from "../context.ts";
 import { Halt } from "../errors.ts";
 import { type Container, shortId } from "../plan/container.ts";
 
-/** The agent limits the note of a change. */
+/** The agent limits the length of a change's note. */
 const resultLengthMax = 500;
-/** The balancers keep the requests of this long a time. */
+/** The balancers keep their request history for this long. */
 const historyMs = 3_600_000;
 
 /**
- * The project's lock in the cluster, with the record that tells the balancers which containers serve, and from which the
- * next run continues after an interruption. Changes take effect with `save`.
+ * The project's lock in the cluster, and the record stored in it. The record tells the balancers which containers may
+ * serve, and lets the next run resume after an interruption. Changes take effect on `save`.
  */
 export class Journal {
 	readonly author: string;
-	/** By `SERVICE@NODE`. */
+	/** Keyed by `SERVICE@NODE`. */
 	readonly switches = new Map<string, Switch>();
-	/** `NAME@NODE` by the step that holds it, because several steps can hold the same proxy. */
+	/**
+	 * The held containers (`NAME@NODE`), keyed by the step that holds them, because several steps can hold the same
+	 * proxy.
+	 */
 	readonly held = new Map<object, readonly string[]>();
-	/** `CONTAINER@NODE` */
+	/** The containers (`CONTAINER@NODE`) whose health command has passed. */
 	readonly healthy = new Set<string>();
-	/** The usual requests of each route, as a recent run that did not succeed has found them. */
+	/** The usual traffic of each route, as recorded by a recent unsuccessful run. */
 	usual: ReadonlyMap<string, TrafficCounts> = new Map();
 	readonly #agent: DeployAgent;
 	readonly #project: string;
@@ -62,14 +65,15 @@ export class Journal {
 		return lock;
 	}
 
-	/** Takes the lock, and returns whether it had to wait. */
+	/** Acquires the lock, and returns whether it had to wait. */
 	async lock(): Promise<boolean> {
 		const { output } = this.#context;
 		let awaited: string | undefined;
 
 		for await (const _ of polls(this.#context)) {
 			const { holder, progress } = await this.read();
-			const deployment = `deployment of ${this.#project}${progress ? ` that ${progress.Author} began at ${progress.Since}` : ""}`;
+			const origin = progress ? ` that ${progress.Author} began at ${progress.Since}` : "";
+			const deployment = `deployment of ${this.#project}${origin}`;
 			this.#since = this.now();
 
 			if (holder === "none" && (await this.#write())) {
@@ -84,7 +88,7 @@ export class Journal {
 		return awaited !== undefined;
 	}
 
-	/** Notes the containers that a rollback of `SERVICE@NODE` keeps. */
+	/** Marks `SERVICE@NODE` as pending, and records the containers that a rollback would keep. */
 	open(key: string, containers: readonly Container[]): void {
 		this.#pending.set(key, containers.map(shortId));
 	}
@@ -94,7 +98,7 @@ export class Journal {
 		this.switches.delete(key);
 	}
 
-	/** Stores the notes, which also proves that we still have the lock. Fails with `Halt`. */
+	/** Stores the record, which also proves that we still hold the lock. Throws `Halt` on failure. */
 	async save(): Promise<void> {
 		const isSaved = await this.#write().catch((error: unknown) => {
 			throw new Halt(`cannot confirm the project's lock: ${errorMessage(error)}`);
@@ -116,7 +120,9 @@ export class Journal {
 		return new Date(this.#context.clock.nowMs()).toISOString().replace(/\.\d+/, "");
 	}
 
-	/** Gates stay only with an unfinished deployment, so that the status always says why a container stands by. */
+	/**
+	 * Keeps gates only for an unfinished deployment, so that the status can always explain why a container is in standby.
+	 */
 	#dropSettledGates(): void {
 		for (const key of this.switches.keys()) if (!this.#pending.has(key)) this.switches.delete(key);
 		if (this.#pending.size === 0) this.healthy.clear();

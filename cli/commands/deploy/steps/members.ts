@@ -9,10 +9,10 @@ export interface Member extends Place {
 	readonly instance: Instance;
 }
 
-/** The instances with a route that the project has on its hosts at one moment. */
+/** A snapshot of the project's routed instances on all of its hosts. */
 export class Members {
 	readonly all: readonly Member[];
-	/** Their names in the catalog. */
+	/** Their service names in the catalog. */
 	readonly services: readonly string[];
 
 	constructor(all: readonly Member[]) {
@@ -35,7 +35,10 @@ export class Members {
 		return new Members((await Promise.all(onHosts)).flat());
 	}
 
-	/** Returns whether a balancer does not probe the instance, because a check fails. It sends it no visitors either. */
+	/**
+	 * Returns whether a check keeps the instance out of service, so that the balancer neither probes it nor sends it
+	 * visitors.
+	 */
 	isCritical(reading: Reading): boolean {
 		const { failingCheck, isStarting } = this.find(reading)?.instance ?? {};
 		const isUsable = reading.InRotation || reading.StandsBy === true || reading.Probe?.State !== "pending";
@@ -45,7 +48,7 @@ export class Members {
 	/** Returns the reading with a failed probe if the instance is critical. */
 	withChecks(reading: Reading): Reading {
 		return this.isCritical(reading)
-			? { ...reading, Probe: { State: "fails", Text: "it does not pass its checks" } }
+			? { ...reading, Probe: { State: "fails", Text: "its health checks are not passing" } }
 			: reading;
 	}
 

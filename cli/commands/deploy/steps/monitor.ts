@@ -20,13 +20,13 @@ import { findProbingObstacle, findRotationObstacle, type Obstacle, routingMs, ti
 import type { Run } from "./run-context.ts";
 import { readContainers, type Target } from "./target.ts";
 
-/** Obstacles that take turns must not keep a container waiting for longer than this many of their limits. */
+/** If obstacles keep alternating, a container waits at most this many times their limit in total. */
 const turnsMax = 4;
 
 interface Candidate {
 	container: Container;
 	readonly startMs: number;
-	/** It is `ready` once it may get visitors, and `serving` once all balancers send them. */
+	/** A container is `ready` once it may receive requests, and `serving` once all balancers send it requests. */
 	phase: "starting" | "ready" | "serving";
 	readySinceMs: number;
 	obstacle: { readonly kind: string; readonly sinceMs: number; readonly firstMs: number } | undefined;
@@ -35,15 +35,15 @@ interface Candidate {
 }
 
 export interface MonitorOptions {
-	/** Lets a container restart or be unhealthy during its start, because no working version is at stake. */
+	/** Allows a container to restart or be unhealthy during startup, because no working version is at stake. */
 	readonly isLenient: boolean;
 }
 
-/** Follows the new containers of one service on one host. Its methods fail with `BadVersion`. */
+/** Monitors the new containers of one service on one host. Its methods throw `BadVersion` if a container fails. */
 export class Monitor {
-	/** Set when the containers may get visitors. */
+	/** Set once the containers may receive requests. */
 	isSwitchedOn = false;
-	/** Set if other services connect to a port of it, for which it has no route. */
+	/** Set if other services connect to the service on a port that has no route. */
 	mustListen = false;
 	readonly #target: Target;
 	readonly #run: Run;
@@ -63,7 +63,7 @@ export class Monitor {
 		return this.#candidates.map(({ container }) => container);
 	}
 
-	/** Returns how long all containers have been ready; undefined unless all of them serve. */
+	/** Returns how long all containers have been ready, or undefined unless all of them are serving. */
 	get servingMs(): number | undefined {
 		if (this.#candidates.some(({ phase }) => phase !== "serving")) return undefined;
 		return this.#run.clock.monotonicMs() - Math.max(...this.#candidates.map(({ readySinceMs }) => readySinceMs));
@@ -98,9 +98,10 @@ export class Monitor {
 		}
 	}
 
-	/** Moves each container on to its next phase if it is ready for that. Fails if one has exited or fails a check. */
+	/** Advances each container to its next phase if it is ready. Throws if a container has exited or fails a check. */
 	async check(): Promise<void> {
 		if (this.#candidates.length === 0) return;
+
 		const [containers, instances] = await Promise.all([
 			readContainers(this.#target),
 			this.#target.host.agent.instances(),
@@ -119,11 +120,8 @@ export class Monitor {
 
 		const unblocked = starting.filter((candidate) => blocked.get(candidate) === undefined);
 		const switchedOn = this.#candidates.filter(({ phase }) => phase === "ready" && this.isSwitchedOn);
-		for (const [candidate, obstacle] of [
-			...blocked,
-			...(await this.#findRouteObstacles([...unblocked, ...switchedOn])),
-		])
-			blocked.set(candidate, obstacle);
+		const routeObstacles = await this.#findRouteObstacles([...unblocked, ...switchedOn]);
+		for (const [candidate, obstacle] of routeObstacles) blocked.set(candidate, obstacle);
 
 		for (const [candidate, obstacle] of blocked) await this.#advance(candidate, obstacle);
 	}
@@ -161,7 +159,7 @@ export class Monitor {
 		if (Status === "paused") throw await this.failure(now, "is paused");
 		if (!isRunning(now))
 			throw await this.failure(now, OOMKilled ? "ran out of memory" : `exited with code ${ExitCode}`);
-		if (hasRestarted) throw await this.failure(now, "exited, and Docker restarted it");
+		if (hasRestarted) throw await this.failure(now, "exited and was restarted by Docker");
 		if (isUnhealthy)
 			throw await this.failure(
 				now,
@@ -187,7 +185,8 @@ export class Monitor {
 		const { readyMs } = this.#run;
 		if (this.#isCompletedTask(container)) return undefined;
 
-		// `checkProcess` ends the first two states, and Docker the third after the retries of the health check.
+		// No time limit is needed here. `#checkProcess` limits how long a container may be stopped or unhealthy, and Docker
+		// ends `starting` after the health check's retries.
 		const isRecovering = !isRunning(container) || container.State.Health?.Status === "unhealthy";
 		if (isRecovering || (isStarting(container) && !(await this.#passesHealthCommand(candidate))))
 			return { kind: "starts", text: "", limitMs: Number.POSITIVE_INFINITY };
@@ -241,6 +240,7 @@ export class Monitor {
 			const ids = instances.map(({ id }) => id);
 			const { container, phase } = candidate;
 			const sight = { target, container, instances, baseline: routes.baseline, readyMs };
+
 			if (phase !== "starting")
 				return [
 					candidate,
@@ -285,7 +285,7 @@ export class Monitor {
 		const services = instancesOf([container], this.#instances).map(({ service }) => service);
 		if (!kind.startsWith("is not used")) return this.failure(container, text, detail === undefined ? [] : [detail]);
 
-		// Only the balancer knows why it has refused a route.
+		// Only the balancer knows why it rejected a route.
 		return this.failure(container, text, await this.#target.host.agent.routeProblems(services));
 	}
 

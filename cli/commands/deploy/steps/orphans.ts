@@ -23,5 +23,6 @@ export async function restartOrphans(orphans: Orphans): Promise<void> {
 
 export async function removeOrphans({ host, where, containers }: Orphans, { output }: Context): Promise<void> {
 	for (const container of containers) await host.engine.stopAndRemove(container);
-	if (containers.length > 0) output.line(`  removed ${listNames(containers)}${where}, which the file no longer has`);
+	if (containers.length > 0)
+		output.line(`  removed ${listNames(containers)}${where}, which the Compose file no longer defines`);
 }

@@ -4,14 +4,14 @@ import type { DeployAgent } from "../adapters/agent.ts";
 import { listReadings, type Reading, readingKey } from "../plan/readings.ts";
 import { describeSilence } from "./reports.ts";
 
-/** An application gets at most this many probes from each balancer. */
+/** The minimum time between probe rounds. It limits how often each balancer probes an application. */
 const roundMsMin = 400;
-/** A refused connection takes less time than this, even behind the previous probe. */
+/** A refused connection fails within this time, even if it is queued behind the previous probe. */
 const refusalMs = 2_000;
 
 let rounds = 0;
 
-/** Lets the balancers probe instances again and again, without ever waiting for a probe. */
+/** Makes the balancers probe instances repeatedly, without ever blocking on a probe. */
 export class Prober {
 	readonly #agent: DeployAgent;
 	readonly #clock: Clock;
@@ -23,7 +23,10 @@ export class Prober {
 		this.#clock = clock;
 	}
 
-	/** Returns the wanted instances, each with its latest result. A probe is `pending` only until the first one has ended. */
+	/**
+	 * Returns the wanted instances, each with its latest result. A probe is `pending` only until the first one has
+	 * finished.
+	 */
 	async read(
 		services: readonly string[],
 		isWanted: (reading: Reading) => boolean,
@@ -50,7 +53,7 @@ export class Prober {
 		if (Probe.State !== "pending") this.#results.set(readingKey(reading), Probe);
 		const latest = this.#results.get(readingKey(reading)) ?? Probe;
 
-		// An instance that keeps a probe waiting has stopped refusing connections.
+		// If the current probe is taking a long time, the instance is no longer refusing connections.
 		const wasRefused = latest.Status === undefined && (latest.DurationMs ?? refusalMs) < refusalMs;
 		const isOutdated = wasRefused && this.#clock.monotonicMs() - this.#round.startMs > refusalMs;
 		return { ...reading, Probe: isOutdated ? Probe : latest };

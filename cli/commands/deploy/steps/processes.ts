@@ -1,9 +1,11 @@
-/** Recognizes proxies by the processes of their containers. Nothing else shows how a program finds its upstream. */
+/**
+ * Recognizes proxies by the processes in their containers, because nothing else shows how a program finds its upstream.
+ */
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Host } from "../adapters/hosts.ts";
 import type { Container } from "../plan/container.ts";
 
-/** These look a name up once, when they start. Other programs are restarted only if a probe shows the need. */
+/** These programs resolve a name only once, at startup. Other programs are restarted only if a probe shows the need. */
 const resolvesOnce = /^(?:\S*\/)?(?:nginx|haproxy)\b/;
 const proxy = /^(?:\S*\/)?(?:nginx|haproxy|caddy|traefik|envoy)\b/;
 const init = /^(?:\S*\/)?(?:docker-init|tini|dumb-init)\b/;
@@ -17,7 +19,7 @@ export async function isOnlyProxy(host: Host, container: Container): Promise<boo
 	return processes.length > 0 && processes.every((line) => proxy.test(line));
 }
 
-/** Returns none if the container has just stopped, or if Docker cannot list them. */
+/** Returns an empty list if the container has just stopped, or if Docker cannot list its processes. */
 function readProcesses({ engine }: Host, { Id }: Container): Promise<readonly string[]> {
 	return engine.processes(Id).catch((error: unknown) => {
 		if (!(error instanceof DiscoError && error.code.startsWith("DOCKER_"))) throw error;

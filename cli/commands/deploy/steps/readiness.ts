@@ -8,24 +8,24 @@ import { describeSilence, silenceMsMax } from "./reports.ts";
 import { worseMs } from "./routes.ts";
 import type { Target } from "./target.ts";
 
-/** The registrator and the balancers need much less time than this for a container whose labels are right. */
+/** How long to wait for a route. With correct labels, the registrator and the balancers need much less time. */
 export const routingMs = 20_000;
-/** In standby, no visitor waits, so a cold start may return errors for longer. */
+/** No visitor is waiting for a container in standby, so a cold start may return errors for longer. */
 const worseInStandbyMs = 10_000;
 /** This leaves time for a second probe after one that has timed out. */
 const hangsMs = 11_000;
-/** A balancer tries a new instance within this time, unless it can do that only after the switch. */
+/** A balancer tries to connect to a new instance within this time, unless it can do so only after the switch. */
 const untriedMs = 2_000;
 
 /** Why a container is not ready, and how long that may last. */
 export interface Obstacle {
-	/** The time counts for as long as this stays the same. */
+	/** The timer keeps running for as long as this stays the same. */
 	readonly kind: string;
-	/** Follows the container's name. */
+	/** Printed after the container's name. */
 	readonly text: string;
 	readonly limitMs: number;
 	readonly detail?: string;
-	/** Whether the container passes when the time is up. */
+	/** Whether the container is accepted anyway when the time is up. */
 	readonly isDoubt?: true;
 }
 
@@ -33,7 +33,7 @@ export function timedObstacle(kind: string, limitMs: number, detail?: string): O
 	return { kind, text: `${kind} after ${seconds(limitMs)}`, limitMs, ...(detail !== undefined && { detail }) };
 }
 
-/** The facts about the routed instances of one container. */
+/** The observed state of one container's routed instances. */
 export interface Sight {
 	readonly target: Target;
 	readonly container: Container;
@@ -44,7 +44,7 @@ export interface Sight {
 	readonly readyMs: number;
 }
 
-/** Returns why a container must not get visitors yet. */
+/** Returns why a container must not receive requests yet. */
 export function findProbingObstacle(sight: Sight): Obstacle | undefined {
 	const { target, container, instances, report, readings, baseline, readyMs } = sight;
 	if (instances.length === 0) return undefined;
@@ -62,7 +62,7 @@ export function findProbingObstacle(sight: Sight): Obstacle | undefined {
 		const { kind, text } = obstacle;
 		if (kind === "silent" && /refused/.test(text)) return timedObstacle("does not listen", readyMs);
 
-		// A container that calls itself healthy is not starting any more.
+		// A container that reports itself healthy has finished starting.
 		const limits = {
 			pending: Math.max(probeMsMax, readyMs),
 			silent: container.State.Health === undefined ? readyMs : Math.min(readyMs, hangsMs),
@@ -70,7 +70,7 @@ export function findProbingObstacle(sight: Sight): Obstacle | undefined {
 			worse: Math.min(readyMs, target.action === "start-first" ? worseInStandbyMs : worseMs),
 		};
 		const advice =
-			kind === "worse" || kind === "starting" ? "; if that is intended, name another path with ROUTE_PROBE" : "";
+			kind === "worse" || kind === "starting" ? "; if that is intended, set a different path with ROUTE_PROBE" : "";
 		return { kind, text: `fails its probe for ${reading.route}: ${text}${advice}`, limitMs: limits[kind] };
 	}
 
@@ -81,7 +81,7 @@ export function findProbingObstacle(sight: Sight): Obstacle | undefined {
 	return unprobed.some(isUntried) ? { ...timedObstacle("was not tried", untriedMs), isDoubt: true } : undefined;
 }
 
-/** Returns why a container that has been switched on does not get the requests of all balancers yet. */
+/** Returns why a container that has been switched on is not yet receiving requests from all balancers. */
 export function findRotationObstacle({ target, instances, report, readings, readyMs }: Sight): Obstacle | undefined {
 	if (readings.some(({ Reachable }) => Reachable === false)) return timedObstacle("does not listen", readyMs);
 

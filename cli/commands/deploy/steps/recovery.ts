@@ -13,7 +13,7 @@ import type { Target } from "./target.ts";
 
 /** Undoes the rollouts of a deployment that has failed. */
 export class Recovery {
-	/** Says for each target which version it has now. */
+	/** Describes the outcome of the rollback for each target. */
 	readonly fates = new Map<Target, string>();
 	readonly #begun: readonly Rollout[];
 	readonly #run: Run;
@@ -23,7 +23,10 @@ export class Recovery {
 		this.#run = run;
 	}
 
-	/** Keeps the failed containers for inspection, but sends the requests to the previous version where that still runs. */
+	/**
+	 * Keeps the failed containers for inspection, but sends requests to the previous version wherever it is still
+	 * running.
+	 */
 	async pause(culprits: readonly Rollout[]): Promise<void> {
 		await this.#switchBack(culprits);
 
@@ -43,12 +46,14 @@ export class Recovery {
 		const { journal, output } = this.#run;
 		await this.#switchBack(this.#begun);
 
-		// Recreated containers need their dependencies to start. Containers in standby or without a predecessor can wait.
+		// Recreated containers need their dependencies in order to start. Containers in standby or without a predecessor
+		// can wait.
 		const canWait = (rollout: Rollout) =>
 			rollout instanceof Start || (rollout instanceof StartFirst && rollout.target.dependents.length === 0);
 		const later = this.#begun.filter(canWait).reverse();
 
-		// Visitors wait for a failed stop first. The services before it have passed, unless they were not judged yet.
+		// A failed stop-first update goes first, because visitors are waiting for it. The services before it have passed,
+		// unless their check was postponed.
 		const mayGoFirst = (rollout: Rollout) =>
 			rollout instanceof StopFirst && !rollout.target.service.definition.network_mode?.includes(":");
 		const first = this.#begun.some(({ isUrgent }) => isUrgent) ? [] : culprits.filter(mayGoFirst).reverse();
@@ -85,7 +90,7 @@ export class Recovery {
 	}
 }
 
-/** Prints an error that we expect, and throws any other. */
+/** Prints an expected error, and rethrows any other. */
 export function printError(error: unknown, output: Output): void {
 	if (!(error instanceof DiscoError)) throw error;
 	const isBadVersion = error instanceof BadVersion;

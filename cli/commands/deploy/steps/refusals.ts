@@ -1,4 +1,4 @@
-/** The checks that stop a deployment before its first change. */
+/** Runs the safety checks that can stop a deployment before it changes anything. */
 import { deployError } from "../errors.ts";
 import { isAmong, isRunning } from "../plan/container.ts";
 import { isReplacement, rollbackObstacle } from "../plan/plan.ts";
@@ -12,12 +12,12 @@ export async function refuseUnsafePlan(targets: readonly Target[], { choices }: 
 		const { service, host, where, obsolete, movedData } = target;
 		if (host.disco !== undefined && isAmong(obsolete, host.disco))
 			throw deployError(
-				`disco cannot replace its own container; run docker compose up -d ${service.name} first, or name the other services`,
+				`disco cannot replace its own container; run docker compose up -d ${service.name} first, or deploy only the other services by name`,
 			);
 
 		if (movedData.length > 0 && !choices.allowsNewMounts)
 			throw deployError(
-				`${service.name}${where} would leave its data behind, because this moves ${movedData.join(", and ")}; deploy from the same directory as before, or accept that with -allow-new-mounts`,
+				`${service.name}${where} would leave its data behind, because this moves ${movedData.join(", and ")}; deploy from the same directory as before, or use -allow-new-mounts to accept the move`,
 			);
 
 		if (target.rivalWriter !== undefined)
@@ -29,7 +29,10 @@ export async function refuseUnsafePlan(targets: readonly Target[], { choices }: 
 	}
 }
 
-/** containerd's image store drops a running container's image when a build outside of disco takes its name. */
+/**
+ * Fails if the image that a rollback would need is gone. containerd's image store deletes a running container's image
+ * when a build outside of disco takes over its name.
+ */
 async function requirePreviousImage(target: Target): Promise<void> {
 	const { action, service, host, where, previous } = target;
 	const wouldRollBack = (service.failureAction ?? "rollback") === "rollback" && rollbackObstacle(target) === undefined;
@@ -43,7 +46,10 @@ async function requirePreviousImage(target: Target): Promise<void> {
 	}
 }
 
-/** A balancer of 0.5.0 would send visitors to a container that has not been probed. */
+/**
+ * Fails if a balancer does not support standby. Version 0.5.0 would send visitors to a container that has not been
+ * probed.
+ */
 export function requireStandby(targets: readonly Target[], { report }: Baseline): void {
 	if (!targets.some(({ action, hadRoute }) => isReplacement(action) && hadRoute)) return;
 

@@ -19,15 +19,15 @@ import {
 } from "../plan/releases.ts";
 import type { Journal } from "./journal.ts";
 
-/** The services are named `SERVICE@NODE`. */
+/** The changes that a deployment has made. Services are identified as `SERVICE@NODE`. */
 export interface ReleaseChanges {
 	readonly removed: readonly string[];
-	/** The new name for each previous one. */
+	/** Maps each previous name to the new one. */
 	readonly renamed: ReadonlyMap<string, string>;
 	readonly hasNewSettings: boolean;
 }
 
-/** Keeps the images of a project's last releases on its hosts, and their record in the cluster. */
+/** Keeps the images of a project's recent releases on its hosts, and the release history in the cluster. */
 export class Releases {
 	list: readonly Release[];
 	readonly #project: Project;
@@ -45,7 +45,10 @@ export class Releases {
 		return new Releases(parseReleases(await hosts[0].agent.readReleases(project.name)), project, hosts, journal);
 	}
 
-	/** Returns the images of the containers that serve. A stopped one counts if its service has no other. */
+	/**
+	 * Returns the images of the containers that are serving. A stopped container counts if its service has no running
+	 * one.
+	 */
 	async readPresent(): Promise<ReleasedImages> {
 		const images: Record<string, ReleasedImage> = {};
 
@@ -58,7 +61,7 @@ export class Releases {
 
 				const container = serving.find(isRunning) ?? own.find(isRunning) ?? own[0];
 
-				// A task that ends by itself, such as a migration, is not part of a release.
+				// A task that exits on its own, such as a migration, is not part of a release.
 				const isTask = own.every(hasCompleted) && this.list[0]?.Images[key] === undefined;
 				if (container !== undefined && !isTask)
 					images[key] = { Name: this.#originalName(container) ?? image, Id: container.Image };
@@ -67,15 +70,18 @@ export class Releases {
 		return images;
 	}
 
-	/** A container that was restored or rolled back has our name for its image, or only the ID. */
+	/**
+	 * Returns the original name of a container's image. A restored or rolled-back container refers to its image by our
+	 * tag, or only by ID.
+	 */
 	#originalName({ Config, Image }: Container): string | undefined {
 		if (!Config.Image.startsWith("sha256:") && !isKeptName(this.#project.name, Config.Image)) return Config.Image;
 		return this.list.flatMap(({ Images }) => Object.values(Images)).find(({ Id }) => Id === Image)?.Name;
 	}
 
 	/**
-	 * Tags the running images, because containerd's image store drops an image when a build or a pull takes its last name.
-	 * They are a release if Compose alone has started them.
+	 * Tags the running images, because containerd's image store deletes an image when a build or a pull takes over its
+	 * last name. If they were started with plain Compose, they are also recorded as a release.
 	 */
 	async keepRunning(): Promise<void> {
 		const { pending } = this.#journal;
@@ -85,7 +91,7 @@ export class Releases {
 			const containers = (await host.containers()).filter(isRunning);
 
 			for (const container of containers) {
-				// A service that the file no longer has may have been renamed.
+				// A service that is no longer in the Compose file may have been renamed.
 				const name = serviceName(container);
 				const service = this.#project.all.find((each) => each.name === name);
 				if (service !== undefined && (service.isJob || !this.#project.services.includes(service))) continue;
@@ -101,7 +107,10 @@ export class Releases {
 			await this.write(addRelease(this.list, { Time: this.#journal.now(), Author: "", Images: proven }));
 	}
 
-	/** Records the images that run after a deployment, and removes our names of those that are no longer among the last. */
+	/**
+	 * Records the images that are running after a deployment, and removes our tags from images that are no longer in a
+	 * recent release.
+	 */
 	async record({ removed, renamed, hasNewSettings }: ReleaseChanges, context: Context): Promise<void> {
 		const Images = await this.readPresent();
 		for (const host of this.#hosts) {
@@ -143,7 +152,7 @@ export class Releases {
 		}
 	}
 
-	/** Returns the services that an unfinished deployment has left with another image than that of the last release. */
+	/** Returns the services that an unfinished deployment left on a different image than the last release. */
 	async findAhead(): Promise<readonly string[]> {
 		const [last] = this.list;
 		const pending = Object.keys(this.#journal.pending);
@@ -153,7 +162,7 @@ export class Releases {
 		return present.flatMap(([key, image]) => (pending.includes(key) && differs({ [key]: image }, last) ? key : []));
 	}
 
-	/** Returns the selected services that ran on a live machine which is not among the hosts, as `SERVICE@NODE`. */
+	/** Returns the selected services that ran on a live machine that is not one of the hosts, as `SERVICE@NODE`. */
 	findElsewhere(): readonly string[] {
 		const others = this.#hosts[0].nodes.filter((node) => !this.#hosts.some((host) => host.node === node));
 		const keys = this.#project.services.flatMap(({ name }) => others.map((node) => `${name}@${node}`));
@@ -165,7 +174,10 @@ function imagesOn({ node }: Host, images: ReleasedImages): readonly ReleasedImag
 	return Object.entries(images).flatMap(([key, image]) => (key.endsWith(`@${node}`) ? image : []));
 }
 
-/** Returns a name that leads to the image now: its original one, or else ours. Returns undefined if neither does. */
+/**
+ * Returns a name that currently points to the image: its original name, or else our tag. Returns undefined if neither
+ * does.
+ */
 export async function findImageName(
 	engine: Engine,
 	project: string,

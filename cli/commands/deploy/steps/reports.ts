@@ -3,20 +3,23 @@ import type { DeployAgent } from "../adapters/agent.ts";
 import { type Context, polls } from "../context.ts";
 import { deployError } from "../errors.ts";
 
-/** A new leader needs some seconds until all balancers have found it, and a busy balancer can miss questions. */
+/** It takes a few seconds until all balancers have found a new leader, and a busy balancer can miss queries. */
 export const silenceMsMax = 30_000;
 
-/** Says which balancers are missing from a report; undefined if it is complete. Their traffic is unknown. */
+/**
+ * Describes the balancers that are missing from a report, and whose traffic is therefore unknown. Returns undefined if
+ * the report is complete.
+ */
 export function describeSilence({ Balancers, Silent }: TrafficReport): string | undefined {
-	if (Silent.length > 0) return `the balancer on ${Silent.join(", ")} does not report its traffic`;
-	return Balancers.length === 0 ? "no balancer reports its traffic" : undefined;
+	if (Silent.length > 0) return `the balancer on ${Silent.join(", ")} is not reporting its traffic`;
+	return Balancers.length === 0 ? "no balancer is reporting its traffic" : undefined;
 }
 
 export function silenceError(silence: string): Error {
-	return deployError(`${silence}; each needs a running HAProxy and this version of disco. See disco status`);
+	return deployError(`${silence}; each balancer needs a running HAProxy and this version of disco. See disco status`);
 }
 
-/** Returns the counts of all live balancers, or fails. */
+/** Waits for a report that includes all live balancers. Fails if one of them stays silent for too long. */
 export async function readCompleteReport(
 	agent: DeployAgent,
 	services: readonly string[],

@@ -12,9 +12,9 @@ import { readContainers, type Target } from "./target.ts";
 export abstract class Rollout {
 	readonly target: Target;
 	readonly monitor: Monitor;
-	/** The first failure that did not end the deployment, as with `failure_action: continue`. */
+	/** The first failure that did not abort the deployment, for example because of `failure_action: continue`. */
 	ignoredFailure: BadVersion | undefined;
-	/** Set if a route fails until a later service has been replaced, which a watch would only delay. */
+	/** Set if a route will keep failing until a later service is replaced. A watch would only delay that. */
 	isUrgent = false;
 	protected readonly run: Run;
 	protected readonly dependents: Dependents;
@@ -29,7 +29,7 @@ export abstract class Rollout {
 	/** Starts the new version, in a way that `rollBack` can undo. */
 	abstract apply(): Promise<void>;
 
-	/** Returns why the new version stays, or undefined if the previous state is back. */
+	/** Returns why the new version stays, or undefined if the previous state was restored. */
 	abstract rollBack(run: Run): Promise<string | undefined>;
 
 	containers(): Promise<readonly Container[]> {
@@ -44,8 +44,8 @@ export abstract class Rollout {
 	}
 
 	/**
-	 * Stops the drained containers, but keeps them for a rollback. Returns whether proxies among the dependents were
-	 * restarted, which use the new version only from now on.
+	 * Stops the drained containers, but keeps them for a rollback. Returns whether any dependent proxies were restarted,
+	 * because those only now start to use the new version.
 	 */
 	async stopObsolete(run: Run): Promise<boolean> {
 		const obsolete = (await this.partition()).obsolete.filter(({ State }) => State.Status !== "exited");
@@ -56,6 +56,7 @@ export abstract class Rollout {
 			run.routes.stopCounting();
 			await this.dependents.hold(run);
 		}
+
 		await stopContainers(this.target, obsolete, run);
 		await this.dependents.refresh(run);
 
@@ -73,24 +74,26 @@ export abstract class Rollout {
 		if (this.dependents.release(run)) await run.journal.save();
 	}
 
-	/** Fails if a selected route responds worse than before, unless its own container is still going to be replaced. */
+	/**
+	 * Fails if a selected route responds worse than before, unless that route's container is still due to be replaced.
+	 */
 	protected async requireRoutes(isSelected: (finding: Finding) => boolean, run: Run): Promise<void> {
 		const finding = await run.routes.awaitProbes(isSelected, run, (each) => this.repair(each, run));
 		if (finding === undefined) return;
 
 		const text = `${finding.route} fails with the new ${this.target.service.name}${this.target.where}: ${finding.text}`;
 		if (!run.routes.isDue(finding)) throw await this.monitor.blame(text);
-		run.output.warn(`${text}; it is judged again when its own container has been replaced`);
+		run.output.warn(`${text}; it will be checked again after its own container has been replaced`);
 		this.isUrgent = true;
 	}
 
-	/** Fails because of a route, with the log of the new version. */
+	/** Reports a route failure, together with the new version's log. */
 	async fail(text: string): Promise<void> {
 		const failure = await this.monitor.blame(text);
 		await this.verify(Promise.reject(failure));
 	}
 
-	/** Awaits a step, and applies `failure_action: continue`. */
+	/** Awaits a step, and tolerates a bad version if the service has `failure_action: continue`. */
 	async verify(step: Promise<void>): Promise<void> {
 		try {
 			await step;
@@ -104,7 +107,7 @@ export abstract class Rollout {
 	protected tolerates(failure: BadVersion): boolean {
 		if (this.target.service.failureAction !== "continue") return false;
 
-		this.run.output.line(`  ${failure.message}; continuing, as failure_action says`);
+		this.run.output.line(`  ${failure.message}; continuing because of failure_action: continue`);
 		this.ignoredFailure ??= failure;
 		this.run.routes.stopJudging();
 		return true;
@@ -120,7 +123,7 @@ export abstract class Rollout {
 		});
 	}
 
-	/** Lets the monitor and the routes follow containers of the new version. */
+	/** Registers containers of the new version with the monitor and the route checks. */
 	protected follow(containers: readonly Container[], startMs: number): void {
 		this.monitor.follow(containers, startMs);
 		this.run.routes.added.push(...containers);
@@ -144,7 +147,7 @@ export abstract class Rollout {
 		await monitor.await("ready");
 	}
 
-	/** Called when the new version is about to get the requests. */
+	/** Called when the new version is about to receive requests. */
 	protected markReplaced(): void {
 		const { routes } = this.run;
 		routes.due = routes.due.filter((container) => !isAmong(this.target.obsolete, container));

@@ -12,23 +12,23 @@ import { describeSilence } from "./reports.ts";
 /** An instance of a route that responds worse than before the deployment. */
 export interface Finding extends ProbeObstacle {
 	readonly route: string;
-	/** Undefined if the route has no instance any more. */
+	/** Undefined if the route has no instances left. */
 	readonly member: Member | undefined;
-	/** The member's container, or those that the route had. */
+	/** The member's container or, without a member, the containers that the route used to have. */
 	readonly containers: readonly Container[];
 	readonly status?: number | undefined;
 }
 
 export interface RouteResults {
 	readonly findings: readonly Finding[];
-	/** The best result of each route that has an instance; undefined if none is probed. */
+	/** The best result for each route that has an instance; undefined if the route is not probed. */
 	readonly probes: ReadonlyMap<string, InstanceProbe | undefined>;
 }
 
-/** The routes of the new containers, each with one of these. */
+/** Maps each route of the new containers to one container that serves it. */
 type Expected = ReadonlyMap<string, readonly Container[]>;
 
-/** Compares probes of the containers that serve now with the baseline. */
+/** Probes the containers that are serving now, and compares the results with the baseline. */
 export class RouteProbes {
 	readonly #hosts: readonly Host[];
 	readonly #baseline: Baseline;
@@ -67,7 +67,7 @@ export class RouteProbes {
 			const { route, Probe } = reading;
 			probes.set(route, bestProbe([probes.get(route), Probe]));
 
-			// A container that was there before is compared with itself, because it may have been the bad one of three.
+			// An existing container is compared with its own baseline, because it may already have been the one bad replica.
 			const before = this.#baseline.routes.get(route);
 			const own = before?.probes.has(member.container.Id) ? before.probes.get(member.container.Id) : before?.probe;
 			const obstacle = findProbeObstacle(reading, own);
@@ -81,7 +81,7 @@ export class RouteProbes {
 		const owners = [...this.#baseline.routes].map(([route, { containers }]) => [route, containers] as const);
 		for (const [route, containers] of new Map([...owners, ...this.#expected])) {
 			if (!probes.has(route))
-				findings.push({ kind: "silent", text: "it has no instance", route, member: undefined, containers });
+				findings.push({ kind: "silent", text: "it has no instances", route, member: undefined, containers });
 		}
 		return { findings, probes };
 	}

@@ -23,7 +23,7 @@ import { describeSilence, silenceMsMax } from "./reports.ts";
 /** A route as a whole, or only its new containers. */
 interface Subject {
 	readonly route: string;
-	/** Begins the description of a failure. */
+	/** The name at the start of a failure message. */
 	readonly name: string;
 	readonly window: TrafficWindow;
 	readonly start: Counters;
@@ -34,11 +34,11 @@ interface Subject {
 interface Selection {
 	/** The containers that this deployment has started. */
 	readonly added: readonly Container[];
-	/** The containers that it is still going to replace. Their routes are judged after that. */
+	/** The containers that it has yet to replace. Their routes are checked after that. */
 	readonly due: readonly Container[];
 }
 
-/** Judges the visitors' requests to the project's routes since one moment. */
+/** Evaluates the visitors' requests to the project's routes from a given moment on. */
 export class RouteTraffic {
 	readonly services: readonly string[];
 	readonly #subjects: Subject[] = [];
@@ -48,6 +48,7 @@ export class RouteTraffic {
 	constructor(baseline: Baseline, members: Members, { added, due }: Selection, report: TrafficReport, nowMs: number) {
 		this.services = members.services;
 		this.#startMs = nowMs;
+
 		const isOf = (containers: readonly Container[]) => (reading: Reading) => {
 			const member = members.find(reading);
 			return member !== undefined && isAmong(containers, member.container);
@@ -69,18 +70,19 @@ export class RouteTraffic {
 			const isFresh = (reading: Reading) => reading.route === route && isOf(added)(reading);
 			if (fresh.length > 0) add(true, names, (now) => instanceCounters(listReadings(now).filter(isFresh)));
 
-			// The route's own counts also have the balancer's 503s. One that was broken already is not this deployment's fault.
+			// The route's own counts also include the balancer's 503s. A route that was already broken does not count against
+			// this deployment.
 			const wasWorking = before !== undefined && (before.probe?.State !== "fails" || before.usual.Responses > 0);
 			if (wasWorking) add(false, route, (now) => routeCounters(now, route));
 		}
 	}
 
-	/** Describes the first route that serves its visitors worse than before. */
+	/** Updates the counts, and describes the first route that is doing worse than before. */
 	update(report: TrafficReport, nowMs: number): string | undefined {
 		this.#isComplete = describeSilence(report) === undefined;
 
 		return this.#findFailure((subject) => {
-			// A balancer that is silent for a moment keeps its last counts.
+			// A balancer that is briefly silent keeps its last counts.
 			subject.latest = new Map([...subject.latest, ...subject.counters(report)]);
 			return subject.window.update(countsBetween(subject.start, subject.latest), nowMs);
 		});
@@ -92,7 +94,7 @@ export class RouteTraffic {
 	}
 
 	conclude(): string | undefined {
-		if (!this.#isComplete) return "the visitors' requests cannot be judged, because a balancer does not report them";
+		if (!this.#isComplete) return "cannot evaluate the traffic, because a balancer is not reporting it";
 		return this.#findFailure(({ window }) => window.conclude());
 	}
 
@@ -101,14 +103,15 @@ export class RouteTraffic {
 		return this.#subjects.findLast((subject) => subject.route === route)?.window.counts ?? noCounts;
 	}
 
-	/** Sums up all routes. Returns undefined if the project has none with HTTP. */
+	/** Summarizes all routes. Returns undefined if the project has no HTTP route. */
 	describe(): { readonly text: string; readonly warnings: readonly string[] } | undefined {
 		const windows = [...new Map(this.#subjects.map(({ route, window }) => [route, window])).values()];
 		if (windows.length === 0) return undefined;
+
 		const now = windows.map(({ counts }) => counts).reduce(addCounts, noCounts);
 		const usual = windows.map((window) => window.usual).reduce(addCounts, noCounts);
 
-		// Requests from just before the watch are judged, too, if they end during it.
+		// Requests from just before the watch also count if they finish during it.
 		const requests = Math.max(now.Requests, finishedRequests(now));
 		const comparison = usual.Requests === 0 ? "" : ` (before: ${describeQuality(usual)} in ${usual.Requests})`;
 		const basis = requests < 5 ? "; too little traffic to judge, so it passed on its probes and checks alone" : "";
@@ -119,6 +122,7 @@ export class RouteTraffic {
 			windows.some(({ hasMoreFailures }) => hasMoreFailures) &&
 				"more requests have failed than before, but too few to blame the new version",
 		];
+
 		return {
 			text: `${counted(requests, "request")}, ${describeQuality(now)}${comparison}${basis}`,
 			warnings: warnings.filter((warning) => warning !== false),

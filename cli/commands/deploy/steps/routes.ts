@@ -11,16 +11,16 @@ import { readCompleteReport, silenceMsMax } from "./reports.ts";
 import { type Finding, RouteProbes, type RouteResults } from "./route-probes.ts";
 import { RouteTraffic } from "./route-traffic.ts";
 
-/** A response that is worse than before, and does not say "starting", is given this long to improve. */
+/** A response that is worse than before, and does not indicate a startup, has this long to improve. */
 export const worseMs = 3_000;
 
-/** A route that fails its visitors. */
+/** A route that is failing for its visitors. */
 export interface Outage {
 	readonly route: string;
 	readonly reason: string;
 }
 
-/** Judges all routes of the project against their state before the deployment. */
+/** Compares all routes of the project with their state before the deployment. */
 export class ProjectRoutes {
 	readonly baseline: Baseline;
 	/** The containers that this deployment has started, and those that it removes. */
@@ -30,7 +30,7 @@ export class ProjectRoutes {
 	readonly expected = new Map<string, readonly Container[]>();
 	/** The obsolete containers whose turn has not come yet. */
 	due: readonly Container[];
-	/** The requests since the last switch; undefined while a step is expected to disturb them. */
+	/** The requests since the last switch; undefined while a step is expected to disrupt them. */
 	traffic: RouteTraffic | undefined;
 	readonly #hosts: readonly [Host, ...Host[]];
 	#lastTraffic: RouteTraffic | undefined;
@@ -48,7 +48,7 @@ export class ProjectRoutes {
 		this.due = replaced;
 	}
 
-	/** Starts to count the visitors' requests again. */
+	/** Starts a new count of the visitors' requests. */
 	async startCounting(context: Context): Promise<void> {
 		const members = await Members.read(this.#hosts);
 		if (members.services.length === 0 || !this.#isJudging) return this.stopCounting();
@@ -80,7 +80,7 @@ export class ProjectRoutes {
 		this.stopCounting();
 	}
 
-	/** Describes a route whose visitors fare worse than before. */
+	/** Describes a route whose traffic is doing worse than before. */
 	async checkTraffic({ clock }: Context): Promise<string | undefined> {
 		const { traffic } = this;
 		if (traffic === undefined) return undefined;
@@ -90,8 +90,8 @@ export class ProjectRoutes {
 	}
 
 	/**
-	 * Probes until no selected instance responds worse than before. Returns the first one that stays worse for too long.
-	 * `repair` may do something about it, and returns whether it did.
+	 * Probes until no selected instance responds worse than before. Returns the first finding that persists for too long.
+	 * `repair` may try to fix a finding, and returns whether it did anything.
 	 */
 	async awaitProbes(
 		isSelected: (finding: Finding) => boolean,
@@ -99,6 +99,7 @@ export class ProjectRoutes {
 		repair: (finding: Finding) => Promise<boolean>,
 	): Promise<Finding | undefined> {
 		if (!this.#isJudging) return undefined;
+
 		let probes = new RouteProbes(this.#hosts, this.baseline, this.expected, context);
 		const sinceMs = new Map<string, number>();
 
@@ -118,6 +119,7 @@ export class ProjectRoutes {
 					sinceMs.clear();
 					break;
 				}
+
 				const isQuick = kind === "worse" || this.isDue(finding);
 				if (lastedMs > (isQuick ? worseMs : Math.max(context.readyMs, probeMsMax))) return finding;
 			}
@@ -125,14 +127,17 @@ export class ProjectRoutes {
 		return undefined;
 	}
 
-	/** Returns whether a later step replaces the container, which may then cope with the other new ones. */
+	/**
+	 * Returns whether a later step will replace the finding's container. Its successor may work with the other new
+	 * containers.
+	 */
 	isDue({ kind, containers }: Finding): boolean {
 		return kind !== "pending" && containers.some((container) => isAmong(this.due, container));
 	}
 
 	/**
-	 * Returns the routes that fail their visitors now, whether or not they did before, and the routes that are gone. It
-	 * waits up to `patienceMs` for them to improve, and up to `startMs` for those that seem to be starting.
+	 * Returns the routes that are failing now, whether or not they failed before, and the routes that are gone. Waits up
+	 * to `patienceMs` for them to improve, and up to `startMs` for those that seem to be starting.
 	 */
 	async findOutages(
 		patienceMs: number,
@@ -166,10 +171,11 @@ export class ProjectRoutes {
 		);
 		const gone = results.findings.filter((finding) => this.#isRemovedOnPurpose(finding)).map(({ route }) => route);
 		const worse = results.findings.map(({ route, text }) => ({ route, reason: text }));
+
 		return { outages, doubts, gone, worse };
 	}
 
-	/** Returns the routes that failed their visitors before the deployment. */
+	/** Returns the routes that were already failing before the deployment. */
 	findOutagesBefore(): readonly Outage[] {
 		return [...this.baseline.routes].flatMap(([route, { probe }]) => this.#findOutage(route, probe) ?? []);
 	}
@@ -184,17 +190,17 @@ export class ProjectRoutes {
 	#findOutage(route: string, probe: InstanceProbe | undefined): Outage | undefined {
 		const counts = this.#lastTraffic?.counts(route) ?? noCounts;
 		const [failed, finished] = [failedRequests(counts), finishedRequests(counts)];
-		if (failed >= 2 && failed >= 0.9 * finished) return { route, reason: `${failed} of ${finished} requests fail` };
+		if (failed >= 2 && failed >= 0.9 * finished) return { route, reason: `${failed} of ${finished} requests failed` };
 		if (probe?.State !== "fails") return undefined;
 
-		// The probed path may always have failed, while the visitors use others.
+		// The probed path may always have failed, while visitors use other paths.
 		const before = this.baseline.routes.get(route);
 		const isAsBefore = before?.probe?.State === "fails" && before.probe.Status === probe.Status;
 		const evidence = finished > 0 || !isAsBefore ? counts : before.usual;
 		return isAsBefore && mostlySucceed(evidence) ? undefined : { route, reason: probe.Text };
 	}
 
-	/** A route is gone on purpose if all its containers were replaced, and no new one asks for it. */
+	/** A route was removed on purpose if all its containers were replaced, and no new container claims it. */
 	#isRemovedOnPurpose({ kind, member, containers }: Finding): boolean {
 		return (
 			kind !== "pending" &&

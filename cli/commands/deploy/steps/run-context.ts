@@ -2,7 +2,7 @@ import type { Context } from "../context.ts";
 import type { Journal } from "./journal.ts";
 import type { ProjectRoutes } from "./routes.ts";
 
-/** The things that the steps of one deployment share. */
+/** The state that the steps of one deployment share. */
 export interface Run extends Context {
 	readonly project: string;
 	readonly journal: Journal;

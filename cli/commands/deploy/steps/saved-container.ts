@@ -7,7 +7,7 @@ import type { Target } from "./target.ts";
 
 const tarNameBytesMax = 100;
 
-/** Everything that is needed to create a container again. It has secrets, so it stays in memory. */
+/** Everything that is needed to recreate a container. It contains secrets, so it is kept only in memory. */
 export interface SavedContainer {
 	readonly container: Container;
 	/** The configs and secrets that Compose has copied into it, as a tar archive for each path. */
@@ -30,7 +30,7 @@ export async function saveContainer({ host, service }: Target, container: Contai
 	return { container, files };
 }
 
-/** Creates a stopped copy under a temporary name of Compose's form, and returns its ID. */
+/** Creates a stopped copy under a temporary name in Compose's format, and returns its ID. */
 export async function restoreContainer(
 	{ host: { engine }, neighbours }: Target,
 	{ container, files }: SavedContainer,
@@ -40,9 +40,10 @@ export async function restoreContainer(
 	const image = await findImageName(engine, project, { Name: Config.Image, Id: container.Image });
 	const hasOwnHostname = Config.Hostname !== shortId(container) && !HostConfig.NetworkMode.startsWith("container:");
 
-	// A container whose network or volumes it shares may have been recreated, too.
+	// A container whose network or volumes this one shares may have been recreated too, so refer to it by name.
 	const byName = (reference: string) =>
 		reference.replace(/[0-9a-f]{64}/, (id) => neighbours.find(({ Id }) => Id === id)?.Name ?? id);
+
 	const endpoints = Object.entries(NetworkSettings.Networks).map(
 		([network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress }]) =>
 			[network, { IPAMConfig, Links, Aliases, DriverOpts, GwPriority, MacAddress: unlessDerived(MacAddress) }] as const,
@@ -64,7 +65,7 @@ export async function restoreContainer(
 	});
 
 	for (const [path, archive] of files) {
-		// The empty file makes Docker create the directories above it.
+		// Upload an empty file first, so that Docker creates the parent directories.
 		if (Buffer.byteLength(path) <= tarNameBytesMax)
 			await engine.upload(id, "/", Buffer.concat([...encodeTar([{ name: path.slice(1), pieces: [] }], 0)]));
 		await engine.upload(id, posix.dirname(path), archive);
@@ -72,12 +73,18 @@ export async function restoreContainer(
 	return id;
 }
 
-/** Before version 28, Docker derived these MAC addresses from the IP address, which another container may have now. */
+/**
+ * Drops a MAC address that Docker derived from the IP address, as it did before version 28. Another container may have
+ * that IP address now.
+ */
 function unlessDerived(macAddress: unknown): unknown {
 	return String(macAddress).startsWith("02:42:") ? undefined : macAddress;
 }
 
-/** Names each anonymous volume, because Docker would otherwise create an empty one. */
+/**
+ * Returns the mounts with an explicit name for each anonymous volume, because Docker would otherwise create an empty
+ * one.
+ */
 function mountsWithVolumeNames({ HostConfig, Mounts }: Container) {
 	const named = (HostConfig.Mounts ?? []).filter(({ Type, Source }) => Type !== "volume" || Source);
 	const targets = [

@@ -18,7 +18,7 @@ import { StopFirst } from "./stop-first.ts";
 import type { Target } from "./target.ts";
 import { watch } from "./watch.ts";
 
-/** Streams get this long to end, or the service's `stop_grace_period` if that is longer. */
+/** Streams have this long to finish, or the service's `stop_grace_period` if that is longer. */
 const drainMsMin = 30_000;
 
 const strategies = { job: Job, start: Start, "start-first": StartFirst, "stop-first": StopFirst };
@@ -26,15 +26,15 @@ const strategies = { job: Job, start: Start, "start-first": StartFirst, "stop-fi
 /** The work of a deployment. */
 export interface Plan {
 	readonly hosts: readonly [Host, ...Host[]];
-	/** Each service on all hosts, before the next service. */
+	/** Ordered by service, so that each service is updated on all hosts before the next one. */
 	readonly targets: readonly Target[];
 	/** The orphans to remove. */
 	readonly orphans: readonly Orphans[];
-	/** The keys of the targets that an earlier run has left with a newer image than the last release had. */
+	/** The keys of the targets that an earlier run left on a newer image than the last release. */
 	readonly ahead?: readonly string[];
 }
 
-/** The steps of a deployment that succeeds. Everything before `commit` can be rolled back as a whole. */
+/** The steps of a successful deployment. Everything before `commit` can be rolled back as a whole. */
 export class Sequence {
 	readonly begun: Rollout[] = [];
 	hasStoppedOrphans = false;
@@ -56,7 +56,7 @@ export class Sequence {
 		for (const targets of groupBy(this.#plan.targets, ({ service }) => service.name).values())
 			await this.#applyService(targets);
 
-		// Services that replace nothing share one watch, so that a first start does not take that time for each.
+		// Services that replace nothing share one watch, so that a first deployment does not wait for each in turn.
 		const starts = this.begun.filter((rollout) => rollout instanceof Start);
 		for (const start of starts) await start.settle();
 		if (starts.length === 0) return;
@@ -79,7 +79,8 @@ export class Sequence {
 
 			await this.#awaitDependencies(rollout);
 			await this.#checkAll();
-			// A job may disturb the previous version, and a switch counts from its own moment.
+
+			// A job may disrupt the previous version, and a switch starts its own count.
 			run.routes.stopCounting();
 
 			run.journal.open(target.key, target.previous);
@@ -101,7 +102,7 @@ export class Sequence {
 			const isDependency = (other: Target) => other.service.name === name && other.host === host;
 			if (!this.#plan.targets.some(isDependency)) continue;
 
-			// A replacement is judged strictly, so it must not fail only because a new dependency is still starting.
+			// A replacement is checked strictly, so it must not fail just because a new dependency is still starting.
 			const started = this.begun.find((rollout) => isDependency(rollout.target));
 			if (started instanceof Start && isReplacement(action)) await started.settle();
 			if (condition !== "service_healthy" || required === false) continue;
@@ -110,7 +111,7 @@ export class Sequence {
 				const unready = (await host.containers(name)).find(({ State }) => State.Health?.Status !== "healthy");
 				if (unready === undefined) break;
 				if (!isRunning(unready) || unready.State.Health?.Status !== "starting")
-					throw await monitor.failure(unready, `passes no health check, and ${service.name} depends on that`);
+					throw await monitor.failure(unready, `is not healthy, but ${service.name} requires it to be`);
 			}
 		}
 	}
@@ -150,7 +151,7 @@ export class Sequence {
 			const unconfirmed = await drain(target, obsolete, options, this.#run);
 			if (unconfirmed.length > 0)
 				throw new Halt(
-					`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining of ${listNames(obsolete)}`,
+					`the balancer on ${unconfirmed.join(", ")} has not confirmed that it drained ${listNames(obsolete)}`,
 				);
 		}
 		await this.#checkAll();

@@ -12,7 +12,10 @@ import { watch } from "./watch.ts";
 export class StartFirst extends Rollout {
 	#started: readonly Container[] = [];
 
-	/** Keeps new containers away from the visitors, on all hosts of a service, and waits until every balancer knows that. */
+	/**
+	 * Keeps visitors away from a service's new containers on all hosts, and waits until every balancer has confirmed
+	 * that.
+	 */
 	static async prepare(rollouts: readonly StartFirst[], run: Run): Promise<void> {
 		const routed = rollouts.filter(({ target }) => target.hasRoute);
 		const [first] = routed;
@@ -42,11 +45,13 @@ export class StartFirst extends Rollout {
 			const lacking = [...new Set([...unaware.map(({ balancer }) => balancer), ...report.Silent])];
 			if (lacking.length === 0) return;
 			if (elapsedMs > routingMs)
-				throw deployError(`the balancer on ${lacking.join(", ")} has not confirmed the standby`);
+				throw deployError(
+					`the balancer on ${lacking.join(", ")} has not confirmed that new containers stay in standby`,
+				);
 		}
 	}
 
-	/** Sends the visitors to the new version on all hosts at once, and watches it. */
+	/** Switches visitors to the new version on all hosts at the same time, and watches it. */
 	static async switchOver(rollouts: readonly StartFirst[], run: Run): Promise<void> {
 		for (const rollout of rollouts) rollout.markReplaced();
 		await run.routes.startCounting(run);
@@ -60,13 +65,13 @@ export class StartFirst extends Rollout {
 		await watch(rollouts, run);
 	}
 
-	/** Starts one container alone, so that a bad version costs little, and then the others. */
+	/** Starts a single container first, so that a bad version costs little, and then starts the others. */
 	async apply(): Promise<void> {
 		const { target, run, monitor } = this;
 		const { service } = target;
 		monitor.mustListen = !target.hasRoute && (await this.dependents.observeUse(run)).listens;
 
-		// Compose would start these again.
+		// Remove stopped obsolete containers, because Compose would start them again.
 		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
 		await removeContainers(target, stopped, run);
 
@@ -76,14 +81,18 @@ export class StartFirst extends Rollout {
 			const current = await this.#scaleTo(Math.min(service.replicas, this.#started.length + step));
 
 			const added = current.filter((container) => !isAmong(this.#started, container));
-			if (added.length === 0) throw deployError(`Compose has added no container to ${service.name}${target.where}`);
+			if (added.length === 0) throw deployError(`Compose did not add a container to ${service.name}${target.where}`);
+
 			this.#started = current;
 			this.follow(added, startMs);
 			await this.verify(monitor.await("ready"));
 		}
 	}
 
-	/** Runs at least `count` containers of the new version. An interrupted run may have left more, also in maintenance. */
+	/**
+	 * Runs at least `count` containers of the new version. An interrupted run may have left more, possibly in
+	 * maintenance.
+	 */
 	async #scaleTo(count: number): Promise<readonly Container[]> {
 		const { name } = this.target.service;
 		const before = await this.partition();
@@ -97,7 +106,7 @@ export class StartFirst extends Rollout {
 		return (await this.partition()).current;
 	}
 
-	/** Takes effect with the journal's next save. */
+	/** Switches visitors back to the previous version. Takes effect when the journal is next saved. */
 	switchBack(): void {
 		if (this.target.previous.some(isRunning)) this.#serve(this.target.previous);
 	}
@@ -120,7 +129,7 @@ export class StartFirst extends Rollout {
 			isRunning(container) || isAmong(target.previous.filter(isRunning), container);
 		if (target.containers.length > 0 && !previous.some(hadRun) && added.length > 0) {
 			run.journal.switches.delete(target.key);
-			return "no previous version runs";
+			return "no previous version is running";
 		}
 
 		await this.startAgain(previous, run);

@@ -5,24 +5,24 @@ import { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 import type { Target } from "./target.ts";
 
-/** Returns whether the deployment only starts containers again that it has not changed. */
+/** Returns whether the deployment only restarts existing containers, without changing them. */
 function isUnchanged({ containers, service, isResumed }: Target): boolean {
 	return containers.length >= service.replicas && !isResumed;
 }
 
-/** Creates, starts or scales a service without replacing a container. Its containers may restart during their start. */
+/** Creates, starts or scales a service without replacing a container. Its containers may restart during startup. */
 export class Start extends Rollout {
 	constructor(target: Target, run: Run) {
 		// Waiting for an unchanged side service that keeps crashing would delay every deployment.
 		super(target, run, target.hasRoute || !isUnchanged(target));
 	}
 
-	/** Does not wait, because the service may need one that starts after it. */
+	/** Starts the containers without waiting for them, because the service may need another one that starts later. */
 	async apply(): Promise<void> {
 		const { target, run } = this;
 		const startMs = run.clock.monotonicMs();
 
-		// Compose would start these again.
+		// Remove stopped obsolete containers, because Compose would start them again.
 		const stopped = target.obsolete.filter(({ State }) => ["created", "exited", "dead"].includes(State.Status));
 		await removeContainers(target, stopped, run);
 		if (target.service.replicas === 0) return this.markReplaced();
@@ -36,7 +36,7 @@ export class Start extends Rollout {
 		this.markReplaced();
 	}
 
-	/** Waits until the containers serve. An interrupted run may have left them in standby. */
+	/** Waits until the containers are serving. An interrupted run may have left them in standby. */
 	async settle(): Promise<void> {
 		const { monitor, run, target } = this;
 		await this.verify(monitor.await("ready"));
@@ -49,9 +49,9 @@ export class Start extends Rollout {
 	protected override tolerates(failure: BadVersion): boolean {
 		if (!isUnchanged(this.target)) return super.tolerates(failure);
 
-		// A rollback of the other services would not help it.
+		// Rolling back the other services would not help this one.
 		if (this.target.hasRoute) this.ignoredFailure ??= failure;
-		this.run.output.warn(`${failure.message}, and this deployment has not changed it`);
+		this.run.output.warn(`${failure.message}, but this deployment has not changed it`);
 		return true;
 	}
 
@@ -61,7 +61,8 @@ export class Start extends Rollout {
 		const previous = containers.filter((container) => isAmong(target.previous, container));
 		const added = containers.filter((container) => !previous.includes(container));
 
-		// The containers of a project's first start stay, as they would with Compose, so that their logs can be read.
+		// After a project's first start, the containers are kept, as they would be with Compose, so that their logs can be
+		// read.
 		const isFirstStart = !target.neighbours.some(isRunning) && run.routes.baseline.members.all.length === 0;
 		if (isFirstStart || (target.isResumed && added.length === 0)) return "it has no other version";
 

@@ -21,8 +21,8 @@ import { watch } from "./watch.ts";
 const defaultStopSeconds = 10;
 
 /**
- * Holds new requests, and lets Compose recreate the containers. The requests continue when the new ones have passed their
- * probes. A rollback creates the previous containers again.
+ * Holds new requests while Compose recreates the containers, and releases them once the new containers have passed
+ * their probes. A rollback recreates the previous containers.
  */
 export class StopFirst extends Rollout {
 	readonly #saved: SavedContainer[] = [];
@@ -44,7 +44,7 @@ export class StopFirst extends Rollout {
 		await dependents.refresh(run);
 		if (target.dependents.length > 0) await this.verify(this.requireRoutes(dependents.has, run));
 
-		// Requests that have waited in vain are the price of the stop, and must not count against the new version.
+		// Held requests that timed out are the cost of stopping first, and must not count against the new version.
 		await this.#release(monitor, run);
 		await this.verify(monitor.await("serving"));
 		await run.routes.startCounting(run);
@@ -62,10 +62,10 @@ export class StopFirst extends Rollout {
 
 		const unconfirmed = await drain(target, target.containers, holding, run);
 		if (unconfirmed.length > 0)
-			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the draining`);
+			throw deployError(`the balancer on ${unconfirmed.join(", ")} has not confirmed the drain`);
 		run.output.line(`  stopping ${listNames(target.containers)}${target.where}`);
 
-		// Compose does not know the containers from before a rename.
+		// Compose does not know about the containers from before a rename.
 		const renamed = target.containers.filter((container) => serviceName(container) !== target.service.name);
 		const own = target.containers.filter((container) => !renamed.includes(container));
 		await Promise.all(own.map((container) => runHooks("pre_stop", target, container, run)));
@@ -81,7 +81,7 @@ export class StopFirst extends Rollout {
 		this.follow(containers, startMs);
 	}
 
-	/** Returns the names of the present containers and of their successors. */
+	/** Returns the names of the current containers and of their successors. */
 	#names({ project }: Run): readonly string[] {
 		const { service, containers } = this.target;
 		return [service.definition.container_name ?? `${project}-${service.name}`, ...containers.map(({ Name }) => Name)];
@@ -100,7 +100,7 @@ export class StopFirst extends Rollout {
 				this.#names(run).map((name) => `${name}@${target.host.node}`),
 			);
 
-		// This shows the balancers that the route passes to another service, which they would otherwise keep waiting.
+		// Tell the balancers that the route is moving to another service, which they would otherwise keep waiting.
 		const isRenamed = target.containers.some((container) => serviceName(container) !== target.service.name);
 		if (isRenamed) journal.switches.set(target.key, { Names: this.#names(run), Serving: [] });
 		await journal.save();
@@ -129,6 +129,7 @@ export class StopFirst extends Rollout {
 		const { target } = this;
 		const containers = await this.containers();
 		const added = containers.filter((container) => !isAmong(target.containers, container));
+
 		if (added.length === 0 && containers.length === target.containers.length && containers.every(isRunning)) {
 			await target.host.endGuard();
 			await this.#release(this.monitor, run);
@@ -146,11 +147,11 @@ export class StopFirst extends Rollout {
 		await this.#restore(containers, run);
 
 		if (hasRun && target.dataPath !== undefined)
-			run.output.line(`  the data in ${target.dataPath} is as the new version has left it; volumes are not restored`);
+			run.output.line(`  the data in ${target.dataPath} stays as the new version left it; volumes are not restored`);
 		return undefined;
 	}
 
-	/** Recreates untouched containers that shared the network of one that a rollback has replaced. */
+	/** Recreates unchanged containers that shared the network of a container that a rollback has replaced. */
 	async reattach(run: Run): Promise<void> {
 		const { target } = this;
 		const modes = (await target.host.containers()).map(({ Id }) => `container:${Id}`);
@@ -185,7 +186,7 @@ export class StopFirst extends Rollout {
 		const startMs = run.clock.monotonicMs();
 		run.output.line(`  restoring ${listNames(target.previous)}${target.where}`);
 
-		// The copies come first, so that each anonymous volume belongs to a container at all times.
+		// Create the copies first, so that each anonymous volume belongs to a container at all times.
 		const copies = new Map<string, string>();
 		for (const saved of this.#saved) copies.set(await restoreContainer(target, saved), saved.container.Name);
 

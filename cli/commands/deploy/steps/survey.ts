@@ -23,7 +23,10 @@ import type { Target } from "./target.ts";
 
 const renameMs = 5_000;
 
-/** Reads the state of all hosts, and returns the plan. It changes nothing. A rollback has other images on each host. */
+/**
+ * Reads the state of all hosts and returns the plan, without changing anything. `projectOn` returns the project for one
+ * host, because a rollback may use different images on each.
+ */
 export async function planProject(session: Session, projectOn: (host: Host) => Project): Promise<Plan> {
 	const { hosts, project } = session;
 	const surveys = await onAllHosts(hosts, (host) => surveyHost(projectOn(host), host, session));
@@ -37,6 +40,7 @@ export async function planProject(session: Session, projectOn: (host: Host) => P
 			action === "start" && hasRoute && obsolete.length === 0 && (containers.length === 0 || isResumed);
 		return own.map((target): Target => (overlaps && isNew(target) ? { ...target, action: "start-first" } : target));
 	});
+
 	return { hosts, targets, orphans: surveys.flatMap(({ orphans }) => orphans ?? []) };
 }
 
@@ -57,7 +61,7 @@ async function surveyHost(
 
 	const [outdated, orphans, instances] = await Promise.all([
 		findOutdated(project, host, containers, session),
-		// A rollback has only a part of the file, and removes no service.
+		// A rollback covers only part of the Compose file, and never removes a service.
 		project === session.project ? findOrphans(project, host, containers, session) : [],
 		host.agent.instances(),
 	]);
@@ -66,6 +70,7 @@ async function surveyHost(
 		host,
 		containers.filter((each) => instancesOf([each], instances).length > 0),
 	);
+
 	const state = {
 		node: host.node,
 		containers,
@@ -93,18 +98,15 @@ async function surveyHost(
 	if (choices.removesOrphans) return { targets, orphans: { host, where, containers: left } };
 
 	const isPublic = instancesOf(left, instances).some(({ hasRoute }) => hasRoute);
-	const fate = isPublic
-		? "they still run, and keep their routes"
-		: left.some(isRunning)
-			? "they still run"
-			: "they stay";
+	const stateWithoutRoutes = left.some(isRunning) ? "they keep running" : "they stay";
+	const fate = isPublic ? "they keep running and serving their routes" : stateWithoutRoutes;
 	output.warn(
 		`the Compose file has no service for ${listNames(left)}${where}; ${fate} until you deploy with -remove-orphans`,
 	);
 	return { targets, orphans: undefined };
 }
 
-/** Returns the services with dependencies whose containers run nothing but a proxy. */
+/** Returns the services that have dependencies and whose containers run nothing but a proxy. */
 async function findProxies(
 	{ all }: Project,
 	host: Host,
@@ -119,7 +121,10 @@ async function findProxies(
 	return proxies;
 }
 
-/** Like Compose, `-force-recreate` applies to the named services, and not to their dependencies. */
+/**
+ * Returns the names of the containers to recreate. As in Compose, `-force-recreate` applies to the named services, but
+ * not to their dependencies.
+ */
 async function findOutdated(
 	project: Project,
 	host: Host,
@@ -135,7 +140,10 @@ async function findOutdated(
 	return new Set([...outdated, ...forced.map(({ Name }) => Name)]);
 }
 
-/** A service of an inactive profile is not an orphan, and disco's own container is never treated as one. */
+/**
+ * Returns the containers whose service is no longer in the Compose file. Services of inactive profiles and disco's own
+ * container never count as orphans.
+ */
 async function findOrphans(
 	project: Project,
 	host: Host,
@@ -150,12 +158,14 @@ async function findOrphans(
 		const names = await host.compose.listServices();
 		return unknown.filter((container) => !names.includes(serviceName(container)));
 	} catch (error) {
-		output.warn(`cannot tell whether the Compose file still has ${listNames(unknown)}: ${errorMessage(error)}`);
+		output.warn(
+			`cannot determine whether the Compose file still defines ${listNames(unknown)}: ${errorMessage(error)}`,
+		);
 		return [];
 	}
 }
 
-/** Returns whether a real run would build or pull the service's image, although the host has one. */
+/** Returns whether a real run would build or pull the service's image, even though the host already has it. */
 function mayFetch({ image, definition }: Service, { project, choices }: Session): boolean {
 	const builders = project.services.filter((other) => other.image === image && other.definition.build !== undefined);
 	const isBuilt = builders.some((builder) => choices.build || builder.definition.pull_policy === "build");
@@ -163,8 +173,9 @@ function mayFetch({ image, definition }: Service, { project, choices }: Session)
 }
 
 /**
- * Completes a recreation that was cut off. Compose creates the successor as `ID_NAME`, removes the old container, and
- * renames the successor. The Compose of a killed run may still be at it, so this waits for as long as that can take.
+ * Completes an interrupted recreation. Compose creates the successor as `ID_NAME`, removes the old container, and
+ * renames the successor. Compose may still be doing this for a run that was killed, so we first wait for as long as
+ * that can take.
  */
 export async function settleRecreations(project: Project, host: Host, context: Context): Promise<void> {
 	for await (const elapsedMs of polls(context)) {

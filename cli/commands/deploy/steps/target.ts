@@ -2,6 +2,7 @@ import type { Host } from "../adapters/hosts.ts";
 import { type Container, serviceName } from "../plan/container.ts";
 import type { Update } from "../plan/plan.ts";
 
+/** A host, and how to refer to it in messages. */
 export interface Place {
 	readonly host: Host;
 	/** ` on NODE`, or empty if there is only one host. */
@@ -12,19 +13,19 @@ export interface Place {
 export interface Target extends Update, Place {
 	/** The project's containers on the host before the deployment. */
 	readonly neighbours: readonly Container[];
-	/** The services that depend on it, also through others. */
+	/** The services that depend on this one, directly or indirectly. */
 	readonly dependents: readonly string[];
 	/** Set in a dry run if a build or a pull would come first, and might change the plan. */
 	readonly isImageUnknown: boolean;
 }
 
-/** Returns the containers that the service has now, also under its previous name. */
+/** Returns the service's current containers, including those from before a rename. */
 export async function readContainers({ host, service, containers }: Target): Promise<readonly Container[]> {
 	const names = new Set([...containers.map(serviceName), service.name]);
 	return (await Promise.all([...names].map((name) => host.containers(name)))).flat();
 }
 
-/** Returns `NAME@NODE` for the deployment's record. */
+/** Returns the containers' names as the journal stores them: `NAME@NODE`. */
 export function recordNames({ host }: Place, containers: readonly Container[]): readonly string[] {
 	return containers.map(({ Name }) => `${Name}@${host.node}`);
 }

@@ -4,14 +4,14 @@ import { hasCompleted, listNames } from "../plan/container.ts";
 import type { Rollout } from "./rollout.ts";
 import type { Run } from "./run-context.ts";
 
-/** Visitors meet a bad page right after the switch, so the requests are read more often then. */
+/** A bad version usually shows right after the switch, so the traffic is read more often at first. */
 const early = { forMs: 3_000, pollMs: 30 };
 const pollMs = 150;
 const containersMs = 500;
 
 /**
- * Watches the project's routes and the new containers until each of these has served for its `monitor` time. A failing
- * route is blamed on the last of the rollouts.
+ * Watches the project's routes and the new containers until each container has served for its `monitor` time. A failing
+ * route is blamed on the last rollout.
  */
 export async function watch(rollouts: readonly Rollout[], run: Run): Promise<void> {
 	const { clock, output, routes } = run;
@@ -24,6 +24,7 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 	const fail = async (text: string | undefined) => {
 		if (text !== undefined) await culprit.fail(text);
 	};
+
 	output.waiting(`watching ${listNames(rollouts.flatMap(({ monitor }) => monitor.containers))}`);
 
 	let [trafficMs, checkedMs] = [Number.NEGATIVE_INFINITY, Number.NEGATIVE_INFINITY];
@@ -37,7 +38,7 @@ export async function watch(rollouts: readonly Rollout[], run: Run): Promise<voi
 		checkedMs = elapsedMs;
 		await run.checkContainers();
 
-		// The requests that a first start has failed before it restarted say nothing about the version.
+		// Requests that failed before a container restarted during its first start say nothing about the version.
 		if (followed().some(({ monitor }) => monitor.isStarting)) await routes.startCounting(run);
 
 		const hasServed = ({ monitor, target }: Rollout) => (monitor.servingMs ?? -1) >= target.service.monitorMs;
@@ -56,6 +57,7 @@ function report(rollouts: readonly Rollout[], watchedMs: number, { output, route
 
 	const { text = "no route, so it passed on its checks alone", warnings = [] } = routes.traffic?.describe() ?? {};
 	const running = rollouts.filter(({ monitor }) => !monitor.containers.every(hasCompleted));
+
 	if (running.length > 0) output.line(`  watched for ${seconds(watchedMs)}: ${text}`);
 	for (const warning of warnings) output.warn(warning);
 }
