@@ -1,7 +1,8 @@
 import { becomeReaper } from "../lib/process/process-one.ts";
 import { runProgram } from "./program/program.ts";
 
-// Commands such as `balancer` leave no orphans. A second SIGINT does not shorten a stop.
+// Subcommands such as `balancer` leave no orphan processes, so they need no reaper. A second SIGINT does not speed up
+// shutdown.
 if (process.argv[2]?.startsWith("-") === true) becomeReaper("disco-template", { repeatsInterrupt: true });
 
 // When `runProgram` resolves, all work is done. An idle keep-alive connection must not keep the process running.

@@ -7,7 +7,7 @@ import type { Overview } from "../reconcile/types.ts";
 import { registratorFamilies } from "./metrics.ts";
 import { type CountName, countNames, type SyncStatus } from "./status.ts";
 
-/** The information in `/state` in addition to containers and services. */
+/** Everything that the status server reports on. */
 export interface StatusSubject {
 	readonly logger: Logger;
 	readonly version: string;
@@ -22,19 +22,23 @@ export interface StatusSource {
 	/** Address of the source, without secrets. */
 	readonly address: string;
 	readonly status: SyncStatus;
-	/** Returns whether the source currently answers; called for `/ready`. */
+	/** Returns whether the source is responding. Called for `/ready`. */
 	readonly answers: () => Promise<boolean>;
-	/** Returns the state of the reconciler; undefined until Docker and the registry were reached. */
+	/** Returns the reconciler's state, or undefined until both Docker and the registry have been reached. */
 	readonly overview: () => Overview | undefined;
 }
 
 /**
- * Starts the status server: `/health` (the process runs), `/ready` (Docker was listed, its events arrive, the registry answers),
- * `/metrics` (Prometheus) and `/state` (containers and services as JSON). It is read-only and returns no secrets. Error:
- * `HTTP_LISTEN`.
+ * Starts the status server, which is read-only and exposes no secrets. Error: `HTTP_LISTEN`.
+ *
+ * - `/health`: the process is running.
+ * - `/ready`: the containers have been listed, Docker's events are arriving, and the registry is reachable.
+ * - `/metrics`: Prometheus metrics.
+ * - `/state`: containers and services as JSON.
  */
 export async function startStatusServer(address: string, subject: StatusSubject): Promise<StatusServer> {
 	const { host, port } = parseStatusAddress(address);
+
 	return serveStatus({
 		host,
 		port,
@@ -65,7 +69,7 @@ async function notReady({ status, answers, address }: StatusSource): Promise<str
 	const { dockerConnected, dockerListed, registryReachable } = status;
 	return [
 		...(dockerConnected ? [] : [`not connected to ${address}`]),
-		...(!dockerConnected || (await answers()) ? [] : [`${address} does not answer`]),
+		...(!dockerConnected || (await answers()) ? [] : [`${address} is not responding`]),
 		...(dockerListed ? [] : ["the containers have not been listed yet"]),
 		...(registryReachable ? [] : ["the registry cannot be reached"]),
 	];

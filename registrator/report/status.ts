@@ -10,27 +10,27 @@ export interface SyncStatus {
 	dockerConnected: boolean;
 	/** Whether Docker's containers have been listed at least once. */
 	dockerListed: boolean;
-	/** Why Docker cannot be followed; undefined after each successful listing. */
+	/** The reason why Docker cannot be followed. Each successful listing clears it. */
 	dockerProblem: string | undefined;
 	registryReachable: boolean;
-	/** Why the registry has refused the last registration of a service, by its ID. */
+	/** The reason why the registry rejected a service's last registration, by service ID. */
 	readonly refusals: BoundedMap<string, string>;
-	/** Absent until containers are followed, and with `-compat`. */
+	/** Absent until the registrator follows containers, and always absent with `-compat`. */
 	crashLoops?: CrashLoops;
 	crashes?: Crashes;
 	readonly counts: Record<CountName, number>;
 }
 
-/** Descriptions of the counters, which count since the program's start. */
+/** Descriptions of the counters. All of them count from the start of the program. */
 export const countNames = {
 	dockerEvents: "Docker events received",
-	dockerConnections: "Times that Docker's event stream was opened",
+	dockerConnections: "Connections to Docker's event stream",
 	dockerListings: "Listings of Docker's containers",
 	registryListings: "Listings of the registry",
 	registrations: "Services written to the registry",
 	deregistrations: "Services removed from the registry",
 	conditions: "Conditions (draining, health) written to the registry",
-	writeFailures: "Writes that the registry refused or did not answer",
+	writeFailures: "Registry writes that were rejected or got no response",
 } as const;
 
 export type CountName = keyof typeof countNames;

@@ -5,13 +5,13 @@ import { readProject } from "./compose/project.ts";
 import { brokenDeclaration, type Declaration, declarationOf } from "./declaration.ts";
 import { optional, readText, versionOf } from "./read-file.ts";
 
-/** The files of a Compose project, and the variables for them. */
+/** The files of a Compose project, and the environment variables to interpolate into them. */
 export interface ComposeQuestion {
 	readonly paths: readonly string[];
 	readonly environment: Readonly<Record<string, string | undefined>>;
 }
 
-/** A `DiscoError` in a form that a thread can send. */
+/** A `DiscoError` as plain data, so that it can be passed between threads. */
 export interface SentError {
 	readonly code: string;
 	readonly message: string;
@@ -19,7 +19,7 @@ export interface SentError {
 
 /** The services of a project, or the reason why it cannot be read, as plain data. */
 export interface ComposeOutcome {
-	/** The `versionOf` each file that was read, by its path. */
+	/** The version of each file that was read (see `fileVersion`), by path. */
 	readonly versions: ReadonlyMap<string, string>;
 	readonly result:
 		| SentError
@@ -32,7 +32,7 @@ export interface ComposeOutcome {
 /** Reads a project. This can block the thread for seconds. */
 export async function composeOutcome(question: ComposeQuestion): Promise<ComposeOutcome> {
 	const versions = new Map<string, string>();
-	// Each file is read only once, so that its version is the one that was used.
+	// Read each file only once, so that the recorded version matches the text that was parsed.
 	const texts = new Map<string, Promise<string>>();
 	const read = async (path: string) => {
 		const text = texts.get(path) ?? readText(path);
@@ -40,6 +40,7 @@ export async function composeOutcome(question: ComposeQuestion): Promise<Compose
 		versions.set(path, await versionOf(text));
 		return text;
 	};
+
 	try {
 		const declared = await declarations(question, read);
 		return {
@@ -65,6 +66,7 @@ async function declarations(
 		readOptionalText: (path) => optional(read(path)),
 		parse: (text, path) => readYamlDocuments(withTagsInKeys(text), { name: path }).map(plainYaml),
 	});
+
 	return services.map(({ path, name, fields: declared, problem }) => {
 		const container = `${project}-${name}-1`;
 		// This is the name that Compose gives to an image that it builds.

@@ -8,8 +8,8 @@ import { readText, versionOf } from "./read-file.ts";
 const heapMiB = 512;
 
 /**
- * Returns a function that reads a Compose project. It parses the files only when one of them has changed, and then in a thread of its own, so that large
- * files do not delay the heartbeats of checks.
+ * Returns a function that reads a Compose project. The files are parsed only when one of them has changed. Parsing runs
+ * in a worker thread, so that large files do not delay check heartbeats.
  */
 export function composeReader(
 	pathsOf: () => readonly string[],
@@ -23,6 +23,7 @@ export function composeReader(
 			cached = { paths, outcome: await parsed({ paths, environment: { ...environment } }) };
 			last = cached;
 		}
+
 		const { result } = cached.outcome;
 		if ("message" in result) throw errorOf(result);
 		return result.map((each) => ("problem" in each ? { ...each, problem: errorOf(each.problem) } : each));
@@ -39,8 +40,9 @@ function errorOf({ code, message }: SentError): DiscoError {
 }
 
 async function parsed(question: ComposeQuestion): Promise<ComposeOutcome> {
-	// Only the built program has the thread's file next to it.
+	// The worker's script exists only in a build, so parse in this thread when running from source.
 	if (import.meta.url.endsWith(".ts")) return (await import("./compose-outcome.ts")).composeOutcome(question);
+
 	const program = new URL("disco-registrator.compose-thread.mjs", import.meta.url);
 	const options = { workerData: question, resourceLimits: { maxOldGenerationSizeMb: heapMiB } };
 	try {

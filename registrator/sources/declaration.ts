@@ -4,15 +4,15 @@ import { unknownName } from "../reconcile/types.ts";
 import { inspectOfDeclared } from "./declared.ts";
 
 /**
- * A container that a source declares: either in the form of Docker's answer, or with the reason why its declaration cannot be
- * read.
+ * A container declared by a source. It holds either the equivalent of Docker's inspect response, or the reason why the
+ * declaration cannot be read.
  */
 export type Declaration = {
 	readonly id: string;
 	readonly name: string;
 } & ({ readonly inspect: Readonly<Record<string, unknown>> } | { readonly problem: DiscoError });
 
-/** Reads one declared service. An error becomes its `problem` and does not affect the others. */
+/** Parses one declared service. An error becomes that service's `problem` and does not affect other services. */
 export function declarationOf(name: string, declared: unknown, where: string): Declaration {
 	try {
 		const inspect = inspectOfDeclared(name, declared, where);
@@ -24,8 +24,9 @@ export function declarationOf(name: string, declared: unknown, where: string): D
 }
 
 /**
- * Returns the declaration of a service that cannot be read. `containerName` is the container's name in the declaration: undefined if it has
- * none, because the container then has the service's `name`, or `unknownName` if it is unreadable, too.
+ * Returns the declaration of a service that cannot be read. `containerName` is the declared name of its container. Pass
+ * undefined if none is declared (the container then takes the service's `name`), or `unknownName` if the name is
+ * unreadable too.
  */
 export function brokenDeclaration(
 	name: string,
@@ -40,6 +41,7 @@ export function brokenDeclaration(
 		});
 		return brokenDeclaration(name, containerName, where, problem);
 	}
+
 	const container = printable(containerName ?? name);
 	const id = container === unknownName ? `${unknownName}${name}` : container;
 	return { id, name: container, problem: error as DiscoError };

@@ -9,18 +9,19 @@ const portsMax = 1_000;
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Converts a service in the format of a Compose file to Docker's answer about its container, so that all further code works for
- * both.
+ * Converts a service in Compose format to Docker's inspect response for its container, so that the rest of the code
+ * handles both alike.
  *
- * It uses `image container_name hostname environment labels ports expose network_mode`, and `networks` with `ipv4_address` and
- * `ipv6_address`. `name` is the container's name unless `container_name` is set; `where` is for messages. Error:
- * `SOURCE_INVALID`, which names the field.
+ * It reads `image`, `container_name`, `hostname`, `environment`, `labels`, `ports`, `expose`, `network_mode`, and
+ * `networks` with `ipv4_address` and `ipv6_address`. `name` is the container's name unless `container_name` is set.
+ * `where` is the prefix for error messages. Error: `SOURCE_INVALID`, which names the field.
  */
 export function inspectOfDeclared(name: string, declared: unknown, where: string): Fields {
 	const service = fields(declared, where, "a service must be an object");
 	const mistyped = mistypedKey(Object.keys(service));
 	if (mistyped !== undefined)
 		throw invalid(`${where}: unknown key "${mistyped.key}"; did you mean "${mistyped.meant}"?`);
+
 	const containerName = printable(text(service["container_name"], `${where}: container_name`) || name);
 	const networks = Object.entries(Array.isArray(service["networks"]) ? {} : optionalFields(service, "networks", where));
 	const published = list(service["ports"], `${where}: ports`).flatMap((port) =>
@@ -31,8 +32,10 @@ export function inspectOfDeclared(name: string, declared: unknown, where: string
 	// Engines also list ports without a binding if the container has its own network.
 	const unbound = mode === "host" || mode === "none" ? [] : exposed;
 	if (published.length + exposed.length > portsMax) throw invalid(`${where}: more than ${portsMax} ports`);
+
 	const ports = new Map<string, DeclaredPort[]>();
 	for (const port of published) ports.set(port.inner, [...(ports.get(port.inner) ?? []), port]);
+
 	return {
 		Id: containerName,
 		Name: `/${containerName}`,
@@ -67,10 +70,13 @@ export function inspectOfDeclared(name: string, declared: unknown, where: string
 	};
 }
 
-/** Returns the variables as `KEY=value`. Refuses `KEY = value` in a list, because the space would become part of the name. */
+/**
+ * Returns the variables as `KEY=value`. Rejects `KEY = value` in a list, because the space would become part of the
+ * name.
+ */
 function variables(value: unknown, where: string): string[] {
 	return pairs(value, where).map(([key, entry]) => {
-		if (/\s$/.test(key)) throw invalid(`${where}: "${key}=" has a blank before the equals sign; write ${key.trim()}=`);
+		if (/\s$/.test(key)) throw invalid(`${where}: "${key}=" has a space before the equals sign; use ${key.trim()}=`);
 		return `${key}=${entry}`;
 	});
 }
@@ -83,6 +89,7 @@ function pairs(value: unknown, where: string): [string, string][] {
 			return [key, rest.join("=")];
 		});
 	}
+
 	if (value === undefined || value === null) return [];
 	return Object.entries(fields(value, where, "must be a map or a list")).map(([key, entry]) => [
 		key,

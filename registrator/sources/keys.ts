@@ -1,6 +1,6 @@
 import { nearest } from "../../lib/text/nearest.ts";
 
-/** Keys of a service that affect its registration. */
+/** The service keys that affect registration. */
 const readKeys = [
 	"container_name",
 	"env_file",
@@ -17,12 +17,13 @@ const readKeys = [
 	"profiles",
 ];
 
-/** Other valid keys of a service that are similar to one of these. */
+/** Valid service keys that would otherwise be mistaken for typos of the keys above. */
 const otherKeys = new Set(["links", "models"]);
 
 /**
- * Returns a key that was probably mistyped, and the key that was meant; undefined if there is none. Other unknown keys are
- * ignored, because they come from newer versions of Compose or do not affect the registration.
+ * Returns the first key that looks like a typo, together with the key that was probably meant, or undefined if there is
+ * no such key. Other unknown keys are ignored, because they come from newer versions of Compose or do not affect
+ * registration.
  */
 export function mistypedKey(keys: readonly string[]): { readonly key: string; readonly meant: string } | undefined {
 	for (const key of keys) {

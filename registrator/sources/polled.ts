@@ -3,16 +3,15 @@ import type { Docker, DockerEvent } from "../docker/docker.ts";
 import type { Declaration } from "./declaration.ts";
 import type { Reader } from "./readers.ts";
 
-/** Time between two reads. */
 const readMs = 2_000;
 
 /**
- * Presents the containers that a reader returns as if Docker ran them. A container that appears or changes has started, and one
- * that disappears has died. One that cannot be read keeps its services unchanged. If a whole read fails, nothing changes, but the
- * stream ends, and the caller opens it again.
+ * Polls a reader and presents its containers as if Docker were running them. A container that appears or changes emits
+ * a `start` event, and one that disappears emits `die`. An unreadable container keeps its services. If a whole read
+ * fails, nothing changes, but the event stream ends and the caller reopens it.
  */
 export function polledSource(address: string, read: Reader, clock: Clock): Docker {
-	/** The result of the last read, from which inspections are answered. */
+	/** The result of the last read. `inspect` uses it instead of reading again. */
 	let last: ReadonlyMap<string, Declaration> | undefined;
 	const readAll = async () => {
 		last = new Map((await read()).map((declaration) => [declaration.id, declaration]));
@@ -43,9 +42,11 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 		async follow({ signal, onOpen, onEvent }) {
 			let before = await readAll();
 			onOpen();
+
 			for (;;) {
 				await pause(readMs, clock, signal);
 				if (signal.aborted) return;
+
 				const now = await readAll();
 				const tell = (kind: DockerEvent["kind"], { id, name }: Declaration) =>
 					onEvent({
@@ -56,6 +57,7 @@ export function polledSource(address: string, read: Reader, clock: Clock): Docke
 						exitCode: undefined,
 						signal: undefined,
 					});
+
 				for (const [id, declaration] of before) if (!now.has(id)) tell("die", declaration);
 				for (const [id, declaration] of now) {
 					const known = before.get(id);

@@ -5,7 +5,7 @@ export interface DeclaredPort {
 	/** Port in the container, such as `80/tcp`. */
 	readonly inner: string;
 	readonly HostIp: string;
-	/** Port of the host; if empty, Docker would choose one. */
+	/** Port on the host. Empty if Docker would choose the port. */
 	readonly HostPort: string;
 }
 
@@ -18,8 +18,9 @@ const portMax = 65_535;
 const allAddresses = "0.0.0.0";
 
 /**
- * Reads an element of `ports`: `80`, `8001:80`, `127.0.0.1:8001:80/udp`, `[::1]:8001:80`, a range such as `8001-8003:81-83`, or
- * the long form with `target`, `published`, `protocol` and `host_ip`. `where` is for messages. Error: `SOURCE_INVALID`.
+ * Parses an element of `ports`: `80`, `8001:80`, `127.0.0.1:8001:80/udp`, `[::1]:8001:80`, a range such as
+ * `8001-8003:81-83`, or the long form with `target`, `published`, `protocol` and `host_ip`. `where` is the prefix for
+ * error messages. Error: `SOURCE_INVALID`.
  */
 export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
 	if (typeof port === "object" && port !== null) {
@@ -28,32 +29,37 @@ export function publishedPorts(port: unknown, where: string): DeclaredPort[] {
 		const inner = rangeOf(String(target), where);
 		return bound(inner, published ?? "", protocolOf(protocol ?? "tcp", where), hostIp ?? "", where);
 	}
+
 	const match = /^(?:(?:(\[[^\]]+\]|[^:]*):)?([^:]*):)?([^:/]+)(?:\/(\w+))?$/.exec(String(port));
 	if (match?.[3] === undefined || !/^\d+(-\d+)?$/.test(match[3]) || !/^(\d+(-\d+)?)?$/.test(match[2] ?? "")) {
-		throw invalid(`${where}: "${String(port)}" is not a port; write 80, 8001:80 or 127.0.0.1:8001:80/udp`);
+		throw invalid(`${where}: "${String(port)}" is not a port; use a form such as 80, 8001:80 or 127.0.0.1:8001:80/udp`);
 	}
+
 	const [, hostIp = "", host = "", inner, protocol = "tcp"] = match;
 	return bound(rangeOf(inner, where), host, protocolOf(protocol, where), hostIp.replace(/^\[|\]$/g, ""), where);
 }
 
-/** Reads an element of `expose`: `80`, `53/udp` or `8000-8005`. Error: `SOURCE_INVALID`. */
+/** Parses an element of `expose`: `80`, `53/udp` or `8000-8005`. Error: `SOURCE_INVALID`. */
 export function exposedPorts(port: unknown, where: string): string[] {
 	const [numbers = "", protocol = "tcp"] = String(port).split("/", 2);
 	return portsOf(rangeOf(numbers, where)).map((number) => `${number}/${protocolOf(protocol, where)}`);
 }
 
+/** Pairs each container port in `inner` with its published host port. */
 function bound(inner: Range, published: unknown, protocol: string, hostIp: unknown, where: string): DeclaredPort[] {
 	const HostIp = hostIp === "" ? allAddresses : String(hostIp);
 	const names = portsOf(inner).map((number) => `${number}/${protocol}`);
 	if (published === "" || String(published) === "0")
 		return names.map((name) => ({ inner: name, HostIp, HostPort: "" }));
+
 	const hosts = portsOf(rangeOf(String(published), where));
 	if (hosts.length === names.length) {
 		return names.map((name, index) => ({ inner: name, HostIp, HostPort: String(hosts[index]) }));
 	}
+
 	throw invalid(
 		names.length === 1
-			? `${where}: ${published} for port ${inner.first}: Docker would choose one of them; publish one port`
+			? `${where}: Docker would choose any port in ${published} for container port ${inner.first}; publish a single port`
 			: `${where}: ${published}:${inner.first}-${inner.last}: the two ranges differ in length`,
 	);
 }

@@ -4,7 +4,7 @@ import { readTextFile } from "../../lib/node/index.ts";
 /** Maximum size of each file. */
 const fileBytesMax = 4 * 1024 * 1024;
 
-/** Fails with `SOURCE_UNREADABLE`. */
+/** Reads a text file of up to `fileBytesMax` bytes. Error: `SOURCE_UNREADABLE`. */
 export async function readText(path: string): Promise<string> {
 	return readTextFile(path, { maxBytes: fileBytesMax }).catch((error: unknown) => {
 		throw unreadable(path, error);
@@ -19,7 +19,7 @@ export async function optional(text: Promise<string>): Promise<string | undefine
 	});
 }
 
-/** Returns the error for a file, folder or command that cannot be read. */
+/** Returns the error for a file, directory or command that cannot be read. */
 export function unreadable(where: string, error: unknown): DiscoError {
 	// Our own errors already begin with the file's name.
 	const text = errorMessage(error).startsWith(where) ? firstLine(error) : `${where}: ${firstLine(error)}`;
@@ -33,7 +33,10 @@ export function firstLine(error: unknown): string {
 	return line.replace(/\bE[A-Z]{3,}: /, "").replace(/, \w+ '.*'$/, "");
 }
 
-/** Returns a text that changes whenever reading the file has another result. An error begins with a zero byte, which no text file has. */
+/**
+ * Returns a string that changes whenever the result of reading the file changes: the file's text, or the error message.
+ * An error is prefixed with a NUL byte, which no text file contains.
+ */
 export function versionOf(text: Promise<string>): Promise<string> {
 	return text.catch((error: unknown) => `\0${errorMessage(error)}`);
 }

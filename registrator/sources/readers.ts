@@ -16,18 +16,18 @@ import type { SourceOption } from "./source-option.ts";
 import { declarationsOfUnits, shownProperties } from "./systemd.ts";
 
 /**
- * Returns everything that a source currently declares. Errors: `SOURCE_INVALID` and `SOURCE_UNREADABLE`, which name the file, if
- * the source as a whole cannot be read. The registrations then do not change.
+ * Returns everything that a source currently declares. Errors: `SOURCE_INVALID` and `SOURCE_UNREADABLE`, which name the
+ * file, if the source as a whole cannot be read. The registrations then do not change.
  */
 export type Reader = () => Promise<readonly Declaration[]>;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Limits for a command's duration and output; beyond them it has failed. */
+/** A command fails if it runs longer or prints more than these limits allow. */
 const commandMsMax = 10_000;
 const outputBytesMax = 4 * 1024 * 1024;
 
-/** Reads a source other than Docker. */
+/** Creates the reader for a source other than Docker. */
 export function readerOf(source: Exclude<SourceOption, { readonly kind: "docker" }>, environment: Environment): Reader {
 	switch (source.kind) {
 		case "compose":
@@ -41,15 +41,22 @@ export function readerOf(source: Exclude<SourceOption, { readonly kind: "docker"
 	}
 }
 
-/** Splits several paths, which are written as in `COMPOSE_FILE`. If a file with this whole name exists, it is a single path. */
+/**
+ * Splits a colon-separated list of paths, as in `COMPOSE_FILE`. If a file with exactly this name exists, it is treated
+ * as a single path.
+ */
 function composePaths(path: string): readonly string[] {
 	return path.includes(":") && !existsSync(path) ? path.split(":").filter((part) => part !== "") : [path];
 }
 
-/** Reads every `*.json` file in a folder as one service with the file's name. A damaged file affects only its own service. */
+/**
+ * Reads each `*.json` file in a directory as one service, named after the file. A corrupt file affects only its own
+ * service.
+ */
 function dirReader(dir: string): Reader {
 	/** The last known name of each file's container. */
 	const containers = new Map<string, string>();
+
 	const readOne = async (path: string): Promise<Declaration> => {
 		const name = basename(path, ".json");
 		let text = "";
@@ -63,6 +70,7 @@ function dirReader(dir: string): Reader {
 			return brokenDeclaration(name, known, path, error);
 		}
 	};
+
 	return async () => {
 		const names = await readdir(dir).catch((error: unknown) => {
 			throw unreadable(dir, error);
@@ -72,7 +80,7 @@ function dirReader(dir: string): Reader {
 	};
 }
 
-/** Reads the output of a command, which must be a JSON object with services by name. */
+/** Reads the output of a command, which must be a JSON object that maps names to services. */
 async function readCommand(command: string): Promise<Declaration[]> {
 	const where = `-source exec=${command}`;
 	const output = await printed("/bin/sh", ["-c", command], where);
@@ -94,8 +102,8 @@ const missing: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns a better error for a failed command, because Node's message contains only the command line and, on further lines, the
- * command's output.
+ * Returns a clearer error for a failed command. Node's own message is just the command line, followed by the command's
+ * output on the next lines.
  */
 function commandProblem(program: string, error: unknown): unknown {
 	const { code, killed, stderr } = error as {
@@ -103,14 +111,17 @@ function commandProblem(program: string, error: unknown): unknown {
 		readonly killed?: boolean;
 		readonly stderr?: Buffer;
 	};
+
 	if (code === "ENOENT") return new Error(missing[program] ?? `${program} was not found`);
 	if (code === "ERR_CHILD_PROCESS_STDIO_MAXBUFFER") return new Error(`printed more than ${outputBytesMax} bytes`);
-	if (killed === true) return new Error(`did not end within ${commandMsMax / 1000} s`);
+	if (killed === true) return new Error(`timed out after ${commandMsMax / 1000} s`);
 	if (typeof code !== "number") return error;
+
 	const said = stderr?.toString("utf8").trim().split("\n").at(-1)?.trim() ?? "";
 	return new Error(`failed with exit code ${code}${said && `: ${said}`}`);
 }
 
+/** Runs a program and returns its standard output. Error: `SOURCE_UNREADABLE`. */
 async function printed(
 	program: string,
 	words: readonly string[],
@@ -140,7 +151,7 @@ async function parsedJson(where: string, text: string): Promise<unknown> {
 	}
 }
 
-/** Returns the line, the cause and advice for an error in a JSON object, which Node's own message does not contain. */
+/** Describes a syntax error in a JSON object with its line, cause and remedy, which Node's own message lacks. */
 async function mistakeIn(text: string, where: string): Promise<string | undefined> {
 	if (!text.trimStart().startsWith("{")) return undefined;
 	const { readConfig } = await import("../../lib/hcl/index.ts");

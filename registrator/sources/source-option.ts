@@ -9,10 +9,13 @@ export type SourceOption =
 	/** `pattern` selects units, in systemctl's syntax. */
 	| { readonly kind: "systemd"; readonly pattern: string };
 
-/** Reads `docker`, `compose=FILE`, `systemd`, `systemd=PATTERN`, `dir=PATH` or `exec=COMMAND`. Error: `OPTION_INVALID`. */
+/**
+ * Parses `docker`, `compose=FILE`, `systemd`, `systemd=PATTERN`, `dir=PATH` or `exec=COMMAND`. Error: `OPTION_INVALID`.
+ */
 export function parseSource(text: string): SourceOption {
 	if (text === "docker") return { kind: "docker" };
 	if (text === "systemd") return { kind: "systemd", pattern: "*.service" };
+
 	const match = /^(compose|dir|exec|systemd)=(.+)$/s.exec(text);
 	if (match?.[2] === undefined) {
 		const [kind = ""] = text.split("=", 1);
@@ -23,6 +26,7 @@ export function parseSource(text: string): SourceOption {
 			`-source: "${text}" is not one of docker, compose=FILE, systemd[=PATTERN], dir=PATH or exec=COMMAND${advice}`,
 		);
 	}
+
 	if (match[1] === "exec") return { kind: "exec", command: match[2] };
 	if (match[1] === "systemd") return { kind: "systemd", pattern: match[2] };
 	return { kind: match[1] === "dir" ? "dir" : "compose", path: match[2] };

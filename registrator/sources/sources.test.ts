@@ -189,12 +189,15 @@ describe.each(Object.entries(sources))("%s", (_, declare) => {
 	});
 
 	test.each([
-		[{ ports: ["x:y"] }, /ports: "x:y" is not a port; write 80, 8001:80/],
+		[{ ports: ["x:y"] }, /ports: "x:y" is not a port; use a form such as 80, 8001:80/],
 		[{ ports: 80 }, /ports: must be a list, not 80/],
 		[{ labels: 5 }, /labels: must be a map or a list/],
-		[{ environment: ["SERVICE_NAME = x"] }, /environment: "SERVICE_NAME =" has a blank before the equals sign; write/],
+		[{ environment: ["SERVICE_NAME = x"] }, /environment: "SERVICE_NAME =" has a space before the equals sign; use/],
 		[{ image: {} }, /image: must be text, not a map/],
-		[{ ports: ["8080-8081:80"] }, /ports: 8080-8081 for port 80: Docker would choose one of them; publish one port$/],
+		[
+			{ ports: ["8080-8081:80"] },
+			/ports: Docker would choose any port in 8080-8081 for container port 80; publish a single port$/,
+		],
 		[{ ports: ["8080-8082:80-81"] }, /ports: 8080-8082:80-81: the two ranges differ in length$/],
 		[{ ports: ["70000:80"] }, /ports: "70000" is not a port; ports are numbers from 1 to 65535$/],
 		[{ ports: ["1-2000:1-2000"] }, /more than 1000 ports$/],

@@ -7,7 +7,7 @@ interface Unit {
 	/** Name of the unit, such as `web@8080.service`. */
 	readonly id: string;
 	readonly active: boolean;
-	/** The unit's variables as printed: words of the form `KEY=value`, in which systemd has replaced the specifiers. */
+	/** The unit's variables as systemctl prints them: `KEY=value` words, with specifiers already expanded. */
 	readonly environment: string;
 }
 
@@ -15,10 +15,12 @@ interface Unit {
 export const shownProperties = ["Id", "ActiveState", "Environment"] as const;
 
 /**
- * Returns the active units in the output of `systemctl show --property=Id,ActiveState,Environment` in the form of Docker's
- * answers about containers in the host's network. Only units with variables for a port (`SERVICE_8080_NAME`) or with
- * `SERVICE_REGISTER` are included. Units have no ports of their own, so the ports are those in the names of the variables. The
- * default name of a service is that of its unit (for an instance of a template, that of the template).
+ * Converts the active units in the output of `systemctl show --property=Id,ActiveState,Environment` to declarations of
+ * containers on the host network.
+ *
+ * A unit is included only if it has a variable for a port (`SERVICE_8080_NAME`) or `SERVICE_REGISTER`. Units have no
+ * ports of their own, so the ports are taken from the variable names. By default, a service is named after its unit, or
+ * after the template if the unit is a template instance.
  */
 export function declarationsOfUnits(shown: string, where: string): Declaration[] {
 	return unitsOf(shown, where)
@@ -27,11 +29,13 @@ export function declarationsOfUnits(shown: string, where: string): Declaration[]
 			const name = id.replace(/\.service$/, "");
 			const environment = variablesOf(shownEnvironment);
 			if (environment === undefined) {
-				const problem = invalid(`${where}: ${id}: Environment: a value is not UTF-8`);
+				const problem = invalid(`${where}: ${id}: Environment: a value is not valid UTF-8`);
 				return [brokenDeclaration(name, undefined, where, problem)];
 			}
+
 			const expose = portsOf(environment);
 			if (expose.length === 0 && !environment.some((each) => /^SERVICE_REGISTER=/.test(each))) return [];
+
 			const image = name.replace(/@.*$/, "");
 			return [declarationOf(name, { image, environment, expose, network_mode: "host" }, `${where}: ${id}`)];
 		});
@@ -46,8 +50,8 @@ function portsOf(environment: readonly string[]): string[] {
 }
 
 /**
- * Splits the output at empty lines. Versions of systemd that do not escape line breaks also print empty lines inside quoted
- * values.
+ * Parses the output into units, which are separated by empty lines. Empty lines inside quoted values are not
+ * separators; they come from versions of systemd that do not escape line breaks.
  */
 function unitsOf(shown: string, where: string): Unit[] {
 	const units: Unit[] = [];
@@ -56,26 +60,30 @@ function unitsOf(shown: string, where: string): Unit[] {
 		const id = properties.get("Id");
 		const state = properties.get("ActiveState");
 		if (properties.size > 0 && (id === undefined || state === undefined)) {
-			throw invalid(`${where}: systemctl did not print units`);
+			throw invalid(`${where}: the output of systemctl is not a list of units`);
 		}
+
 		if (id !== undefined) {
 			const active = state === "active" || state === "reloading";
 			units.push({ id, active, environment: properties.get("Environment") ?? "" });
 		}
 		if (properties.size > 0) properties = new Map();
 	};
+
 	let line = "";
 	let isOpen = false;
 	for (const part of shown.split("\n")) {
 		line = isOpen ? `${line}\n${part}` : part;
 		if (hasOddQuotes(part)) isOpen = !isOpen;
 		if (isOpen) continue;
+
 		const equals = line.indexOf("=");
 		if (line === "") flush();
 		else if (equals > 0) properties.set(line.slice(0, equals), line.slice(equals + 1));
 		else throw invalid(`${where}: systemctl printed "${line.slice(0, 100)}" instead of a property`);
 	}
-	if (isOpen) throw invalid(`${where}: a quoted value has no end`);
+
+	if (isOpen) throw invalid(`${where}: a quoted value is missing its closing quote`);
 	flush();
 	return units;
 }
@@ -85,10 +93,10 @@ function hasOddQuotes(line: string): boolean {
 }
 
 /**
- * Returns the words of a list in systemd's output; undefined if one of them is not valid UTF-8.
+ * Splits a list in systemd's output into words. Returns undefined if any word is not valid UTF-8.
  *
- * If a word needs quotes, the whole word is in `"`. Inside them `" \ $` and the back quote are escaped with a backslash, control
- * characters are written as in C (`\n`), and other bytes that are not text as three octal digits.
+ * A word that needs quoting is wrapped in `"`. Inside the quotes, `" \ $` and the backtick are escaped with a
+ * backslash, control characters are written as in C (`\n`), and other non-text bytes are written as three octal digits.
  */
 function variablesOf(text: string): string[] | undefined {
 	const words = (text.match(/"(?:[^"\\]|\\.)*"|\S+/gs) ?? []).map((word) =>
@@ -99,7 +107,7 @@ function variablesOf(text: string): string[] | undefined {
 
 function unescaped(text: string): string {
 	if (!text.includes("\\")) return text;
-	// Each character stands for a byte here, because several escapes can form one character.
+	// Work on bytes (as latin1), because several escapes can form one UTF-8 character.
 	const bytes = Buffer.from(text)
 		.toString("latin1")
 		.replaceAll(/\\([0-7]{3}|.)/gs, (_, code: string) =>

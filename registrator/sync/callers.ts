@@ -6,7 +6,7 @@ import { isAddressKey } from "../mapping/route-keys.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 import type { Overview } from "../reconcile/types.ts";
 
-/** Knows to which Compose project each address and each name inside belongs (docs/reference/names-inside.md). */
+/** Tracks which Compose project each address and each internal name belongs to (docs/reference/names-inside.md). */
 export class Callers {
 	readonly #isBridged: (address: string) => boolean;
 	readonly #byId = new Map<string, Caller>();
@@ -15,7 +15,10 @@ export class Callers {
 		this.#isBridged = isBridged;
 	}
 
-	/** Returns the same source, but remembers every container, and adds the project to the services that have a name inside. */
+	/**
+	 * Wraps a service source so that it records every container, and adds the project to services that have an internal
+	 * name.
+	 */
 	recording(servicesOf: ServiceSource): ServiceSource {
 		return async (container, ...others) => {
 			const mapped = await servicesOf(container, ...others);
@@ -26,12 +29,13 @@ export class Callers {
 		};
 	}
 
-	/** Forgets the containers that have ended, and returns the others. */
+	/** Forgets the containers that have exited, and returns the rest. */
 	among(containers: Overview["containers"]): readonly Caller[] {
 		const running = new Set(containers.flatMap(({ id, phase }) => (phase === "kept" ? [] : id)));
 		for (const id of this.#byId.keys()) if (!running.has(id)) this.#byId.delete(id);
+
 		const all = [...this.#byId.values()];
-		// If the end of a container was missed, its address belongs to the one that was inspected last.
+		// If a container's exit was missed, two can have the same address. It belongs to the one that was inspected last.
 		const owners = new Map(all.flatMap((caller) => caller.addresses.map((address) => [address, caller] as const)));
 		return all.map((caller) => ({
 			...caller,
@@ -53,7 +57,10 @@ export class Callers {
 	}
 }
 
-/** Only Compose's label counts, and not a variable of the container. */
+/**
+ * Adds the project to the Meta of a service that has an internal name. The project comes only from Compose's label, so
+ * a value that the container sets itself is dropped.
+ */
 function withProject(service: WantedService, project: string): WantedService {
 	const pairs = Object.entries(service.meta).filter(([key]) => key !== projectKey);
 	const isInside = pairs.some(([key, value]) => isAddressKey(key) && /\.internal\b/i.test(value));

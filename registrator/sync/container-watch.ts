@@ -17,10 +17,13 @@ import { type DeregistrationPolicy, keepsServices } from "./deregistration.ts";
 import { guarded } from "./guarded.ts";
 import { createInspections } from "./inspections.ts";
 
-/** Delay between an event and the next listing, which finds lost events. Engine 20.10 loses some when many containers end together. */
+/**
+ * Delay between an event and the listing that catches lost events. Docker Engine 20.10 drops some events when many
+ * containers exit together.
+ */
 const settleMs = 1_000;
 const pauseMsFirst = 250;
-/** This is short, because containers may have exchanged their addresses when Docker returns. */
+/** Kept short, because containers may have swapped addresses by the time Docker is back. */
 const pauseMsMax = 1_000;
 
 interface ContainerWatchOptions {
@@ -31,18 +34,18 @@ interface ContainerWatchOptions {
 	readonly clock: Clock;
 	readonly logger: Logger;
 	readonly status: SyncStatus;
-	/** Measures how long changes take; absent if nobody reads it. */
+	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
 	readonly activity?: Activity;
 	/** Whether to follow the health of containers. */
 	readonly conditions: boolean;
-	/** Whether to open the stream again when it ends. */
+	/** Whether to reopen the event stream when it ends. */
 	readonly repair: boolean;
 	/** Called when the reconciler has new information. */
 	readonly onNews: () => void;
 	/** Called when a listing after (re)connecting and its inspections are complete. */
 	readonly onListed: () => void;
-	/** Called after each listing with the names of all containers, also of stopped ones. */
+	/** Called after each listing with the names of all containers, including stopped ones. */
 	readonly onExisting?: ((names: readonly string[]) => void) | undefined;
 	/** Called with an error after which the program cannot continue. */
 	readonly onFatal: (error: unknown) => void;
@@ -51,17 +54,17 @@ interface ContainerWatchOptions {
 /** Passes information from Docker to the reconciler. */
 interface ContainerWatch {
 	/**
-	 * Follows Docker until `signal` is aborted. With `repair` it always reconnects. Otherwise it fails with
-	 * `DOCKER_EVENTS_ENDED`, or with the error that broke the stream.
+	 * Follows Docker until `signal` is aborted. With `repair`, it reconnects whenever the stream ends. Otherwise it fails
+	 * with `DOCKER_EVENTS_ENDED`, or with the error that broke the stream.
 	 */
 	run(signal: AbortSignal): Promise<void>;
-	/** Updates the reconciler with a listing; resolves when the necessary inspections are also complete. */
+	/** Lists the containers and updates the reconciler. Resolves once the resulting inspections are complete. */
 	list(options: { readonly missedEvents: boolean }): Promise<void>;
 }
 
 export function createContainerWatch(options: ContainerWatchOptions): ContainerWatch {
 	const { docker, reconciler, clock, logger, repair, conditions, status } = options;
-	/** Messages by container; those about the event stream have the subject `stream`. */
+	/** Logs a message only when it changes. The subject is a container ID, or `stream` for the event stream. */
 	const news = createNewsLog(logger);
 	/** Ends the current event stream. */
 	let endStream: ((reason: unknown) => void) | undefined;
@@ -70,8 +73,9 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 	const neighbourhood = new Neighbourhood();
 	const sharedNetworks = new SharedNetworks();
 	if (repair) status.crashLoops = new CrashLoops(clock);
-	// Without an activity, the registrator announces nothing, as with -once.
+	// Without `activity`, as with -once, the registrator announces nothing, so crashes are not tracked.
 	if (repair && options.activity !== undefined) status.crashes = new Crashes();
+
 	const inspections = createInspections({
 		...options,
 		news,
@@ -88,7 +92,10 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			void inspections.add(inspection);
 	};
 
-	/** Remembers the load balancers. If they or their networks have changed, returns the containers to inspect again. */
+	/**
+	 * Records the load balancers in a listing. If they or their networks have changed, returns the containers to
+	 * reinspect.
+	 */
 	const takeBalancers = (listing: readonly DockerListing[]): readonly string[] => {
 		const before = balancers;
 		balancers = repair ? balancersOf(listing) : [];
@@ -112,9 +119,11 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		if (event.kind === "update") return;
 		options.activity?.notify();
 		if (repair) listSoon();
+
 		const { kind, containerId, timeMs } = event;
 		if (kind === "network") {
-			// This event also precedes `die`, whose exit code must decide whether the services of a failed container stay.
+			// This event also precedes `die`. With `on-success`, the exit code decides whether the services stay, so wait for
+			// it.
 			if (options.deregistration === "always") inspectAgain([containerId]);
 			inspectAgain(sharedNetworks.dependents(containerId));
 			return;
@@ -172,7 +181,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			return all.filter(({ running }) => running || keepsFailed);
 		} catch (error) {
 			status.dockerProblem = errorMessage(error);
-			// An engine that does not answer probably sends no events either, even if its stream is still open.
+			// An unresponsive engine probably sends no events either, even if its stream is still open.
 			if (errorCode(error) === "DOCKER_UNREACHABLE") endStream?.(error);
 			throw error;
 		}
@@ -184,23 +193,26 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		const listing = await listDocker();
 		for (const { id, running } of listing) if (running) ended.delete(id);
 		neighbourhood.forget(ended);
+
 		const listed = listing.flatMap((container) => listedContainer(container, options.deregistration));
 		const necessary = reconciler.dockerListed(generation, listed, { missedEvents });
 		status.counts.dockerListings++;
 		if (status.dockerConnected) status.dockerProblem = undefined;
 		options.onNews();
+
 		const sharing = repair ? sharedNetworks.outdated(listing) : [];
 		const again = [...inspections.takeUnfinished(), ...sharing, ...takeBalancers(listing)].flatMap(
 			(id) => reconciler.changed(id) ?? [],
 		);
 		await Promise.all([...necessary, ...again].map(inspections.add));
+
 		const outdated = neighbourhood.outdated().flatMap((id) => reconciler.changed(id) ?? []);
 		if (outdated.length > 0) await Promise.all(outdated.map(inspections.add));
 		status.dockerListed = true;
 	};
 
 	const follow = async (signal: AbortSignal, onOpen: () => void) => {
-		// If a listing fails, the stream is ended too, so that both are tried again together.
+		// A failed listing also ends the stream, so that both are retried together.
 		const both = new AbortController();
 		let failure: unknown;
 		const onFailed = (error: unknown) => {
@@ -208,6 +220,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			both.abort();
 		};
 		endStream = repair ? onFailed : undefined;
+
 		await docker.follow({
 			signal: AbortSignal.any([signal, both.signal]),
 			onOpen: () => {
@@ -220,6 +233,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 			},
 			onEvent,
 		});
+
 		if (failure !== undefined) throw failure;
 	};
 
@@ -228,7 +242,7 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 		async run(signal) {
 			const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
 			while (!signal.aborted) {
-				const ended = new DiscoError("DOCKER_EVENTS_ENDED", `Docker at ${docker.address} ended its event stream`);
+				const ended = new DiscoError("DOCKER_EVENTS_ENDED", `Docker at ${docker.address} closed its event stream`);
 				const problem = await follow(signal, () => {
 					backoff.reset();
 					news.say("stream", []);
@@ -236,10 +250,12 @@ export function createContainerWatch(options: ContainerWatchOptions): ContainerW
 					() => ended,
 					(error: unknown) => error,
 				);
+
 				status.dockerConnected = false;
 				endStream = undefined;
 				if (signal.aborted) return;
 				if (!repair) throw problem;
+
 				status.dockerProblem = errorMessage(problem);
 				news.say("stream", [{ level: "warn", text: `${errorMessage(problem)}; reconnecting` }]);
 				await backoff.wait(clock, signal);

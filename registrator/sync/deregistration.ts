@@ -1,11 +1,11 @@
-/** When to remove the services of a container that has ended (`-deregister`). */
+/** When to remove the services of a container that has exited (`-deregister`). */
 export type DeregistrationPolicy = "always" | "on-success";
 
 /**
- * Returns whether a container that ended with `exitCode` keeps its services.
+ * Returns whether a container that exited with `exitCode` keeps its services.
  *
- * With `on-success`, a container that failed keeps its services. As in the original registrator, every status in which bit 128 is
- * set counts as ended by a signal, and therefore intentionally (137 and 143, but also 200 and 255). An unknown status counts as
+ * With `on-success`, a failed container keeps its services. As in the original registrator, any exit code with bit 128
+ * set (137 and 143, but also 200 and 255) counts as an intentional stop by a signal. An unknown exit code counts as
  * success.
  */
 export function keepsServices(policy: DeregistrationPolicy, exitCode: number | undefined): boolean {

@@ -2,8 +2,8 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 
 /**
- * Runs something that no caller waits for (the reaction to an event, a timer, a listener). An error is logged with `what` and
- * ends only this run, not the program.
+ * Runs a task that no caller awaits, such as an event handler, a timer or a listener. If it fails, the error is logged
+ * under the description `what`, and the program keeps running.
  */
 export function guarded(logger: Logger, what: string, run: () => Promise<void> | void): void {
 	const report = (error: unknown) => logger.error(`${what} failed: ${errorMessage(error)}`);

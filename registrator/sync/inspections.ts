@@ -14,16 +14,16 @@ import type { ContainerTimes } from "../report/container-times.ts";
 import type { NewsLog } from "../report/deduplicated-log.ts";
 import { guarded } from "./guarded.ts";
 
-/** Maximum number of inspections in progress. Further ones wait, at most one for each container. */
+/** Maximum number of concurrent inspections. Others wait in a queue, which holds at most one per container. */
 const inspectionsMax = 8;
 
 /** Reads containers from Docker, and passes their services to the reconciler. */
 export interface Inspections {
-	/** Inspects a container when it is its turn. Resolves when this inspection, or a newer one that replaced it, is complete. */
+	/** Queues an inspection. Resolves when this inspection, or a newer one that replaced it, is complete. */
 	add(inspection: Inspection): Promise<void>;
-	/** Finds out how these containers have ended, one after the other. */
+	/** Inspects these exited containers one at a time, to find out how they exited. */
 	addEnded(containerIds: readonly string[]): Promise<void>;
-	/** Returns the containers whose tags are incomplete, so that they are inspected again. Forgets them. */
+	/** Returns and clears the list of containers whose tags are incomplete, so that they can be inspected again. */
 	takeUnfinished(): readonly string[];
 }
 
@@ -31,15 +31,15 @@ export function createInspections(options: {
 	readonly docker: Docker;
 	readonly reconciler: Reconciler;
 	readonly servicesOf: ServiceSource;
-	/** Returns the load balancers of the last listing. */
+	/** Returns the load balancers found by the last listing. */
 	readonly balancers: () => readonly Balancer[];
 	readonly neighbourhood: Neighbourhood;
 	readonly sharedNetworks: SharedNetworks;
 	readonly crashLoops: CrashLoops | undefined;
 	readonly crashes: Crashes | undefined;
-	/** Receives messages with the container as their subject. */
+	/** Receives log messages. Their subject is the container ID. */
 	readonly news: NewsLog;
-	/** Measures how long changes take; absent if nobody reads it. */
+	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
 	readonly logger: Logger;
 	/** Called when the reconciler has new information. */
@@ -54,7 +54,7 @@ export function createInspections(options: {
 		if (!mapped.isExcluded) options.crashLoops?.inspected(container, listInstances(mapped));
 	};
 
-	/** The ended containers that wait for their inspection, or are being inspected. */
+	/** Exited containers whose inspection is queued or in progress. */
 	const ended = new Set<string>();
 	const inspectEnded = async (containerId: string) => {
 		try {
@@ -64,7 +64,7 @@ export function createInspections(options: {
 			const presumed = await options.servicesOf(withPlaceholders(container), undefined);
 			options.crashes?.ended(container, listInstances(presumed));
 		} catch (error) {
-			const text = `${problemOf(containerId, error)}; whether it has crashed is unknown until the next listing`;
+			const text = `${problemOf(containerId, error)}; cannot tell whether it crashed until the next listing`;
 			news.say(containerId, [{ level: "warn", text }]);
 		} finally {
 			ended.delete(containerId);
@@ -77,14 +77,16 @@ export function createInspections(options: {
 			const container = await existing(docker, containerId);
 			if (!container?.running) {
 				reconciler.inspected(inspection, undefined);
-				// A container that crashes at its start is never seen running.
+				// A container that crashes on startup is never seen running.
 				if (container !== undefined && options.crashLoops !== undefined && restartState(container).restarts > 0)
 					countRestarts(container, await options.servicesOf(withPlaceholders(container), undefined));
 				return;
 			}
+
 			const peer = await options.sharedNetworks.findOwner(container, (id) => running(docker, id));
 			const mapped = await options.servicesOf(container, peer, options.balancers(), options.neighbourhood);
 			const { services, warnings, skipped, incomplete } = mapped;
+
 			countRestarts(container, mapped);
 			options.crashes?.running(containerId, listInstances(mapped));
 			if (incomplete === true) unfinished.add(containerId);
@@ -92,6 +94,7 @@ export function createInspections(options: {
 				...warnings.map((text) => ({ level: "warn", text }) as const),
 				...(skipped === undefined ? [] : [{ level: "info", text: skipped } as const]),
 			]);
+
 			const { name, startedAtMs, stopSignal } = container;
 			options.times?.inspected(
 				containerId,
@@ -104,7 +107,7 @@ export function createInspections(options: {
 				return;
 			}
 			// The reconciler keeps the container's services unchanged, and the next listing requests another inspection.
-			const text = `${problemOf(containerId, error)}; its registration does not change`;
+			const text = `${problemOf(containerId, error)}; leaving its registration unchanged`;
 			news.say(containerId, [{ level: "warn", text }]);
 		}
 	};
@@ -148,11 +151,11 @@ async function running(docker: Docker, containerId: string): Promise<Container |
 
 /** Limits how many containers are inspected at the same time. */
 interface InspectionQueue {
-	/** Inspects a container when it is its turn. Resolves when this inspection, or a newer one that replaced it, is complete. */
+	/** Queues an inspection. Resolves when this inspection, or a newer one that replaced it, is complete. */
 	add(inspection: Inspection): Promise<void>;
 }
 
-/** Creates the queue. `inspect` handles its errors itself; `onDone` is called after each inspection. */
+/** Creates the queue. `inspect` must handle its own errors. `onDone` is called after each inspection. */
 function createInspectionQueue(options: {
 	readonly inspect: (inspection: Inspection) => Promise<void>;
 	readonly onDone: () => void;
@@ -161,8 +164,8 @@ function createInspectionQueue(options: {
 	/** The newest inspection that is waiting for each container, and the callers that wait for its result. */
 	const queue = new Map<string, { inspection: Inspection; done: (() => void)[] }>();
 	/**
-	 * Containers that are being inspected. Each container is inspected only once at a time, so that an older answer cannot arrive
-	 * after a newer one.
+	 * Containers that are being inspected. Inspections of the same container never overlap, so an older response cannot
+	 * arrive after a newer one.
 	 */
 	const underWay = new Set<string>();
 
@@ -170,6 +173,7 @@ function createInspectionQueue(options: {
 		for (const [containerId, { inspection, done }] of queue) {
 			if (underWay.size >= inspectionsMax) return;
 			if (underWay.has(containerId)) continue;
+
 			queue.delete(containerId);
 			underWay.add(containerId);
 			guarded(options.logger, `following container ${containerId}`, () =>

@@ -6,12 +6,17 @@ import type { Docker } from "../docker/docker.ts";
 import { isAddressKey } from "../mapping/route-keys.ts";
 import type { ServiceSource } from "../mapping/service-source.ts";
 
-/** Docker takes the default route from the network whose name sorts first, and moving the route resets open connections. */
+/**
+ * Docker takes the default route from the network whose name sorts first, and moving the route resets open connections.
+ */
 const homeNetwork = "0-disco";
-/** Marks our connections, so that a later run leaves them, but none that the user has made. */
+/** Marks the network connections that we make, so that a later run can remove them without touching the user's. */
 const joinedAlias = "disco-joined";
 
-/** Implements `-join-networks`: keeps the load balancer in which the registrator runs in the networks of routed containers. */
+/**
+ * Implements `-join-networks`: keeps the load balancer's container, in which the registrator runs, connected to the
+ * networks of all routed containers.
+ */
 export class JoinedNetworks {
 	readonly #docker: Docker;
 	readonly #logger: Logger;
@@ -27,29 +32,32 @@ export class JoinedNetworks {
 		this.#balancerId = balancerId;
 	}
 
-	/** Finds the load balancer that has one of `ownAddresses`. Errors: `OPTION_INVALID`, and those of Docker. */
+	/** Finds the load balancer that has one of `ownAddresses`. Errors: `OPTION_INVALID`, or any error from Docker. */
 	static async open(docker: Docker, ownAddresses: readonly string[], logger: Logger): Promise<JoinedNetworks> {
 		for (const { id, balancerNetworks } of await docker.list({ ended: false })) {
 			if (balancerNetworks?.includes(homeNetwork) !== true) continue;
 			const { addresses } = parseContainer(await docker.inspect(id));
 			if (!ownAddresses.includes(addresses[homeNetwork] ?? "")) continue;
+
 			const networks = new JoinedNetworks(docker, logger, id);
-			// A run that was killed has left its connections behind.
+			// Clean up any connections that a killed run left behind.
 			await networks.#update();
 			return networks;
 		}
+
 		throw new DiscoError(
 			"OPTION_INVALID",
-			`-join-networks: the registrator must run in a container with the label disco.balancer=true in the network ${homeNetwork}; run "docker network create ${homeNetwork}", and start the container with --network ${homeNetwork}`,
+			`-join-networks: the registrator must run in a container with the label disco.balancer=true on the network ${homeNetwork}; run "docker network create ${homeNetwork}", and start the container with --network ${homeNetwork}`,
 		);
 	}
 
-	/** Returns the same Docker, but leaves a network when its last routed container has ended. */
+	/** Wraps the Docker client so that the balancer leaves a network when the last routed container on it exits. */
 	get docker(): Docker {
 		const docker = this.#docker;
 		const forget = (ids: readonly string[]) => {
 			if (ids.filter((id) => this.#wanted.delete(id)).length > 0) void this.#update();
 		};
+
 		return {
 			...docker,
 			list: async (options) => {
@@ -69,17 +77,19 @@ export class JoinedNetworks {
 		};
 	}
 
-	/** Returns the same source, but joins a container's network before its routes are registered. */
+	/** Wraps a service source so that the balancer joins a container's network before its routes are registered. */
 	joining(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, balancers, neighbourhood) => {
 			const mapped = await servicesOf(container, peer, [], neighbourhood);
 			const routed = mapped.services.filter(({ meta }) => Object.keys(meta).some(isAddressKey));
 			if (routed.length === 0 || !container.running) return servicesOf(container, peer, balancers, neighbourhood);
+
 			const networks = Object.entries((peer ?? container).addresses).flatMap(([network, address]) =>
 				routed.some((service) => service.address === address) ? [network] : [],
 			);
 			this.#wanted.set(container.id, networks);
 			const failures = await this.#update();
+
 			const warnings = networks.flatMap((network) => failures.get(network) ?? []);
 			return warnings.length === 0
 				? mapped
@@ -87,19 +97,22 @@ export class JoinedNetworks {
 		};
 	}
 
-	/** Leaves all networks, because the balancer would not start again after one of them was removed. */
+	/** Leaves all joined networks, because the balancer could not restart if one of them were removed in the meantime. */
 	async close(): Promise<void> {
 		this.#isClosed = true;
 		await this.#update();
 	}
 
-	/** Returns why networks could not be joined, by their name. */
+	/**
+	 * Joins the wanted networks and leaves the rest. Returns an error message for each network that could not be joined.
+	 */
 	#update(): Promise<ReadonlyMap<string, string>> {
 		return this.#changes.run(async () => {
 			const wanted = new Set(this.#isClosed ? [] : [...this.#wanted.values()].flat());
 			const failures = new Map<string, string>();
 			const failed = (network: string, error: unknown) =>
 				failures.set(network, `failed to join the network ${network}: ${errorMessage(error)}`);
+
 			try {
 				const balancer = parseContainer(await this.#docker.inspect(this.#balancerId));
 				for (const network of wanted) {
@@ -115,8 +128,11 @@ export class JoinedNetworks {
 	}
 
 	async #join(network: string): Promise<void> {
-		if (network < homeNetwork) throw new Error(`it would take the default route from ${homeNetwork}; rename it`);
-		// The default bridge has no aliases. It is never removed, so the balancer can stay in it.
+		if (network < homeNetwork)
+			throw new Error(
+				`its name sorts before ${homeNetwork}, so it would take over the default route; rename the network`,
+			);
+		// The default bridge does not support aliases. It is never removed, so the balancer can stay connected to it.
 		await this.#docker.connect?.(network, this.#balancerId, network === "bridge" ? [] : [joinedAlias]);
 		this.#logger.info("joined a network", { network });
 	}

@@ -7,19 +7,21 @@ import { createRegistryWriter } from "./registry-writer.ts";
 import { reachRegistry, type SyncOptions } from "./sync.ts";
 
 /**
- * Compares Docker with the registry once and corrects the differences (`-once`). Resolves with the number of services and
- * containers for which this was not possible. Errors: see `runSync`.
+ * Compares Docker with the registry once and corrects the differences (`-once`). Resolves with the number of services
+ * and containers that could not be synced. Errors: see `runSync`.
  */
 export async function runOnce(options: SyncOptions, signal: AbortSignal): Promise<number> {
 	await reachRegistry(options, signal);
 	const reconciler = await pictureOfDocker(options);
 	const writer = createRegistryWriter({ ...options, reconciler, repair: true });
+
 	try {
 		await writer.compare();
 		await Promise.race([writer.idle(), aborted(signal)]);
 	} finally {
 		writer.close();
 	}
+
 	return options.status.counts.writeFailures + undecided(reconciler);
 }
 
@@ -31,14 +33,16 @@ export interface Difference {
 	readonly undecided: number;
 }
 
-/** Returns the changes that would make the registry equal to Docker (`disco-registrator diff`). */
+/** Returns the changes that would bring the registry in sync with Docker (`disco-registrator diff`). */
 export async function difference(options: SyncOptions, signal: AbortSignal): Promise<Difference> {
 	await reachRegistry(options, signal);
 	const reconciler = await pictureOfDocker(options);
+
 	const generation = reconciler.listingBegins();
 	const entries = await options.backend.list();
 	reconciler.registryListed(generation, entries);
 	const present = new Set(entries.map(({ key }) => key));
+
 	const changes = reconciler
 		.plan(Number.POSITIVE_INFINITY)
 		.filter((change) => change.kind === "deregister" || (change.kind === "register" && !change.again));
@@ -55,16 +59,18 @@ function lineOf(change: Operation, present: boolean): string {
 	return `${present ? "~" : "+"} ${id} ${name} ${address}:${port}${tags.length === 0 ? "" : ` [${tags.join(", ")}]`}`;
 }
 
-/** Returns a reconciler that has Docker's listing and the results of all inspections. */
+/** Lists and inspects all containers, and returns a reconciler that holds the results. */
 async function pictureOfDocker(options: SyncOptions): Promise<Reconciler> {
 	const { backend, owner, docker, logger } = options;
 	await docker.ping();
+
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
 		containerOfOwn: (entry) => containerOfOwn(owner, entry, false),
 		repair: true,
 		conditions: backend.conditions !== undefined,
 	});
+
 	const watch = createContainerWatch({
 		...options,
 		reconciler,

@@ -9,13 +9,13 @@ import { createNewsLog } from "../report/deduplicated-log.ts";
 import type { SyncStatus } from "../report/status.ts";
 import { guarded } from "./guarded.ts";
 
-/** Maximum number of writes in progress; the next one starts when another ends. */
+/** Maximum number of concurrent writes. */
 const operationsMax = 16;
 const pauseMsFirst = 250;
-/** This is short, because a restarted agent does not use its containers until they are registered again. */
+/** Kept short, because a restarted agent does not use its containers until they are registered again. */
 const pauseMsMax = 1_000;
 
-/** Words for the log, and names of the counters. */
+/** The log wording and the counter for each kind of operation. */
 const done = { register: "registered", condition: "health updated", deregister: "deregistered" } as const;
 const verbs = { register: "register", condition: "update health", deregister: "deregister" } as const;
 const counts = { register: "registrations", condition: "conditions", deregister: "deregistrations" } as const;
@@ -26,11 +26,11 @@ interface RegistryWriterOptions {
 	readonly clock: Clock;
 	readonly logger: Logger;
 	readonly status: SyncStatus;
-	/** Measures how long changes take; absent if nobody reads it. */
+	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
-	/** Log lines say "would be" (`-dry`), because the backend does not write. */
+	/** Whether this is a dry run (`-dry`). The backend does not write, so log lines say "would be". */
 	readonly dry: boolean;
-	/** Whether to retry until an unreachable registry answers. */
+	/** Whether to keep probing an unreachable registry until it responds. */
 	readonly repair: boolean;
 }
 
@@ -38,13 +38,16 @@ interface RegistryWriterOptions {
 export interface RegistryWriter {
 	/** Starts the planned operations without waiting for them. Call it after any change. */
 	wake(): void;
-	/** Compares the state with the registry and corrects the differences. Failures are logged, and the next call tries again. */
+	/**
+	 * Compares the state with the registry and corrects the differences. Failures are logged, and the next call tries
+	 * again.
+	 */
 	reconcile(): Promise<void>;
 	/** Only compares; `wake` then corrects the differences. Fails with the errors of the backend. */
 	compare(): Promise<void>;
 	/** Resolves when no operation is planned or in progress, or when the registry is unreachable. */
 	idle(): Promise<void>;
-	/** Starts no further operations. Can be called several times. */
+	/** Stops starting new operations. Safe to call more than once. */
 	close(): void;
 }
 
@@ -64,6 +67,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 				guarded(logger, `writing ${operation.entry.id}`, () => perform(operation));
 			}
 		}
+
 		if (underWay > 0) return;
 		for (const resolve of waiting) resolve();
 		waiting = [];
@@ -82,10 +86,12 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		const what = `${dry ? "would be " : ""}${done[operation.kind]}`;
 		const isRepeated = operation.kind !== "deregister" && operation.again;
 		const written = isRepeated ? undefined : options.times?.writing(operation.entry, operation.kind === "deregister");
+
 		try {
 			if (operation.kind === "register") await backend.register(operation.service);
 			else if (operation.kind === "condition") await backend.conditions?.write(operation.entry, operation.change);
 			else await backend.deregister(operation.entry);
+
 			written?.();
 			status.counts[counts[operation.kind]]++;
 			const level = isRepeated ? "debug" : "info";
@@ -95,7 +101,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 			return "done";
 		} catch (error) {
 			status.counts.writeFailures++;
-			// Refused writes are repeated after each comparison, so log them only once.
+			// Rejected writes are retried after each comparison, so log each error only once.
 			news.say(id, [
 				{
 					level: "error",
@@ -103,20 +109,23 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 					fields: { id, service: name },
 				},
 			]);
+
 			if (isUnreachable(error)) return "unreachable";
 			if (operation.kind === "register") status.refusals.set(id, errorMessage(error));
 			return "refused";
 		}
 	};
 
+	// Suspends writes, and probes the registry with backoff until it is reachable again.
 	const goAway = () => {
 		if (probe !== undefined || closed) return;
 		status.registryReachable = false;
 		logger.warn(`cannot reach ${backend.name}; retrying`);
+
 		const backoff = new Backoff({ firstMs: pauseMsFirst, maxMs: pauseMsMax });
 		const schedule = () => {
 			probe = clock.after(backoff.nextMs(), () => {
-				guarded(logger, "reaching the registry again", async () => {
+				guarded(logger, "reconnecting to the registry", async () => {
 					const back = await comeBack();
 					if (closed) return;
 					if (back) {
@@ -130,10 +139,14 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 				});
 			});
 		};
+
 		schedule();
 	};
 
-	/** The registry may have lost its data (for example an agent in development mode), so list it before anything is written. */
+	/**
+	 * Returns whether the registry is reachable again. It also lists the registry before any write, because the registry
+	 * may have lost its data (an agent in development mode does, for example).
+	 */
 	const comeBack = async (): Promise<boolean> => {
 		try {
 			await backend.ping();
@@ -149,9 +162,10 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 		const generation = reconciler.listingBegins();
 		const [entries, draining] = await Promise.all([backend.list(), backend.conditions?.draining()]);
 		status.counts.registryListings++;
+
 		for (const { id, name } of reconciler.registryListed(generation, entries, draining)) {
 			logger.warn(
-				"another registrator has the same owner name and registers this service again; give each its own name with -owner",
+				"another registrator has the same owner name and keeps re-registering this service; give each registrator a unique name with -owner",
 				{
 					id,
 					service: name,
@@ -187,7 +201,7 @@ export function createRegistryWriter(options: RegistryWriterOptions): RegistryWr
 	};
 }
 
-/** Returns whether the registry did not answer, as opposed to refusing the request. */
+/** Returns whether the registry did not respond, as opposed to rejecting the request. */
 function isUnreachable(error: unknown): boolean {
 	return error instanceof DiscoError && error.retryable && error.code !== "HTTP_STATUS";
 }

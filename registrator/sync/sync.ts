@@ -16,23 +16,26 @@ import type { DeregistrationPolicy } from "./deregistration.ts";
 import { guarded } from "./guarded.ts";
 import { createRegistryWriter, type RegistryWriter } from "./registry-writer.ts";
 
-/** Lets the program that contains the registrator learn about containers while the agent cannot be used. */
+/**
+ * Hooks for a program that embeds the registrator. They let it learn about containers even while the agent is
+ * unavailable.
+ */
 export interface Embedding {
-	/** Docker is followed immediately, but the registry is not asked before this resolves. */
+	/** The registrator follows Docker immediately, but does not contact the registry until this resolves. */
 	readonly registryReady: Promise<void>;
 	/** Called whenever the services may have changed, before the registry is written. */
 	readonly onChange: (known: Pick<Reconciler, "wanted" | "overview">) => void;
 	/** Restarts the whole container. */
 	readonly selfRestart?: SelfRestart;
-	/** Whether balancers reach the ports that are not published. */
+	/** Whether balancers can reach unpublished ports over the mTLS link. */
 	readonly hasLink?: boolean;
-	/** Returns whether an address is on a bridge of this machine, where its balancer reaches it. */
+	/** Returns whether an address is on one of this machine's bridge networks, where the local balancer can reach it. */
 	readonly isBridged?: (address: string) => boolean;
-	/** Returns the source with what only the containing program adds to services. */
+	/** Wraps the service source, so that the embedding program can add its own data to services. */
 	readonly adapt?: (servicesOf: ServiceSource) => ServiceSource;
 	/** Called when all containers of a listing have been inspected. */
 	readonly onListed?: () => void;
-	/** Called after each listing with the names of all containers, also of stopped ones. */
+	/** Called after each listing with the names of all containers, including stopped ones. */
 	readonly onExisting?: (names: readonly string[]) => void;
 }
 
@@ -42,66 +45,72 @@ export interface SyncOptions {
 	readonly clock: Clock;
 	readonly logger: Logger;
 	readonly servicesOf: ServiceSource;
-	/** First part of our services' ids. */
+	/** The first part of our service IDs. */
 	readonly owner: string;
 	readonly deregistration: DeregistrationPolicy;
-	/** Time between two registrations of all services; 0: never. */
+	/** Interval at which all services are registered again; 0 means never. */
 	readonly resyncMs: number;
-	/** Time between two refreshes of entries that expire; 0: never. */
+	/** Interval at which expiring entries are refreshed; 0 means never. */
 	readonly refreshMs: number;
 	/**
-	 * Time between two comparisons of Docker with the registry; 0: never compare and correct nothing, as the original registrator
-	 * does.
+	 * Interval at which Docker is compared with the registry. With 0, nothing is compared or corrected, as in the
+	 * original registrator.
 	 */
 	readonly reconcileMs: number;
 	/**
-	 * Implements the original registrator's `-cleanup`: removes dangling entries at the start and with each resync. With
-	 * `reconcileMs` they are always removed.
+	 * Implements the original registrator's `-cleanup`: removes dangling entries at startup and on each resync. If
+	 * `reconcileMs` is set, they are always removed.
 	 */
 	readonly cleanup: boolean;
 	readonly retry: {
-		/** Number of further attempts to reach the registry at the start; -1: no limit. */
+		/** Number of retries if the registry is unreachable at startup; -1 means no limit. */
 		readonly attempts: number;
 		readonly intervalMs: number;
 	};
-	/** Wait for a source that cannot be read at the start, because other hosts can continue, and a file can be corrected. */
+	/**
+	 * Whether to wait for a source that is unreadable at startup instead of failing. Other hosts can continue meanwhile,
+	 * and a broken file can be fixed.
+	 */
 	readonly waitsForDocker: boolean;
 	readonly embedding?: Embedding | undefined;
 	readonly status: SyncStatus;
-	/** Measures how long changes take; absent if nobody reads it. */
+	/** Measures how long changes take. Absent if nothing reads the measurements. */
 	readonly times?: ContainerTimes;
-	/** Learns of the events that can change the announced state. */
+	/** Notified of events that can change the announced state. */
 	readonly activity?: Activity;
-	/** Log writes without making them; the given backend does not write either. */
+	/** Whether writes are only logged. If set, `backend` must not write either. */
 	readonly dry: boolean;
-	/** Called when Docker is followed, with a function that returns the current state. */
+	/** Called once the registrator follows Docker, with a function that returns the current state. */
 	readonly onRunning?: (overview: () => Overview) => void;
 }
 
-/** Time between two writes of the containers' health, whose checks expire after ten minutes. */
+/** Interval at which container health is rewritten, because its checks expire after ten minutes. */
 const conditionsMs = 60_000;
-/** If a container is still running this long after its draining time, its stop signal did not stop it. */
+/** A container that is still running this long after its drain time has evidently ignored its stop signal. */
 const overdueMs = 60_000;
 
-/** Minimum time between two requests that wait for the end of the registry. */
+/** Minimum time between two of the long-running requests that detect when the registry goes down. */
 const watchPauseMs = 1_000;
 
-/** How long to wait at the end for operations in progress. */
+/** How long to wait for operations in progress when shutting down. */
 const closeMsMax = 2_000;
 
 /**
- * Keeps the registry equal to Docker until `signal` is aborted. Registered services then remain.
+ * Keeps the registry in sync with Docker until `signal` is aborted. Services stay registered after that.
  *
- * Errors: `DOCKER_UNREACHABLE` at the start, the registry's error when all attempts were used, and without repair the error that
- * ended the event stream.
+ * Errors: `DOCKER_UNREACHABLE` at startup, the registry's error once all attempts are used up, and, if `reconcileMs` is
+ * 0, the error that ended the event stream.
  */
 export async function runSync(options: SyncOptions, signal: AbortSignal): Promise<void> {
 	const { backend, clock, logger, embedding } = options;
 	const repair = options.reconcileMs > 0;
-	// With both, the watch waits for Docker, so that the agent learns about the problem in the meantime.
+
+	// If both are set, the container watch waits for Docker instead, so that the agent learns about the problem
+	// meanwhile.
 	if (!(repair && options.waitsForDocker)) await reachDocker(options, signal);
 	if (embedding === undefined) await reachRegistry(options, signal);
 	if (signal.aborted) return;
+
 	const conditions = repair && backend.conditions !== undefined;
 	const reconciler = createReconciler({
 		entryOf: backend.entryOf,
@@ -110,7 +119,8 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		conditions,
 	});
 	options.onRunning?.(reconciler.overview);
-	/** Undefined until the registry was reached. */
+
+	/** Undefined until the registry has been reached. */
 	let writer: RegistryWriter | undefined;
 	const wake = () => {
 		embedding?.onChange(reconciler);
@@ -121,6 +131,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		reconciler.removeDangling(await backend.list());
 		wake();
 	};
+
 	const stop = new AbortController();
 	const both = AbortSignal.any([signal, stop.signal]);
 	const fatal: unknown[] = [];
@@ -128,6 +139,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		fatal.push(error);
 		stop.abort();
 	};
+
 	const watch = createContainerWatch({
 		...options,
 		reconciler,
@@ -142,6 +154,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		},
 		onFatal,
 	});
+
 	const startWriting = async () => {
 		if (embedding !== undefined) await embedding.registryReady.then(() => reachRegistry(options, both));
 		if (both.aborted) return;
@@ -150,6 +163,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		if (embedding !== undefined) await compare();
 		if (repair) await watchRegistry(options, reconciler, compare, both);
 	};
+
 	const resync = async () => {
 		await watch.list({ missedEvents: false });
 		reconciler.forgetRefusals();
@@ -157,22 +171,26 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		wake();
 		if (options.cleanup && !repair) await removeDangling();
 	};
+
 	const refresh = async () => {
 		reconciler.registerAgain();
 		wake();
 	};
+
 	const reconcile = async () => {
 		for (const container of reconciler.endOverdueDrains(clock.nowMs(), overdueMs)) {
-			logger.warn("container still runs long after its stop signal; ending the maintenance of its services", {
+			logger.warn("container is still running long after its stop signal; taking its services out of maintenance", {
 				container,
 			});
 		}
 		await watch.list({ missedEvents: false }).finally(compare);
 	};
+
 	const refreshConditions = async () => {
 		reconciler.refreshConditions();
 		wake();
 	};
+
 	const loops = [
 		startWriting().catch(onFatal),
 		every(options.resyncMs, resync, options, both),
@@ -180,6 +198,7 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		every(options.reconcileMs, reconcile, options, both),
 		every(conditions ? conditionsMs : 0, refreshConditions, options, both),
 	];
+
 	try {
 		await watch.run(both);
 	} finally {
@@ -189,10 +208,14 @@ export async function runSync(options: SyncOptions, signal: AbortSignal): Promis
 		await Promise.race([Promise.all([...loops, writer?.idle()]), pause(closeMsMax, clock, closed.signal)]);
 		closed.abort();
 	}
+
 	if (fatal.length > 0) throw fatal[0];
 }
 
-/** Keeps a request open at the registry, and compares when it ends, because a restarted agent waits for the services to be registered again. */
+/**
+ * Keeps a request open to the registry, and runs a comparison whenever it ends. This detects a restarted agent, which
+ * waits for the services to be registered again.
+ */
 async function watchRegistry(
 	{ backend, clock, logger, status, activity }: SyncOptions,
 	reconciler: Reconciler,
@@ -202,7 +225,7 @@ async function watchRegistry(
 	while (backend.watch !== undefined && !signal.aborted) {
 		const registered = reconciler.overview().services.find(({ state }) => state === "registered");
 		if (registered !== undefined && status.registryReachable) {
-			// The comparison reports failures of the registry.
+			// The comparison below reports registry failures, so a debug line is enough here.
 			await backend.watch(registered.id, signal).catch((error: unknown) => {
 				logger.debug(errorMessage(error));
 				activity?.notify();
@@ -213,12 +236,13 @@ async function watchRegistry(
 	}
 }
 
-/** Resolves when Docker answers. Error: `DOCKER_UNREACHABLE`, unless `waitsForDocker` is set. */
+/** Resolves when Docker responds. Error: `DOCKER_UNREACHABLE`, unless `waitsForDocker` is set. */
 export async function reachDocker(
 	{ docker, clock, logger, retry, waitsForDocker, status }: SyncOptions,
 	signal: AbortSignal,
 ): Promise<void> {
 	const news = createNewsLog(logger);
+
 	while (!signal.aborted) {
 		try {
 			await docker.ping();
@@ -232,18 +256,19 @@ export async function reachDocker(
 	}
 }
 
-/** Resolves when the registry answers. Errors: see `runSync`. */
+/** Resolves when the registry responds. Errors: see `runSync`. */
 export async function reachRegistry(
 	{ backend, clock, logger, retry }: SyncOptions,
 	signal: AbortSignal,
 ): Promise<void> {
 	const news = createNewsLog(logger);
+
 	for (let attempt = 0; !signal.aborted; attempt++) {
 		try {
 			await backend.ping();
 			return;
 		} catch (error) {
-			// Without a limit, errors that cannot pass by themselves (such as a wrong certificate) are not retried.
+			// With unlimited attempts, permanent errors (such as a wrong certificate) are not retried.
 			const again = retry.attempts < 0 ? error instanceof DiscoError && error.retryable : attempt < retry.attempts;
 			if (!again) throw error;
 			news.say("", [{ level: "warn", text: `${errorMessage(error)}; retrying every ${retry.intervalMs} ms` }]);
@@ -253,8 +278,8 @@ export async function reachRegistry(
 }
 
 /**
- * Runs `job` every `intervalMs` (0: never), one run at a time. A repeated failure is logged only once, and the next run tries
- * again.
+ * Runs `job` every `intervalMs` (0: never), one run at a time. A repeated failure is logged only once, and the next run
+ * tries again.
  */
 async function every(
 	intervalMs: number,
@@ -263,6 +288,7 @@ async function every(
 	signal: AbortSignal,
 ): Promise<void> {
 	if (intervalMs === 0) return;
+
 	const news = createNewsLog(logger);
 	for (;;) {
 		await pause(intervalMs, clock, signal);

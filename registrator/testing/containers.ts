@@ -1,4 +1,7 @@
-/** The properties of a container that a test sets. The defaults are those of a container named `web` in the default bridge network. */
+/**
+ * The container properties that a test can set. The defaults describe a container named `web` on the default bridge
+ * network.
+ */
 export interface ContainerDraft {
 	readonly id?: string;
 	readonly name?: string;
@@ -7,7 +10,7 @@ export interface ContainerDraft {
 	readonly environment?: Readonly<Record<string, string>>;
 	readonly labels?: Readonly<Record<string, string>>;
 	readonly exposed?: readonly string[];
-	/** Bindings of ports: `80/tcp` to `address:port` of the host, in Docker's order. */
+	/** Port bindings: maps a port such as `80/tcp` to `address:port` pairs on the host, in Docker's order. */
 	readonly published?: Readonly<Record<string, readonly string[]>>;
 	readonly networkMode?: string;
 	readonly addresses?: Readonly<Record<string, string>>;
@@ -15,11 +18,14 @@ export interface ContainerDraft {
 	readonly addresses6?: Readonly<Record<string, string>>;
 	readonly running?: boolean;
 	readonly stopSignal?: string;
-	/** State of its HEALTHCHECK; if absent, it has none. */
+	/** The status of the container's HEALTHCHECK. Omit it for a container without one. */
 	readonly health?: string;
 }
 
-/** Returns Docker's inspect answer for a container: the parts that the registrator reads, as engine 20.10 returns them. */
+/**
+ * Returns Docker's inspect response for a container. It has only the parts that the registrator reads, as Docker Engine
+ * 20.10 returns them.
+ */
 export function inspectResponse(draft: ContainerDraft = {}): unknown {
 	const published = Object.entries(draft.published ?? {}).map(([port, bindings]) => [
 		port,
@@ -30,6 +36,7 @@ export function inspectResponse(draft: ContainerDraft = {}): unknown {
 	]);
 	const exposed = draft.exposed ?? Object.keys(draft.published ?? {});
 	const networkMode = draft.networkMode ?? "default";
+
 	return {
 		Id: draft.id ?? "0123456789abcdef".repeat(4),
 		Name: `/${draft.name ?? "web"}`,

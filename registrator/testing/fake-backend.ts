@@ -3,14 +3,14 @@ import type { Backend } from "../backends/backend.ts";
 import { entryOf } from "../reconcile/testing/registrations.ts";
 import type { RegistryEntry } from "../reconcile/types.ts";
 
-/** A registry in memory that can be unreachable, refuse writes, or hang. */
+/** An in-memory registry that can be unreachable, reject writes, or hang. */
 interface FakeBackend extends Backend {
 	readonly entries: Map<string, RegistryEntry>;
-	/** How the registry behaves. `hanging`: writes never end. */
+	/** How the registry behaves. `away` means unreachable, and with `hanging`, writes never complete. */
 	mode: "up" | "away" | "refusing" | "hanging";
 	/** All writes: `+id@port`, `-id`, and for conditions `id drains`, `id drains no more`, `id passing`. */
 	readonly writes: readonly string[];
-	/** Ids of services that are in maintenance because they drain. */
+	/** IDs of the services that are in maintenance because they are draining. */
 	readonly drained: Set<string>;
 }
 
@@ -18,10 +18,12 @@ export function fakeBackend(): FakeBackend {
 	const entries = new Map<string, RegistryEntry>();
 	const writes: string[] = [];
 	const drained = new Set<string>();
+
 	const reachable = () => {
 		if (backend.mode === "away")
 			throw new DiscoError("AGENT_UNREACHABLE", "cannot reach the agent", { retryable: true });
 	};
+
 	const write = async (text: string, change: () => void) => {
 		writes.push(text);
 		reachable();
@@ -29,6 +31,7 @@ export function fakeBackend(): FakeBackend {
 		if (backend.mode === "refusing") throw new DiscoError("HTTP_STATUS", "400");
 		change();
 	};
+
 	const backend: FakeBackend = {
 		name: "the fake registry",
 		entries,

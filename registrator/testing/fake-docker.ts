@@ -2,9 +2,9 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { Docker, DockerEvent } from "../docker/docker.ts";
 import { type ContainerDraft, inspectResponse } from "./containers.ts";
 
-/** A simulated Docker that answers immediately. Its containers change only when a test changes them. */
+/** A simulated Docker that responds immediately. Its containers change only when a test changes them. */
 interface FakeDocker extends Docker {
-	/** Starts a container that publishes port 80; with `silent` there is no event about it. */
+	/** Starts a container that publishes port 80. With `silent`, no event is emitted. */
 	start(
 		name: string,
 		options?: {
@@ -14,7 +14,7 @@ interface FakeDocker extends Docker {
 			readonly draft?: ContainerDraft;
 		},
 	): void;
-	/** Takes a container out of all its networks. */
+	/** Disconnects a container from all its networks. */
 	leaveNetworks(name: string): void;
 	/** Sends a signal, which has no effect on the container. */
 	signal(name: string, signal: number): void;
@@ -94,6 +94,7 @@ export function fakeDocker(): FakeDocker {
 			if (docker.failing !== "nothing") throw away();
 			const container = containers.get(containerId);
 			if (container === undefined) return undefined;
+
 			return inspectResponse({
 				...container.draft,
 				id: containerId,
@@ -108,6 +109,7 @@ export function fakeDocker(): FakeDocker {
 			streamsOpened++;
 			listener = onEvent;
 			onOpen();
+
 			await new Promise<void>((resolve) => {
 				end = resolve;
 				signal.addEventListener("abort", () => resolve(), { once: true });

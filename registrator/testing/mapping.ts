@@ -1,7 +1,7 @@
 import { metadataSpelling } from "../mapping/metadata.ts";
 import type { MappingOptions } from "../mapping/services-from-container.ts";
 
-/** The mapping options of a registrator without options on the host `host`. */
+/** The default mapping options of a registrator on a host named `host`. */
 export const plainMapping: MappingOptions = {
 	owner: "host",
 	hostAddress: "192.0.2.1",

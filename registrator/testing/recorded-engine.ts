@@ -11,15 +11,15 @@ interface Recorded {
 }
 
 /**
- * The containers `dns` (port 53 with TCP, UDP and SCTP, published) and `api` (port 80 in the network `front`), written with the
- * engine's own types.
+ * Two containers, serialized with the engine's own types: `dns` publishes port 53 over TCP, UDP and SCTP, and `api` has
+ * port 80 on the network `front`.
  */
 const recorded = JSON.parse(readFileSync(new URL("./engine-1.52.json", import.meta.url), "utf8")) as Recorded;
 
-/** A simulated engine that answers like API 1.52 over a real socket. */
+/** A simulated engine that serves API version 1.52 over a real socket. */
 interface RecordedEngine {
 	readonly socketPath: string;
-	/** While true, it accepts connections but never answers. */
+	/** While true, the engine accepts connections but never responds. */
 	hanging: boolean;
 	/** Sends a line to all clients that follow events. */
 	emit(line: string): void;
@@ -30,11 +30,13 @@ interface RecordedEngine {
 export async function recordedEngine(): Promise<RecordedEngine> {
 	const dir = await mkdtemp(join(tmpdir(), "disco-engine-"));
 	const followers = new Set<ServerResponse>();
+
 	const server = createServer((request, response) => {
 		if (engine.hanging) return;
 		const { pathname } = new URL(request.url ?? "/", "http://engine");
 		response.setHeader("Api-Version", "1.52");
 		const json = (value: unknown) => response.setHeader("content-type", "application/json").end(JSON.stringify(value));
+
 		if (pathname === "/_ping") response.end("OK");
 		else if (pathname === "/containers/json") json(recorded.list);
 		else if (pathname === "/events") {
@@ -46,6 +48,7 @@ export async function recordedEngine(): Promise<RecordedEngine> {
 			else json(container);
 		}
 	});
+
 	const engine: RecordedEngine = {
 		socketPath: join(dir, "docker.sock"),
 		hanging: false,
@@ -59,6 +62,7 @@ export async function recordedEngine(): Promise<RecordedEngine> {
 			await rm(dir, { recursive: true });
 		},
 	};
+
 	await new Promise<void>((resolve) => server.listen(engine.socketPath, resolve));
 	return engine;
 }

@@ -11,7 +11,11 @@ import { RouteFiles } from "./proxy/files.ts";
 const own = {
 	...routeSettings,
 	source: { kind: "string", placeholder: "path", usage: "Template to use instead of the built-in one" },
-	destination: { kind: "string", placeholder: "path", usage: "The rendered file (default: in the data directory)" },
+	destination: {
+		kind: "string",
+		placeholder: "path",
+		usage: "Path of the rendered file (default: in the data directory)",
+	},
 	eject: {
 		kind: "string",
 		placeholder: "dir",
@@ -19,7 +23,10 @@ const own = {
 	},
 } as const satisfies FlagSpecs;
 
-/** Without the word "balancer", their variables could mean the agent or the container. */
+/**
+ * Options whose environment variables begin with `DISCO_BALANCER_`, because the shorter name could refer to the agent
+ * or the container.
+ */
 const ambiguous = new Set([
 	"data-dir",
 	"kind",
@@ -34,14 +41,15 @@ const ambiguous = new Set([
 
 const help = `Usage: disco-template balancer [options]
 
-  Run HAProxy or nginx, and put each service on the addresses in its Meta "route", with HTTPS.
+  Run HAProxy or nginx, and serve each service over HTTPS at the addresses in its Meta key "route".
 
 Options:
 ${flagsHelp(own)}
 
-Each has a variable, like DISCO_ACME_EMAIL. Those of ${[...ambiguous].map((name) => `-${name}`).join(", ")} begin
-with DISCO_BALANCER_. The options of disco-template work, too, such as -consul-addr and -http.
-Credentials are only variables, such as CF_DNS_API_TOKEN, or DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC.
+Each option has an environment variable, such as DISCO_ACME_EMAIL. The prefix is DISCO_BALANCER_ for
+${[...ambiguous].map((name) => `-${name}`).join(", ")}.
+The options of disco-template, such as -consul-addr and -http, also work.
+Credentials can only be set in variables, such as CF_DNS_API_TOKEN, or DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC.
 `;
 
 interface Dependencies {
@@ -51,7 +59,10 @@ interface Dependencies {
 	readonly render: (args: readonly string[]) => Promise<number>;
 }
 
-/** Implements `disco-template balancer`: writes the built-in template with a configuration, and runs them like any other. */
+/**
+ * Implements `disco-template balancer`: writes the built-in template and a configuration for it, then runs them like
+ * any other template.
+ */
 export async function balancerCommand(
 	args: readonly string[],
 	{ variables, print, render }: Dependencies,
@@ -63,16 +74,19 @@ export async function balancerCommand(
 	}
 	if (rest.length > 0)
 		throw new DiscoError("FLAG_ARGUMENT", `extra argument "${rest[0]}"; options are written as -name value`);
+
 	const values = { ...parseFlags(variableFlags(variables), own).values, ...given };
 	const keys = routesKeys(values);
 	const config = checked(keys);
 	const { kind, partialsFolder } = config;
 	const builtIn = builtIns[kind];
+
 	const files = new RouteFiles(config);
 	const dir = values.eject === undefined ? files.paths.run : resolve(values.eject);
 	const [written, configuration] = [join(dir, `${kind}.ctmpl`), join(dir, "balancer.hcl")];
 	const source = resolve(values.source ?? written);
 	const file = resolve(values.destination ?? join(files.paths.run, builtIn.file));
+
 	const program = values.program ?? programOf(kind);
 	const blocks = builtIn.blocks({ program, file, master: files.paths.master });
 	const partials = partialsFolder === undefined ? undefined : [join(partialsFolder, "*.tpl")];
@@ -83,20 +97,24 @@ export async function balancerCommand(
 		hclBlock("exec", blocks.exec),
 		partials === undefined ? "" : "watch_templates = true\n",
 	].join("\n");
+
 	if (values.eject !== undefined) {
 		const present = [written, configuration].find((path) => existsSync(path));
 		if (present !== undefined)
-			throw new DiscoError("FILE_EXISTS", `${present} exists; move it away, or choose another folder`);
+			throw new DiscoError("FILE_EXISTS", `${present} already exists; move it, or choose another directory`);
 		makeDirs(dir);
 	}
+
 	files.prepare();
 	for (const [name, content] of Object.entries(builtIn.others)) writeFileSync(join(files.paths.run, name), content);
 	if (values.source === undefined) writeFileSync(source, builtInTemplate(config));
 	writeFileSync(configuration, `${text.trimEnd()}\n`, { mode: 0o600 });
+
 	if (values.eject !== undefined) {
 		print(`Wrote ${source}. Run it with:\n\n  disco-template -config ${configuration}\n`);
 		return 0;
 	}
+
 	const others = inOrder
 		.filter(({ name }) => !Object.hasOwn(own, name))
 		.map(({ name, alias = name, text }) => `-${alias}=${text}`);
@@ -105,8 +123,8 @@ export async function balancerCommand(
 
 function variableFlags(variables: Dependencies["variables"]): readonly string[] {
 	return Object.keys(own).flatMap((name) => {
-		const value =
-			variables[`DISCO_${ambiguous.has(name) ? "BALANCER_" : ""}${name.toUpperCase().replaceAll("-", "_")}`]?.trim();
+		const prefix = ambiguous.has(name) ? "DISCO_BALANCER_" : "DISCO_";
+		const value = variables[`${prefix}${name.toUpperCase().replaceAll("-", "_")}`]?.trim();
 		return value && name !== "eject" ? `-${name}=${value}` : [];
 	});
 }
@@ -120,6 +138,7 @@ function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
 		bind: existsSync("/proc/net/if_inet6") ? ["0.0.0.0", "::"] : undefined,
 		user: isRoot ? (users.find((name) => findUserId(name) !== undefined) ?? "nobody") : undefined,
 	};
+
 	return Object.fromEntries(
 		Object.entries(routeSettings).map(([name, { placeholder }]) => {
 			const value = values[name] ?? defaults[name];
@@ -130,7 +149,7 @@ function routesKeys(values: Readonly<Record<string, unknown>>): RoutesLayer {
 	);
 }
 
-/** Error: `FLAG_VALUE_INVALID`, which names the option instead of its key. */
+/** Validates the settings. Error: `FLAG_VALUE_INVALID`, which names the option instead of its configuration key. */
 function checked(settings: RoutesLayer): RoutesConfig {
 	try {
 		return routesConfig({ ...settings, config: "unused" });
@@ -140,7 +159,9 @@ function checked(settings: RoutesLayer): RoutesConfig {
 	}
 }
 
-/** Packages install the balancers into folders that are not on an ordinary user's path. */
+/**
+ * Finds the HAProxy or nginx executable. Packages install them in directories that are not on an ordinary user's PATH.
+ */
 function programOf(kind: string): string {
 	const dirs = [...(process.env["PATH"] ?? "").split(":"), "/usr/local/sbin", "/usr/sbin"];
 	return dirs.map((dir) => resolve(dir, kind)).find((path) => existsSync(path)) ?? kind;

@@ -10,15 +10,15 @@ import type { RouteRecords, RouteTable } from "./routes/types.ts";
 import { withSets } from "./routes/with-sets.ts";
 import { type NginxProxyFiles, withNginxProxyFiles } from "./sources/nginx-proxy-files.ts";
 
-/** Everything on which the routes depend. The claims are as the labels declare them. */
+/** Everything that the routes depend on. The claims are exactly as the labels declare them. */
 export interface CompileInput extends UpdateInput {
 	readonly records: RouteRecords;
 	readonly nginxProxyFiles: NginxProxyFiles;
-	/** The text of the template in use, and that of the built-in one. */
+	/** The text of the template in use, and the text of the built-in template. */
 	readonly template: { readonly text: string; readonly builtIn: string };
 }
 
-/** The table of routes, and the cache for the next call of `compile`. */
+/** The route table, and the cache for the next call to `compile`. */
 export interface Compiled {
 	readonly table: RouteTable;
 	readonly rules: Rules;
@@ -26,7 +26,7 @@ export interface Compiled {
 	readonly tableState: TableState;
 }
 
-/** The steps that depend on settings, and the settings from which they were prepared. */
+/** The compilation steps that depend on settings. `source` holds the settings they were built from. */
 interface Rules {
 	readonly source: unknown;
 	readonly applyNginxProxyFiles: (claim: Claim) => Claim;
@@ -40,7 +40,10 @@ interface CompiledHost {
 	readonly claims: readonly Claim[];
 }
 
-/** Turns labels, keys and settings into the table of routes. It is pure, and compiles only the hosts that have changed. */
+/**
+ * Turns labels, keys and settings into the route table. It is a pure function, and recompiles only the hosts that have
+ * changed.
+ */
 export function compile(input: CompileInput, previous: Compiled | undefined): Compiled {
 	const rules = prepareRules(input, previous?.rules);
 	const cache = rules === previous?.rules ? previous.hosts : undefined;
@@ -62,7 +65,10 @@ export function compile(input: CompileInput, previous: Compiled | undefined): Co
 	return { table: tableState.table, rules, hosts, tableState };
 }
 
-/** Turns the labels for one host into claims that can be compared. Files and sets come first, because they add protection. */
+/**
+ * Turns the labels for one host into claims that can be compared. nginx-proxy files and option sets come first, because
+ * they can add protection.
+ */
 function compileHost(declared: readonly Claim[], routers: HostRouters, rules: Rules): readonly Claim[] {
 	const configured = declared.map(rules.applyNginxProxyFiles).map(rules.applyOptionSets);
 	const scoped = configured.map(withScope);

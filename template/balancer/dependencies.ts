@@ -2,25 +2,28 @@ import type { Client } from "../../client/index.ts";
 import type { Activity, Clock, Random } from "../../lib/env/index.ts";
 import type { Logger } from "../../lib/log/index.ts";
 
-/** The things that disco-template gives to a balancer. */
+/** The dependencies that disco-template injects into a balancer. */
 export interface BalancerDependencies {
-	/** Fails instead of returning lists that are empty because of the token. */
+	/** This client fails instead of returning lists that are empty because the token lacks permission. */
 	readonly client: Client;
 	readonly clock: Clock;
-	/** Learns of every event after which the polling loops have work. */
+	/** Notified of every event that gives the polling loops work to do. */
 	readonly activity: Activity;
 	readonly random: Random;
 	readonly log: Logger;
 	readonly waitMs: number;
-	/** Only reads, and neither changes HAProxy nor orders certificates (`-dry`, or no `exec`). */
+	/**
+	 * Whether the balancer only reads: it neither changes HAProxy nor orders certificates (with `-dry`, or without
+	 * `exec`).
+	 */
 	readonly passive: boolean;
-	/** The variables of HAProxy or nginx. */
+	/** The environment variables for HAProxy or nginx. */
 	readonly environment: Readonly<Record<string, string>>;
-	/** Called when a file in the directory of partials has changed. */
+	/** Called when a file in the partials directory has changed. */
 	readonly onPartials: () => void;
-	/** Called when the proxy has started with its file, or has read it again. */
+	/** Called when the proxy has loaded its configuration file, at startup or on a reload. */
 	readonly onLoaded: (file: string) => void;
 }
 
-/** The dependencies of the balancer's parts. The signal is aborted when the balancer closes. */
+/** The dependencies of the balancer's components. The signal is aborted when the balancer closes. */
 export type PartDependencies = BalancerDependencies & { readonly signal: AbortSignal };

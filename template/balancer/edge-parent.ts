@@ -11,9 +11,9 @@ import { portsText, routeLines } from "./report/start-lines.ts";
 
 const routesPoll = { activeMs: 1_000, idleMs: 60_000 };
 
-/** The balancer's side of its channel to process 1 of disco-edge, which runs HAProxy (docs/internals/handover.md). */
+/** The balancer's end of the channel to disco-edge's PID 1, which runs HAProxy (docs/internals/handover.md). */
 export class EdgeParent implements ProxyProcess {
-	/** Resolves when the balancer has to exit. After `stop`, no other balancer follows. */
+	/** Resolves when the balancer must exit. The reason `stop` means that no other balancer will take over. */
 	readonly exitRequest: Promise<"release" | "stop" | undefined>;
 	readonly #start: EdgeStart;
 	readonly #config: RoutesConfig;
@@ -39,17 +39,17 @@ export class EdgeParent implements ProxyProcess {
 	}
 
 	/**
-	 * Lets process 1 start HAProxy, and resolves when no other one accepts connections. Until then, the previous one may
-	 * reply at the Runtime API, too. Error: `PARTIAL_INVALID`.
+	 * Asks PID 1 to start HAProxy, and resolves once no other HAProxy accepts connections. Until then, the previous
+	 * HAProxy may still reply on the Runtime API. Error: `PARTIAL_INVALID`.
 	 */
 	async rendered(): Promise<undefined> {
 		const { program, file, dataDir } = this.#config;
 		const { environment: env, signal } = this.#dependencies;
 
-		// A new container must not replace routes that work by disabled ones.
+		// A new container must not replace working routes with disabled ones.
 		const [fault] = this.#partialFaults();
 		if (this.#start === "upgrade" && fault !== undefined)
-			throw new DiscoError("PARTIAL_INVALID", `the partial ${fault.name} is wrong: ${fault.reason}`);
+			throw new DiscoError("PARTIAL_INVALID", `the partial ${fault.name} is invalid: ${fault.reason}`);
 
 		const argv = haproxyCommand({ program, file, master: routePaths(dataDir).master });
 		sendToParent({ kind: "start-haproxy", command: { argv, env }, ports: portsText(this.#config) });

@@ -1,4 +1,7 @@
-/** The rules of routes and their stored records, for the commands of `disco`. disco-template loads main.ts and command.ts. */
+/**
+ * Exports the routing rules and the stored route records for the `disco` commands. disco-template loads main.ts and
+ * command.ts instead.
+ */
 
 export { isLocalName } from "./certificates/local-names.ts";
 export { timeText } from "./certificates/pair.ts";

@@ -28,7 +28,7 @@ export class Inputs {
 	readonly machine: Machine;
 	readonly certificates: Certificates;
 	readonly link: Link | undefined;
-	/** Its ejections are an input. It runs as a side job, because routing works without them. */
+	/** Supplies the ejected servers. It runs as a side job, because routing works without it. */
 	readonly traffic: TrafficWatch;
 	readonly #inside: Inside | undefined;
 	readonly #config: RoutesConfig;
@@ -37,7 +37,7 @@ export class Inputs {
 	#compiled: Compiled | undefined;
 	#snapshot: Snapshot | undefined;
 
-	/** Error: `CONFIG_UNREADABLE`. */
+	/** Creates the inputs without starting them. Error: `CONFIG_UNREADABLE`. */
 	constructor(config: RoutesConfig, proxy: ManagedProxy, given: PartDependencies, onChange: () => void) {
 		const dependencies = { ...given, onChange };
 		const { driver, files } = proxy;
@@ -67,6 +67,7 @@ export class Inputs {
 			snapshot: () => this.#snapshot,
 			onEjections: onChange,
 		});
+
 		this.#inside = driver && new Inside(driver);
 		if (driver === undefined || config.linkPort === 0) return;
 		this.link = new Link(config, {
@@ -79,13 +80,13 @@ export class Inputs {
 		});
 	}
 
-	/** Reads the saved certificates and peers, so that the first rendered file has them. */
+	/** Loads the saved certificates and peers, so that the first rendered file includes them. */
 	async restore(): Promise<void> {
 		if (!this.#config.namesOnly) await this.certificates.start();
 		await this.link?.start();
 	}
 
-	/** Resolves after the balancer's signal has been aborted. */
+	/** Follows all inputs. Resolves after the balancer's signal has been aborted. */
 	async follow(): Promise<void> {
 		const { activity, signal, onChange } = this.#dependencies;
 		await Promise.all([
@@ -96,7 +97,7 @@ export class Inputs {
 		]);
 	}
 
-	/** Returns undefined until the inputs are known. */
+	/** Compiles the route table. Returns undefined until the inputs are known. */
 	compileRoutes(): CompiledRoutes | undefined {
 		const { clock } = this.#dependencies;
 		const { kind, tcpPorts } = this.#config;
@@ -113,17 +114,17 @@ export class Inputs {
 	}
 
 	/**
-	 * Asks for the certificates, ports and services that a table needs, and records its owners. Returns what is available
-	 * now; undefined if the first file has to wait. The rest arrives as new input.
+	 * Requests the certificates, ports and services that a table needs, and records its route owners. Returns whatever is
+	 * available now, or undefined if the first render has to wait. The rest arrives later as new input.
 	 */
 	requestNeeds(table: RouteTable): Needs | undefined {
 		const { passive } = this.#dependencies;
 
-		// No CA can reach us without our ports.
+		// A CA cannot reach us until we have our ports.
 		if (!passive && this.machine.hasPorts) this.certificates.want(hostsOf(table));
 
 		const inside = this.#inside?.stateOf(table, this.sources.local);
-		// The first file must have all ports, or it would close those of the previous HAProxy.
+		// The first rendered file must include all ports, or it would close ports that the previous HAProxy serves.
 		if (inside?.isPending && this.#snapshot === undefined) return undefined;
 
 		this.sources.decided(table, !passive);

@@ -29,7 +29,10 @@ interface Member {
 	readonly config: TemplateConfig;
 }
 
-/** Runs a `routes` block: inputs -> compile -> desired state -> reconcile -> proxy, and the side jobs next to that. */
+/**
+ * Runs a `routes` block. The main pipeline is inputs -> compile -> desired state -> reconcile -> proxy, and side jobs
+ * run next to it.
+ */
 export class Balancer {
 	readonly #config: RoutesConfig;
 	readonly #dependencies: PartDependencies;
@@ -44,11 +47,11 @@ export class Balancer {
 	#dnsRecords: RecordKeeper | undefined;
 	#loops: readonly Promise<void>[] = [];
 
-	/** Error: `CONFIG_UNREADABLE`. */
+	/** Wires the components together without starting them. Error: `CONFIG_UNREADABLE`. */
 	constructor(config: RoutesConfig, given: BalancerDependencies) {
 		const { clock, activity, log, passive, environment } = given;
 		const dependencies = { ...given, signal: this.#closing.signal };
-		// Each loop waits for this signal, and Node warns above ten.
+		// Every loop listens to this signal, and Node warns about more than ten listeners.
 		setMaxListeners(0, dependencies.signal);
 		this.#config = config;
 		this.#dependencies = dependencies;
@@ -59,10 +62,12 @@ export class Balancer {
 			register?.();
 		};
 		this.#proxy = new ManagedProxy(config, nodeProxyDependencies(config, { ...dependencies, onLoaded }));
+
 		this.#inputs = new Inputs(config, this.#proxy, dependencies, () => {
 			this.#reconciler.inputChanged();
 			activity.notify();
 		});
+
 		this.#reconciler = new Reconciler(
 			{
 				desiredState: () => this.#desiredState(),
@@ -103,7 +108,7 @@ export class Balancer {
 
 	readonly functions: FunctionContext["routes"] = (data) => templateFunctions(() => this.#proxy.publisher.read(data));
 
-	/** Creates the data directory, and reads what was saved there. */
+	/** Creates the data directory and restores the state saved in it. */
 	async prepare(): Promise<void> {
 		if (this.#dependencies.passive) return;
 		this.#proxy.files.prepare();
@@ -112,7 +117,7 @@ export class Balancer {
 
 	/**
 	 * Resolves after `close`, or when disco-edge asks the balancer to exit. Error: `BALANCER_FAILED` if an input or the
-	 * reconcile loop has failed. The program must then exit, because it would serve old routes.
+	 * reconcile loop fails. The program must then exit, or it would keep serving stale routes.
 	 */
 	async run(): Promise<void> {
 		const { signal } = this.#dependencies;
@@ -144,7 +149,7 @@ export class Balancer {
 
 		const localStatus = () => (sources.lacksMajority ? this.status() : undefined);
 		if (link) jobs.set("local status", (signal) => keepLocalView(config.dataDir, localStatus, using(signal)));
-		if (edge) jobs.set("log of routes", (signal) => edge.reportRoutes(() => this.#observer.reports(), signal));
+		if (edge) jobs.set("route log", (signal) => edge.reportRoutes(() => this.#observer.reports(), signal));
 		jobs.set("DNS records", (signal) => this.#keepDnsRecords(signal));
 		if (config.namesOnly) return jobs;
 
@@ -184,12 +189,12 @@ export class Balancer {
 		await this.#dnsRecords.run();
 	}
 
-	/** Takes this machine out of DNS before a planned stop. A reload or a handover does not call it. */
+	/** Removes this machine from DNS before a planned stop. It is not called for a reload or a handover. */
 	async leaveDns(): Promise<void> {
 		await this.#dnsRecords?.leave();
 	}
 
-	/** Returns the unit such that its template for the proxy's file leaves out wrong partials. */
+	/** Returns a copy of the unit in which the template for the proxy's file skips invalid partials. */
 	withPartialCheck<Unit extends { readonly members: readonly Member[] }>(unit: Unit): Unit {
 		const members = unit.members.map(({ template, config }) => {
 			const isProxyFile = config.destination === this.#config.file && !this.#dependencies.passive;
@@ -198,7 +203,7 @@ export class Balancer {
 		return { ...unit, members };
 	}
 
-	/** Called after each rendering. The proxy is `child`, except in disco-edge, where process 1 owns it. */
+	/** Called after each render. The proxy process is `child`, except in disco-edge, where PID 1 owns it. */
 	async rendered(changed: boolean, child: ProxyProcess): Promise<DiscoError | undefined> {
 		const error = await this.#proxy.rendered(changed, this.#edge ?? child);
 		this.#reconciler.wake();
@@ -220,7 +225,7 @@ export class Balancer {
 		});
 	}
 
-	/** Returns why no route is served. */
+	/** Returns the problem that prevents all routes from being served, if there is one. */
 	#outage(): ToolProblem | undefined {
 		const { hasPorts, problem } = this.#inputs.machine;
 		if (this.#dependencies.passive) return undefined;
@@ -229,7 +234,7 @@ export class Balancer {
 
 	async close(): Promise<void> {
 		this.#closing.abort();
-		// `run` reports the failure of a loop.
+		// Loop failures are ignored here, because `run` reports them.
 		await Promise.all([Promise.allSettled(this.#loops), this.#proxy.close(), this.#inputs.certificates.close()]);
 	}
 }

@@ -2,20 +2,24 @@ import { type Clock, pause } from "../../lib/env/index.ts";
 
 const firstRetryMs = 2_000;
 const retryMaxMs = 30_000;
-/** A reload may wait 15 s for held requests, so only a longer difference is a problem. */
+/** A reload may wait 15 s for held requests, so a difference counts as a problem only if it lasts longer than this. */
 const patienceMs = 20_000;
 
-/** The steps of the loop. If one of them throws, the loop ends, because the routes would otherwise stay out of date. */
+/**
+ * The steps of the reconcile loop. If one of them throws, the loop stops, because the routes would otherwise go stale.
+ */
 export interface ReconcileSteps<State> {
 	/** Reads the inputs and compiles them. Returns undefined while they are unknown. */
 	desiredState(): State | undefined;
-	/** Starts to bring the proxy to a state. A retry also renders and reloads a file that has not changed. */
+	/** Starts moving the proxy to the desired state. A retry renders and reloads the file even if it has not changed. */
 	apply(desired: State, isRetry: boolean): void;
-	/** Describes what the proxy lacks; undefined if it has loaded the state. */
+	/** Describes how the proxy differs from the desired state. Returns undefined once the proxy has loaded that state. */
 	difference(desired: State): string | undefined;
 }
 
-/** Keeps the proxy at the desired state. It sleeps while the inputs do not change and the proxy has that state. */
+/**
+ * Keeps the proxy in the desired state. The loop sleeps while the proxy has that state and the inputs do not change.
+ */
 export class Reconciler<State extends { readonly expiresAtMs: number }> {
 	readonly #steps: ReconcileSteps<State>;
 	readonly #clock: Clock;
@@ -39,18 +43,19 @@ export class Reconciler<State extends { readonly expiresAtMs: number }> {
 			const nextMs = this.#reconcile(clock.monotonicMs());
 
 			await sleepUntil(nextMs, clock, this.#sleep.signal);
-			// Inputs that arrive together lead to one pass.
+			// Yield once, so that inputs that arrive together are handled in one pass.
 			await pause(0, clock, signal);
 		}
 	}
 
-	/** Makes one pass, and returns when the next one is due. */
+	/** Runs one pass, and returns the time at which the next one is due. */
 	#reconcile(nowMs: number): number {
 		if (this.#hasNewInput || nowMs >= (this.#desired?.expiresAtMs ?? Infinity)) {
 			this.#hasNewInput = false;
 			this.#desired = this.#steps.desiredState();
 			if (this.#desired !== undefined) this.#steps.apply(this.#desired, false);
 		}
+
 		const desired = this.#desired;
 		if (desired === undefined) return Infinity;
 
@@ -62,10 +67,12 @@ export class Reconciler<State extends { readonly expiresAtMs: number }> {
 
 		if (this.#lag?.difference !== difference)
 			this.#lag = { difference, sinceMs: nowMs, retryAtMs: nowMs + firstRetryMs };
+
 		if (nowMs >= this.#lag.retryAtMs) {
 			this.#lag.retryAtMs = nowMs + Math.min(nowMs - this.#lag.sinceMs, retryMaxMs);
 			this.#steps.apply(desired, true);
 		}
+
 		return Math.min(desired.expiresAtMs, this.#lag.retryAtMs);
 	}
 
@@ -83,7 +90,7 @@ export class Reconciler<State extends { readonly expiresAtMs: number }> {
 		return this.#desired;
 	}
 
-	/** The difference between the desired and the loaded state, if it has lasted. */
+	/** The difference between the desired and the loaded state, if it has lasted longer than `lagToleranceMs`. */
 	get lastingDifference(): string | undefined {
 		const hasLasted = this.#lag !== undefined && this.#clock.monotonicMs() - this.#lag.sinceMs > patienceMs;
 		return hasLasted && this.#desired !== undefined ? this.#steps.difference(this.#desired) : undefined;

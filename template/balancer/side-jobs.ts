@@ -6,7 +6,10 @@ import { errorMessage } from "../../lib/errors.ts";
 import type { BalancerDependencies } from "./dependencies.ts";
 
 const restartDelay = { firstMs: 1_000, maxMs: 30_000 };
-/** A job counts as working again after this time, so that one that fails after each start stays in the status. */
+/**
+ * A job counts as recovered only after running this long, so that one that fails after every restart stays in the
+ * status.
+ */
 const recoveredMs = 10_000;
 
 /** Work that routing does not depend on. It runs until its signal is aborted. */
@@ -18,7 +21,10 @@ interface Failure {
 	readonly error: unknown;
 }
 
-/** Runs side jobs so that each one fails alone, is restarted with backoff, and is a problem in the status meanwhile. */
+/**
+ * Runs side jobs in isolation. A job that fails is restarted with backoff, and appears as a problem in the status until
+ * it recovers.
+ */
 export class SideJobs {
 	readonly #dependencies: SideJobsDependencies;
 	readonly #failures = new Map<string, string>();
@@ -32,7 +38,7 @@ export class SideJobs {
 		const { clock, activity, log } = this.#dependencies;
 
 		const onFailure = ({ error }: Failure) => {
-			const text = `the job "${name}" has failed and is restarted: ${errorMessage(error)}`;
+			const text = `the job "${name}" failed and will be restarted: ${errorMessage(error)}`;
 			// Jobs handle the errors that they expect, so this is probably a bug.
 			const stack = error instanceof Error ? error.stack : undefined;
 			if (this.#failures.get(name) !== text) log.error(text, stack === undefined ? undefined : { stack });
@@ -53,7 +59,10 @@ export class SideJobs {
 	}
 }
 
-/** Returns why the job has failed. It gets its own signal, so that its other loops end with the one that has failed. */
+/**
+ * Runs a job once and returns its failure, if any. The job gets its own signal, so that when one of its loops fails,
+ * the others stop too.
+ */
 async function attempt(job: SideJob, signal: AbortSignal): Promise<Failure | undefined> {
 	const own = new AbortController();
 	const end = () => own.abort();

@@ -9,13 +9,13 @@ interface Observed {
 	readonly inputs: Inputs;
 	readonly proxy: ManagedProxy;
 	readonly reconciler: Reconciler<DesiredState>;
-	/** Why no route is served. */
+	/** The problem that prevents all routes from being served, if there is one. */
 	readonly outage: ToolProblem | undefined;
 	readonly jobProblems: readonly ToolProblem[];
 	readonly routes: readonly RouteReport[];
 }
 
-/** Collects the problems of the balancer's parts. */
+/** Builds the balancer's status from the problems of its components. */
 export function balancerStatus({ inputs, proxy, reconciler, outage, jobProblems, routes }: Observed): BalancerStatus {
 	const { machine, sources, link } = inputs;
 	const haproxy = proxy.driver?.status();
@@ -31,7 +31,7 @@ export function balancerStatus({ inputs, proxy, reconciler, outage, jobProblems,
 		...sharedPartialProblems(proxy.partialFaults),
 	].filter((each) => each !== undefined);
 
-	// These do not keep the balancer from being ready.
+	// The remaining problems do not affect readiness.
 	const lag = proxy.reloadError === undefined ? problem("reload-failed", reconciler.lastingDifference) : undefined;
 	const causes = [blocking, lag ?? [], link?.problems() ?? [], jobProblems].flat();
 

@@ -176,7 +176,7 @@ await check("Cloudflare's reasons are named without the token", async () => {
 			errors: [{ code: 6_003, message: "headers", error_chain: [{ code: 6_111, message: "token-for-all" }] }],
 		}),
 	]);
-	await rejects(open().findZone(zone.name), /headers \(6003\), <hidden> \(6111\); put a token into/);
+	await rejects(open().findZone(zone.name), /headers \(6003\), <hidden> \(6111\); set CF_DNS_API_TOKEN to a token/);
 });
 
 await check("Cloudflare gets no request until Retry-After", async () => {

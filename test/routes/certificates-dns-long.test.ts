@@ -118,7 +118,7 @@ test("a host outside of the zones gets its certificate while the provider is dow
 	const balancer = await site.balancer();
 	for (const name of [photos, "shop.example.net"]) await site.route(name);
 	await balancer.until("https://shop.example.net/", "app");
-	await problemOf(balancer, photos, /cannot reach .* by TCP/);
+	await problemOf(balancer, photos, /cannot reach .* over TCP/);
 	expect(site.pebble.counts().orders).toBe(1);
 });
 

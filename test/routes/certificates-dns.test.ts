@@ -26,8 +26,8 @@ test("a wrong secret costs no order, the right one brings certificates by DNS, a
 	for (const name of [...names, "*.apps.example.net", "absent.example.net"]) await site.route(name);
 	for (const name of names) await balancer.until(`https://${name}/`, "app");
 	await problemOf(balancer, "photos.example.org", /^$/);
-	await problemOf(balancer, "*.apps.example.net", /apps.example.net is in no zone of the DNS provider/);
-	await problemOf(balancer, "absent.example.net", /has no address in DNS.*is in no zone of the DNS provider/);
+	await problemOf(balancer, "*.apps.example.net", /apps.example.net is not in any of the DNS provider's zones/);
+	await problemOf(balancer, "absent.example.net", /has no address in DNS.*is not in any of the DNS provider's zones/);
 	expect(site.pebble.counts()).toEqual({ orders: 3, certificates: 3 });
 	for (const name of ["_acme-challenge.photos.example.org", "target.example.org"])
 		expect(await site.texts(name)).toEqual([]);

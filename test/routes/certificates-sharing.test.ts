@@ -163,12 +163,16 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const before = await stored();
 		expect(before.map(kvText).join()).not.toContain("PRIVATE KEY");
 		const second = await start("b", hosts, { acme: acme() });
-		await problemOf(second, "shop.test", "routes.key is missing; copy the key file of the first balancer");
+		await problemOf(second, "shop.test", "routes.key is missing; copy the first balancer's key file");
 		expect(existsSync(keyFile("b"))).toBe(false);
 		writeFileSync(keyFile("b"), "secret\n");
-		await problemOf(second, "shop.test", "must have one line with 32 bytes in base64");
+		await problemOf(second, "shop.test", "must contain one line with 32 bytes in base64");
 		writeFileSync(keyFile("b"), Buffer.alloc(32, 1).toString("base64"));
-		await problemOf(second, "*.secret.example.com", "has another secret than the other balancers");
+		await problemOf(
+			second,
+			"*.secret.example.com",
+			"contains a different secret from the one that the other balancers use",
+		);
 		expect(second.state()).toMatchObject({ certificates: new Map(), thumbprint: first.state().thumbprint });
 		expect(await stored()).toEqual(before);
 		writeFileSync(keyFile("b"), `\uFEFF${readFileSync(keyFile("a"), "utf8").trim()}\r\n`);
@@ -243,14 +247,14 @@ describe.each(agents)("certificates that are shared through $name", ({ words }) 
 		const hosts = ["*.example.com", "192.0.2.1", "absent.example.com"];
 		const balancer = await start("b", hosts, { ...shared, acme: acme({ dnsCommand: undefined }) });
 		await problemOf(balancer, "*.example.com", "a wildcard needs -acme-dns-command");
-		await problemOf(balancer, "192.0.2.1", "not ordered for IP addresses");
+		await problemOf(balancer, "192.0.2.1", "cannot be ordered for IP addresses");
 		await problemOf(balancer, "absent.example.com", "has no address in DNS");
 		await balancer.close();
 		const failing = await start("c", ["*.example.com"], {
 			...shared,
 			acme: acme({ dnsCommand: "TOKEN=hidden false" }),
 		});
-		await problemOf(failing, "*.example.com", "-acme-dns-command has failed");
+		await problemOf(failing, "*.example.com", "-acme-dns-command failed");
 		expect((await stored()).map(kvText).join()).not.toContain("hidden");
 	});
 });

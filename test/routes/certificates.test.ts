@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { connect } from "node:tls";
 import { gunzipSync } from "node:zlib";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { isLong, longIt } from "../support/long.ts";
 import { kvText } from "../../client/index.ts";
 import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { routeKeys } from "../../lib/routes/index.ts";
@@ -29,8 +30,6 @@ import {
 	startBalancer,
 	type TestBalancer,
 } from "./support.ts";
-
-const isLong = process.env["DISCO_LONG"] !== undefined;
 
 /** An agent, Pebble, an application, and balancers that share a secret. */
 class Site {
@@ -236,7 +235,7 @@ describe("several balancers with an ACME authority", () => {
 		await site.expectRenewal(first(), ["shop.example.com", "one.example.com", "x.apps.example.com"], async () => {
 			await site.disco("cluster", "rotate", "routes", `-key-file=${keyFile(0)}`);
 			await expect(site.disco("cluster", "rotate", "routes", `-key-file=${keyFile(1)}`)).rejects.toThrow(
-				"does not open",
+				"cannot decrypt the stored keys",
 			);
 			for (let index = 1; index < balancers.length; index++) copyFileSync(keyFile(0), keyFile(index));
 		});
@@ -324,33 +323,31 @@ test("orders nothing for a host that is added during a reload, until the new HAP
 });
 
 // These wait for real lifetimes of certificates and sessions.
-if (isLong) {
-	test("short-lived certificates are renewed in time", async ({ onTestFinished }) => {
-		const site = new Site();
-		onTestFinished(() => site.stop());
-		await site.start(36);
-		const balancer = await site.balancer(0);
-		for (const name of ["shop.example.com", "*.apps.example.com"]) await site.route(name);
-		for (let round = 0; round < 2; round++)
-			await site.expectRenewal(balancer, ["shop.example.com", "x.apps.example.com"], async () => {});
-	});
+longIt("short-lived certificates are renewed in time", async ({ onTestFinished }) => {
+	const site = new Site();
+	onTestFinished(() => site.stop());
+	await site.start(36);
+	const balancer = await site.balancer(0);
+	for (const name of ["shop.example.com", "*.apps.example.com"]) await site.route(name);
+	for (let round = 0; round < 2; round++)
+		await site.expectRenewal(balancer, ["shop.example.com", "x.apps.example.com"], async () => {});
+});
 
-	test("killing the lock's holder during an order only delays it", async ({ onTestFinished }) => {
-		const site = new Site();
-		onTestFinished(() => site.stop());
-		await site.start();
-		const [command, holderFile] = [join(site.dir.path, "stalling"), join(site.dir.path, "holder")];
-		const stall = `[ -e ${holderFile} ] || { echo $PPID > ${holderFile}; exec sleep 120; }`;
-		writeFileSync(command, `#!/bin/sh\n${stall}\nexec ${site.pebble.dnsCommand} "$@"\n`, { mode: 0o755 });
-		for (const index of [0, 1, 2]) await site.balancer(index, { args: [`-acme-dns-command=${command}`] });
-		await site.route("*.apps.example.com");
-		const holder = await eventually("the order", () =>
-			site.balancers.find(({ child }) => child.pid === Number(readFileSync(holderFile, "utf8"))),
-		);
-		freezeTree(holder.child.pid)("SIGKILL");
-		for (const balancer of site.balancers.filter((each) => each !== holder)) {
-			await whileRunning([balancer], "the certificate", () => site.serial(balancer, "x.apps.example.com"), 120_000);
-		}
-		expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
-	});
-}
+longIt("killing the lock's holder during an order only delays it", async ({ onTestFinished }) => {
+	const site = new Site();
+	onTestFinished(() => site.stop());
+	await site.start();
+	const [command, holderFile] = [join(site.dir.path, "stalling"), join(site.dir.path, "holder")];
+	const stall = `[ -e ${holderFile} ] || { echo $PPID > ${holderFile}; exec sleep 120; }`;
+	writeFileSync(command, `#!/bin/sh\n${stall}\nexec ${site.pebble.dnsCommand} "$@"\n`, { mode: 0o755 });
+	for (const index of [0, 1, 2]) await site.balancer(index, { args: [`-acme-dns-command=${command}`] });
+	await site.route("*.apps.example.com");
+	const holder = await eventually("the order", () =>
+		site.balancers.find(({ child }) => child.pid === Number(readFileSync(holderFile, "utf8"))),
+	);
+	freezeTree(holder.child.pid)("SIGKILL");
+	for (const balancer of site.balancers.filter((each) => each !== holder)) {
+		await whileRunning([balancer], "the certificate", () => site.serial(balancer, "x.apps.example.com"), 120_000);
+	}
+	expect(site.pebble.counts()).toEqual({ orders: 1, certificates: 1 });
+});

@@ -89,10 +89,10 @@ describe.each([
 		[{ RFC2136_TSIG_KEY: "reader" }, /key may change|key's permissions/],
 		[{ RFC2136_TSIG_KEY: "", RFC2136_TSIG_SECRET: "" }, /REFUSED|NOTAUTH/],
 		[{ RFC2136_TSIG_KEY: "" }, /set both/],
-		[{ RFC2136_TSIG_SECRET: "not:base64" }, /SECRET is not in base64$/],
+		[{ RFC2136_TSIG_SECRET: "not:base64" }, /SECRET is not valid base64$/],
 		[
 			{ RFC2136_TSIG_SECRET: "", RFC2136_TSIG_SECRET_FILE: zoneSecret },
-			/rfc2136: cannot read the file that \w+ names \(ENOENT\)$/,
+			/rfc2136: cannot read the file specified in \w+ \(ENOENT\)$/,
 		],
 		[{ RFC2136_NAMESERVER: "" }, /set RFC2136_NAMESERVER/],
 	])("names the reason for %j", (env, reason) => expect(open(env).add(zone, record)).rejects.toThrow(reason));
@@ -100,7 +100,7 @@ describe.each([
 	test("names a wrong clock", () => expect(open({}, new FakeClock()).add(zone, record)).rejects.toThrow("BADTIME"));
 
 	test.each<[string, (reply: Buffer) => Buffer]>([
-		["has a wrong signature", (reply) => reply.fill(reply.readUInt8(2) ^ 4, 2, 3)],
+		["has an invalid signature", (reply) => reply.fill(reply.readUInt8(2) ^ 4, 2, 3)],
 		["is not signed", (reply) => reply.fill(0, 10, 12)],
 		["is incomplete", (reply) => reply.subarray(0, -10)],
 	])("refuses a reply that %s", async (reason, damage) => {
@@ -127,8 +127,10 @@ describe.each([
 			expect(await find(name)).toMatchObject({ name: `_acme-challenge.${name}`, zone: "example.org" });
 		for (const name of ["alias.example.org", "customer.example.com"])
 			expect(await find(name)).toMatchObject({ name: "target.lab.example.org", zone: "lab.example.org" });
-		expect(await find("out.example.org")).toMatch("is an alias of target.example.net, which is in no zone");
-		expect(await find("x.away.example.org")).toMatch("is in no zone");
+		expect(await find("out.example.org")).toMatch(
+			"is an alias of target.example.net, which is not in any of the DNS provider's zones",
+		);
+		expect(await find("x.away.example.org")).toMatch("is not in any of the DNS provider's zones");
 		await expect(find("loop.example.org")).rejects.toThrow(/form a loop|SERVFAIL/);
 	});
 });

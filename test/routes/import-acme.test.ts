@@ -84,7 +84,7 @@ test("a dry run lists what it would take and leave out, and changes nothing", as
 	});
 	const ofVersion1 = { Certificates: [{ Certificate: btoa(good.cert), Key: btoa(good.key) }, null] };
 	expect(await run(ofVersion1, { dry: true })).toMatchObject({ imported: { length: 1 }, leftOut: { length: 1 } });
-	for (const other of [null, [], { http: {} }]) await expect(run(other)).rejects.toThrow("not an acme.json");
+	for (const other of [null, [], { http: {} }]) await expect(run(other)).rejects.toThrow("not a Traefik acme.json");
 	expect([await stored(), readdirSync(dataDir)]).toEqual([[], []]);
 });
 
@@ -136,9 +136,9 @@ test("an import that fails changes nothing", async () => {
 	const before = await keys();
 	const file = fileOf(previous.issue(["one.example.org"]), previous.issue(["two.example.org"]));
 	const keyFile = join(dir.path, "other.key");
-	await expect(run(file, { keyFile })).rejects.toThrow("no key file is at");
+	await expect(run(file, { keyFile })).rejects.toThrow("no key file found at");
 	writeFileSync(keyFile, Buffer.alloc(32).toString("base64"));
-	await expect(run(file, { keyFile, dry: true })).rejects.toThrow("has another secret");
+	await expect(run(file, { keyFile, dry: true })).rejects.toThrow("contains a different secret");
 	const txn = { ...agent.client.txn, kv: () => Promise.reject(new Error("no leader")) };
 	await expect(run(file, { client: { ...agent.client, txn } })).rejects.toThrow("no leader");
 	expect(await keys()).toEqual(before);

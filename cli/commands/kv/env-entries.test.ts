@@ -14,8 +14,8 @@ it.each([
 	[`KEY=ab\${hush?hush}`, "required"],
 	['KEY="ab"hush', "continues after its closing quote"],
 	["KEY='ab'hush=1", "continues after its closing quote"],
-	['KEY="hush', "has no end"],
-	["hush+hush=", "name of the variable is invalid"],
+	['KEY="hush', "unterminated quoted value"],
+	["hush+hush=", "invalid variable name"],
 ])("refuses %s, and names the line but no part of the value", (line, problem) => {
 	expect(() => parse(line)).toThrow(new RegExp(`^(?!.*hush)line 4: .*${problem}`));
 });

@@ -7,11 +7,14 @@ import { fillIn, type Lookup } from "./variables.ts";
 export interface Assignment {
 	readonly name: string;
 	readonly line: number;
-	/** The value without its quotes and escapes, but with its variables; undefined if the line has only a name. */
+	/**
+	 * The value with quotes and escapes removed, but before variables are expanded. Undefined if the line has only a
+	 * name.
+	 */
 	readonly text: string | undefined;
-	/** The value is in single quotes, so it has no variables. */
+	/** Whether the value is in single quotes, which turn off variable expansion. */
 	readonly isLiteral: boolean;
-	/** More than a comment follows the closing quote. Compose reads it as the next variable. */
+	/** Whether anything other than a comment follows the closing quote. Compose reads that text as the next variable. */
 	readonly hasTail: boolean;
 }
 
@@ -21,11 +24,11 @@ interface Value extends Omit<Assignment, "name" | "line"> {
 }
 
 /**
- * Reads a file with variables (`.env`, `env_file`) in the same way as Compose.
+ * Parses an environment file (`.env`, `env_file`) the way Compose does.
  *
- * A name without a value gets its value from `lookup`. Values in single quotes are kept unchanged. In other values
- * variables are replaced, with values from `lookup` first and then from the lines above. The variables are added to
- * `found`, which can already contain those of other files. Error: `SOURCE_INVALID`.
+ * A name without a value gets its value from `lookup`. Single-quoted values are kept unchanged. In other values,
+ * variables are expanded from `lookup` first and then from earlier lines. The results are added to `found`, which may
+ * already hold variables from other files. Error: `SOURCE_INVALID`.
  */
 export function parseEnvFile(text: string, lookup: Lookup, found: Map<string, string>): void {
 	const known: Lookup = (name) => lookup(name) ?? found.get(name);
@@ -37,10 +40,10 @@ export function parseEnvFile(text: string, lookup: Lookup, found: Map<string, st
 }
 
 /**
- * Yields the variables of a file. A line is `NAME=value` or `NAME: value`, optionally after `export`, or only `NAME`.
- * Quoted values can have several lines. ` #` begins a comment after a value without quotes.
+ * Yields the variables of a file. A line is `NAME=value` or `NAME: value`, optionally preceded by `export`, or just
+ * `NAME`. Quoted values can span several lines. After an unquoted value, ` #` starts a comment.
  *
- * Error: `SOURCE_INVALID`, with the line's number but without its text, which can be a part of a secret.
+ * Error: `SOURCE_INVALID`, with the line number but not the line's text, which could be part of a secret.
  */
 export function* readAssignments(text: string): Iterable<Assignment> {
 	const start = /[ \t\v\f\r]*(?:#[^\n]*|(?:export[ \t]+)?([^\n=:]*)([=:]?)[ \t]*)/y;
@@ -56,7 +59,7 @@ export function* readAssignments(text: string): Iterable<Assignment> {
 		const hasValue = Boolean(match[2]);
 		if (name === "" && hasValue) throw fail("the name before = is missing");
 		if (!/^[\p{L}\p{N}_.[\]-]*$/u.test(name))
-			throw fail("the name of the variable is invalid; write NAME=value, with quotes around a value of several lines");
+			throw fail("invalid variable name; use NAME=value, and put quotes around multi-line values");
 
 		const { end, ...value } = hasValue
 			? valueAt(text, start.lastIndex, fail)
@@ -78,7 +81,7 @@ function valueAt(text: string, start: number, fail: (problem: string) => DiscoEr
 
 	let end = start + 1;
 	while (end < text.length && text[end] !== quote) end += text[end] === "\\" ? 2 : 1;
-	if (end >= text.length) throw fail(`the quoted value has no end; add the closing ${quote}`);
+	if (end >= text.length) throw fail(`unterminated quoted value; add the closing ${quote}`);
 
 	const inner = text.slice(start + 1, end);
 	const isLiteral = quote === "'";
@@ -96,7 +99,7 @@ const escapes: Readonly<Record<string, string>> = {
 	...controlEscapes,
 	"\\": "\\",
 	'"': '"',
-	// A dollar sign that does not begin a variable, in the form that `fillIn` reads.
+	// A literal dollar sign, escaped the way `interpolate` expects.
 	$: "$$",
 };
 

@@ -4,10 +4,10 @@ import { invalid, named, type ProjectFiles, type ProjectService } from "./files.
 import { type Fields, isMap, listOf, pairTexts } from "./merge.ts";
 import type { Lookup } from "./variables.ts";
 
-/** Linux's default limit for the environment of a program. */
+/** Linux's default size limit for the environment of a process. */
 const environmentMax = 2 * 1024 * 1024;
 
-/** Returns a lookup for the variables in `outer`, and then for those in files. A file that does not exist has no variables. */
+/** Returns a lookup that tries `outer` first, then the variables in the files at `paths`. Missing files are skipped. */
 export async function lookupWith(paths: readonly string[], outer: Lookup, files: ProjectFiles): Promise<Lookup> {
 	const own = new Map<string, string>();
 	const lookup: Lookup = (name) => outer(name) ?? own.get(name);
@@ -19,8 +19,9 @@ export async function lookupWith(paths: readonly string[], outer: Lookup, files:
 }
 
 /**
- * Returns the service with the variables and labels of its files added. Those that the service itself sets override them. `lookup` returns
- * the values of variables that the service lists without a value, and `fileLookup` those of variables that are used in its files.
+ * Returns the service with the variables from its `env_file` and the labels from its `label_file` added. Values that
+ * the service sets directly take precedence. `lookup` resolves variables that the service lists without a value, and
+ * `fileLookup` resolves variables that its files refer to.
  */
 export async function withEnvironment(
 	service: ProjectService,
@@ -30,6 +31,7 @@ export async function withEnvironment(
 ): Promise<ProjectService> {
 	if (service.problem !== undefined) return service;
 	const { env_file: envFiles, label_file: labelFiles, ...fields } = service.fields;
+
 	try {
 		const own = pairsOf(fields, "environment", lookup);
 		const inner: Lookup = (name) => fileLookup(name) ?? own.get(name);
@@ -38,6 +40,7 @@ export async function withEnvironment(
 			...(await pairsOfFiles(labelFiles, () => undefined, files)),
 			...pairsOf(fields, "labels", () => ""),
 		]);
+
 		return { ...service, fields: { ...fields, environment: lines(environment), labels: lines(labels) } };
 	} catch (error) {
 		return {
@@ -48,12 +51,13 @@ export async function withEnvironment(
 }
 
 /**
- * Returns the pairs of a map or a list. A key without a value gets it from `lookup`; if the result is undefined, the value from
- * the files is removed.
+ * Returns the pairs of a map or a list. A key without a value is resolved with `lookup`. If that returns undefined, the
+ * key unsets any value from the files.
  */
 function pairsOf(fields: Fields, name: string, lookup: Lookup): Map<string, string | undefined> {
 	const value = fields[name] ?? [];
 	if (typeof value !== "object") throw invalid(`${name}: must be a map or a list`);
+
 	const found = new Map<string, string | undefined>();
 	for (const pair of pairTexts(value)) {
 		if (typeof pair === "object") throw invalid(`${name}: values must be text`);
@@ -88,6 +92,6 @@ function rawPairs(text: string): [string, string][] {
 
 function lines(pairs: ReadonlyMap<string, string | undefined>): string[] {
 	const length = [...pairs.values()].reduce((sum, value) => sum + (value?.length ?? 0), 0);
-	if (length > environmentMax) throw invalid(`variables or labels have more than ${environmentMax} characters`);
+	if (length > environmentMax) throw invalid(`the variables or labels exceed ${environmentMax} characters in total`);
 	return [...pairs].flatMap(([name, value]) => (value === undefined ? [] : [`${name}=${value}`]));
 }

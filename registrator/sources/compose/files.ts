@@ -7,11 +7,11 @@ export interface ProjectFiles {
 	readText(path: string): Promise<string>;
 	/** Like `readText`, but returns undefined if the file does not exist. */
 	readOptionalText(path: string): Promise<string | undefined>;
-	/** Returns each document of a YAML text; `path` is the name in errors. */
+	/** Returns each document in a YAML text. `path` is used in error messages. */
 	parse(text: string, path: string): readonly unknown[];
 }
 
-/** A service from its files with all variables replaced, or the reason why that is not possible. */
+/** A service as read from its files, with all variables expanded, or the reason why it cannot be read. */
 export interface ProjectService {
 	/** The file that contains the service. */
 	readonly path: string;
@@ -21,13 +21,14 @@ export interface ProjectService {
 	readonly problem?: DiscoError;
 }
 
-/** Returns the top level of each document of a file. */
+/** Returns the top-level map of each YAML document in a file. */
 export async function readTops(path: string, files: ProjectFiles): Promise<readonly Fields[]> {
 	const text = await files.readText(path);
 	const documents = named(path, () => files.parse(text, path)).filter(
 		(document) => document !== null && document !== undefined,
 	);
 	if (documents.length === 0) throw invalid(`${path} is empty`);
+
 	return documents.map((document) => {
 		if (!isMap(document)) throw invalid(`${path} must be a map with the key "services"`);
 		checkTop(path, document);
@@ -40,16 +41,17 @@ const topKeys = ["services", "include", "name", "version", "networks", "volumes"
 /** Checks the top-level keys, because a misspelled `services` would otherwise look like a project without services. */
 function checkTop(path: string, top: Fields): void {
 	if ("services" in top || "include" in top) return;
+
 	const unknown = Object.keys(top).filter((key) => !topKeys.includes(key) && !key.startsWith("x-"));
 	const [first] = unknown;
 	if (first === undefined) return;
+
 	const isFirstFormat = unknown.some((key) => isMap(top[key]) && ("image" in top[key] || "build" in top[key]));
+	if (isFirstFormat) throw invalid(`${path}: unknown key "${first}"; put the services under the key "services"`);
+
 	const meant = nearest(first, topKeys);
-	const advice = isFirstFormat
-		? 'write the services under the key "services"'
-		: meant === undefined
-			? `known are ${topKeys.join(", ")} and keys that begin with x-`
-			: `did you mean "${meant}"?`;
+	const advice =
+		meant === undefined ? `expected ${topKeys.join(", ")} or a key that begins with x-` : `did you mean "${meant}"?`;
 	throw invalid(`${path}: unknown key "${first}"; ${advice}`);
 }
 

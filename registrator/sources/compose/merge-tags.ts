@@ -3,8 +3,8 @@ const taggedKey = /(?<![\w."'/-])([\w."'/-]+)([ \t]*:[ \t]+)!(reset|override)(?!
 const marked = /^x-disco-(reset|override):(.*)$/s;
 
 /**
- * Moves Compose's tags `!reset` and `!override` from values to their keys, because the parser does not return tags of values:
- * `ports: !reset []` becomes `x-disco-reset:ports: []`.
+ * Moves Compose's tags `!reset` and `!override` from values to their keys, because the parser does not return tags of
+ * values: `ports: !reset []` becomes `x-disco-reset:ports: []`.
  */
 export function withTagsInKeys(text: string): string {
 	return text.replace(taggedKey, (_, key: string, colon: string, tag: string) => {
@@ -12,7 +12,7 @@ export function withTagsInKeys(text: string): string {
 	});
 }
 
-/** Returns the original key and its tag: `reset` removes the value of earlier files, `override` replaces it. */
+/** Returns the original key and its tag: `reset` removes the value from earlier files, and `override` replaces it. */
 export function taggedName(key: string): { readonly name: string; readonly tag?: "reset" | "override" } {
 	const [, tag, name = ""] = marked.exec(key) ?? [];
 	return tag === "reset" || tag === "override" ? { name, tag } : { name: key };

@@ -2,7 +2,7 @@ import { taggedName } from "./merge-tags.ts";
 
 export type Fields = Readonly<Record<string, unknown>>;
 
-/** Fields of a service that are a map or a list of `KEY=value`; here they become a list of strings. */
+/** Service fields that are either a map or a list of `KEY=value`. Merging turns them into a list of strings. */
 const pairLists = new Set(["annotations", "environment", "labels", "sysctls"]);
 /** Fields that are a single string or a list. */
 const lists = new Set(["dns", "dns_opt", "dns_search", "env_file", "label_file", "tmpfs"]);
@@ -10,14 +10,17 @@ const lists = new Set(["dns", "dns_opt", "dns_search", "env_file", "label_file",
 const replaced = new Set(["command", "entrypoint"]);
 
 /**
- * Merges a service with the fields from a later file, or from the service that extends it, by Compose's rules: maps and lists are
- * combined, and elements with the same key or value are replaced; all other fields are replaced.
+ * Merges `overrides` into a service by Compose's rules. They come from a later file, or from a service that extends
+ * this one. Maps and lists are combined, and an element replaces an earlier one with the same key or value. All other
+ * fields are replaced.
  */
 export function mergedService(base: Fields, over: Fields): Fields {
 	const merged: Record<string, unknown> = { ...base };
+
 	for (const [key, value] of Object.entries(over)) {
 		const { name, tag } = taggedName(key);
 		const before = tag === undefined ? base[name] : undefined;
+
 		if (tag === "reset") delete merged[name];
 		else if (pairLists.has(name) && typeof value === "object") merged[name] = mergedPairs(before, value);
 		else if (before === undefined || before === null || replaced.has(name)) merged[name] = value;
@@ -26,18 +29,20 @@ export function mergedService(base: Fields, over: Fields): Fields {
 		else if (name === "networks") merged[name] = mergedMaps(networkMap(before), networkMap(value));
 		else merged[name] = mergedValues(before, value);
 	}
+
 	return merged;
 }
 
 /** Returns pairs as `KEY=value`, and keys without a value as `KEY`. */
 export function pairTexts(value: unknown): unknown[] {
 	if (!isMap(value)) return listOf(value);
-	return Object.entries(value).map(([key, entry]) =>
-		entry === null ? key : isMap(entry) ? entry : `${key}=${plainText(entry)}`,
-	);
+	return Object.entries(value).map(([key, entry]) => {
+		if (entry === null) return key;
+		return isMap(entry) ? entry : `${key}=${plainText(entry)}`;
+	});
 }
 
-/** Returns a value as text; numbers are formatted as in Go, like Compose does. */
+/** Formats a value as text. Numbers use Go's format, as they do in Compose. */
 function plainText(value: unknown): string {
 	if (typeof value !== "number" || value === 0 || Math.abs(value) >= 1e-4) return String(value);
 	return value.toExponential().replace(/e-(\d)$/, "e-0$1");
@@ -69,7 +74,7 @@ function mergedMaps(before: Fields, after: Fields): Fields {
 	return Object.fromEntries(merged);
 }
 
-/** Combines the pairs of both; a later value replaces the earlier one at its position. */
+/** Combines two sets of pairs. A later value replaces the earlier one and keeps its position. */
 function mergedPairs(before: unknown, after: unknown): unknown[] {
 	const merged = new Map<unknown, unknown>();
 	for (const pair of [...pairTexts(before), ...pairTexts(after)]) {

@@ -15,31 +15,31 @@ interface Project {
 
 /** Maximum length of a chain of files that include each other, or of services that extend each other. */
 const chainMax = 50;
-/** Maximum number of `include` entries in a whole project, because files that include others several times would multiply. */
+/** Maximum number of `include` entries in a project, because repeated includes can grow exponentially. */
 const includesMax = 1_000;
 
 /** The context of one file, or of several files that are merged. */
 interface Place {
 	readonly files: ProjectFiles;
 	readonly lookup: Lookup;
-	/** The variables of the whole project. They are also used in the `env_file` files of included projects. */
+	/** The variables of the root project. They also apply in the `env_file` files of included projects. */
 	readonly projectLookup: Lookup;
-	/** Folder to which paths in the files are relative. */
+	/** The directory that relative paths in the files are resolved against. */
 	readonly dir: string;
 	/** Files that include this one, directly or indirectly. */
 	readonly trail: readonly string[];
-	/** Returns the top level of a file, which is read only once for the whole project. */
+	/** Returns the YAML documents of a file. Each file is read only once per project. */
 	readonly topsOf: (path: string) => Promise<readonly Fields[]>;
 	/** Counters for the whole project. */
 	readonly counts: { includes: number };
 }
 
 /**
- * Reads a Compose project. The first file determines the project's folder; further files override it. Variables get their values
- * from `environment` and from `.env` in that folder.
+ * Reads a Compose project. The first file determines the project directory, and later files override earlier ones.
+ * Variables get their values from `environment` and from the `.env` file in that directory.
  *
- * Errors: `SOURCE_INVALID` or `SOURCE_UNREADABLE`, which name the file, if the files as a whole cannot be read. An error in a
- * single service becomes that service's `problem`.
+ * Errors: `SOURCE_INVALID` or `SOURCE_UNREADABLE`, which name the file, if the project as a whole cannot be read. An
+ * error in a single service becomes that service's `problem`.
  */
 export async function readProject(
 	paths: readonly string[],
@@ -48,16 +48,19 @@ export async function readProject(
 ): Promise<Project> {
 	const dir = dirname(resolve(paths[0] ?? ""));
 	const variables = await lookupWith([resolve(dir, ".env")], (name) => environment[name], files);
+
 	const read = new Map<string, Promise<readonly Fields[]>>();
 	const topsOf = (path: string) => {
 		const known = read.get(path) ?? readTops(path, files);
 		read.set(path, known);
 		return known;
 	};
+
 	const documents = await documentsOf(paths, topsOf);
-	const tops = documents.flatMap((document) => document.tops);
-	const name = named(paths.join(", "), () => projectName(tops, dir, variables));
+	const yamlDocuments = documents.flatMap((file) => file.documents);
+	const name = named(paths.join(", "), () => projectName(yamlDocuments, dir, variables));
 	const lookup: Lookup = (variable) => (variable === "COMPOSE_PROJECT_NAME" ? name : variables(variable));
+
 	const found = await servicesOf(documents, {
 		files,
 		lookup,
@@ -68,6 +71,7 @@ export async function readProject(
 		counts: { includes: 0 },
 	});
 	if (found.size === 0) throw invalid(`${paths.join(", ")} has no services`);
+
 	const profiles = new Set((lookup("COMPOSE_PROFILES") ?? "").split(",").map((profile) => profile.trim()));
 	const started = [...found.values()].filter((service) => isStarted(service.fields, profiles));
 	return {
@@ -78,18 +82,19 @@ export async function readProject(
 
 interface ReadFile {
 	readonly path: string;
-	readonly tops: readonly Fields[];
+	readonly documents: readonly Fields[];
 }
 
 function documentsOf(paths: readonly string[], topsOf: Place["topsOf"]): Promise<readonly ReadFile[]> {
-	return Promise.all(paths.map(async (path) => ({ path, tops: await topsOf(path) })));
+	return Promise.all(paths.map(async (path) => ({ path, documents: await topsOf(path) })));
 }
 
 /** Returns all services of several files; later files override earlier ones. */
 async function servicesOf(documents: readonly ReadFile[], place: Place): Promise<ReadonlyMap<string, ProjectService>> {
 	const found = new Map<string, ProjectService>();
-	for (const { path, tops } of documents) {
-		for (const top of tops) {
+	for (const file of documents) {
+		const { path } = file;
+		for (const top of file.documents) {
 			const own = await ownServices(path, top, place);
 			for (const [name, service] of await includedServices(path, top, place)) {
 				const conflict = own.has(name)
@@ -97,9 +102,11 @@ async function servicesOf(documents: readonly ReadFile[], place: Place): Promise
 					: undefined;
 				own.set(name, conflict === undefined ? service : { ...service, problem: invalid(`${path}: ${conflict}`) });
 			}
+
 			for (const { name, tag } of Object.keys(serviceMap(path, top)).map(taggedName)) {
 				if (tag !== undefined) found.delete(name);
 			}
+
 			for (const [name, service] of own) {
 				const before = found.get(name);
 				const problem = before?.problem ?? service.problem;
@@ -127,7 +134,9 @@ async function ownServices(path: string, top: Fields, place: Place): Promise<Map
 	return found;
 }
 
-/** Returns the fields that say whether a service with an error is started, and the name of its container. */
+/**
+ * Salvages two fields of an invalid service: its container name, and the profiles that decide whether it is started.
+ */
 function readableFields(declared: unknown, lookup: Lookup): Fields {
 	if (!isMap(declared)) return {};
 	const { container_name: container, profiles } = declared;
@@ -147,7 +156,7 @@ function serviceMap(path: string, top: Fields): Fields {
 	return services;
 }
 
-/** Returns a service with its variables replaced, merged with the service that it extends. */
+/** Returns a service with its variables expanded, merged with the service that it extends. */
 async function extended(
 	name: string,
 	services: Fields,
@@ -158,16 +167,20 @@ async function extended(
 	const declared = Object.hasOwn(services, name) ? services[name] : undefined;
 	if (!isMap(declared))
 		throw invalid(declared === undefined ? `extends: ${path} has no service "${name}"` : "must be a map");
+
 	const link = `${path}: ${name}`;
 	if (chain.includes(link) || chain.length >= chainMax) throw invalid(`extends: ${[...chain, link].join(" extends ")}`);
+
 	const { extends: extension, ...own } = filled(declared, place.lookup) as Fields;
 	const service = withPaths(own, place.dir);
 	if (extension === undefined || extension === null) return service;
+
 	const reference = isMap(extension) ? extension : { service: extension };
 	const { service: base, file } = reference;
-	if (typeof base !== "string") throw invalid("extends: service must name one");
+	if (typeof base !== "string") throw invalid("extends: service must be the name of a service");
 	const further = [...chain, link];
 	if (typeof file !== "string") return mergedService(await extended(base, services, path, place, further), service);
+
 	const other = resolve(place.dir, file);
 	const tops = await place.topsOf(other);
 	const others = Object.assign({}, ...tops.map((top) => serviceMap(other, top))) as Fields;
@@ -175,10 +188,11 @@ async function extended(
 	return mergedService(await extended(base, others, other, there, further), service);
 }
 
-/** Returns the services of `include`, which are separate projects with their own folder and `.env`. */
+/** Returns the services from `include`. Each entry is a separate project with its own directory and `.env` file. */
 async function includedServices(path: string, top: Fields, place: Place): Promise<ReadonlyMap<string, ProjectService>> {
 	const found = new Map<string, ProjectService>();
 	const { files, lookup, trail, topsOf, counts } = place;
+
 	for (const each of listOf(named(path, () => filled(top["include"], lookup)))) {
 		const entry: Fields = isMap(each) ? each : { path: each };
 		const paths = listOf(entry["path"]).map((part) => resolve(place.dir, String(part)));
@@ -186,6 +200,7 @@ async function includedServices(path: string, top: Fields, place: Place): Promis
 		if (main === undefined) throw invalid(`${path}: include: path is missing`);
 		if (trail.includes(main) || trail.length >= chainMax) throw invalid(`${path}: include: ${main} includes itself`);
 		if (++counts.includes > includesMax) throw invalid(`${path}: include: more than ${includesMax} files`);
+
 		const directory = entry["project_directory"];
 		const dir = typeof directory === "string" ? resolve(place.dir, directory) : dirname(main);
 		const own = listOf(entry["env_file"]).map((file) => resolve(place.dir, String(file)));
@@ -195,22 +210,25 @@ async function includedServices(path: string, top: Fields, place: Place): Promis
 			lookup: await lookupWith(own.length === 0 ? [resolve(dir, ".env")] : own, lookup, files),
 			trail: [...trail, main],
 		};
+
 		for (const [name, service] of await servicesOf(await documentsOf(paths, topsOf), there)) {
 			found.set(name, await withEnvironment(service, there.lookup, place.projectLookup, files));
 		}
 	}
+
 	return found;
 }
 
 /**
- * Replaces the variables in all strings below `value`. Values that are used several times through an anchor are processed only
- * once.
+ * Expands the variables in all strings nested in `value`. A value that is shared through a YAML anchor is processed
+ * only once.
  */
 function filled(value: unknown, lookup: Lookup, done = new Map<unknown, unknown>()): unknown {
 	if (typeof value === "string") return fillIn(value, lookup);
 	if (typeof value !== "object" || value === null) return value;
 	const known = done.get(value);
 	if (known !== undefined) return known;
+
 	const result = Array.isArray(value)
 		? value.map((element) => filled(element, lookup, done))
 		: Object.fromEntries(Object.entries(value).map(([key, element]) => [key, filled(element, lookup, done)]));
@@ -218,7 +236,7 @@ function filled(value: unknown, lookup: Lookup, done = new Map<unknown, unknown>
 	return result;
 }
 
-/** Makes the paths of files with variables and labels absolute, because services in other folders can extend this one. */
+/** Makes the `env_file` and `label_file` paths absolute, because services in other directories can extend this one. */
 function withPaths(service: Fields, dir: string): Fields {
 	const whole = (entry: unknown) => {
 		if (isMap(entry)) return { ...entry, path: resolve(dir, String(entry["path"])) };
@@ -229,8 +247,8 @@ function withPaths(service: Fields, dir: string): Fields {
 }
 
 /**
- * Returns whether `docker compose up` starts a container for the service: `scale` is not 0, and it has no profile or an active
- * one.
+ * Returns whether `docker compose up` starts a container for the service: `scale` is not 0, and it has no profile or an
+ * active one.
  */
 function isStarted(fields: Fields, active: ReadonlySet<string>): boolean {
 	const { scale, deploy } = fields;
@@ -240,13 +258,14 @@ function isStarted(fields: Fields, active: ReadonlySet<string>): boolean {
 	return profiles.length === 0 || active.has("*") || profiles.some((profile) => active.has(String(profile)));
 }
 
-/** Returns the project's name: `COMPOSE_PROJECT_NAME`, the name in the files, or that of the folder. */
+/** Returns the project's name: `COMPOSE_PROJECT_NAME`, else the name in the files, else the name of the directory. */
 function projectName(tops: readonly Fields[], dir: string, lookup: Lookup): string {
 	const normal = (name: string) =>
 		name
 			.toLowerCase()
 			.replace(/[^a-z0-9_-]/g, "")
 			.replace(/^[_-]+/, "");
+
 	const written = tops.map((top) => top["name"]).findLast((name) => typeof name === "string");
 	const candidates = [
 		lookup("COMPOSE_PROJECT_NAME"),

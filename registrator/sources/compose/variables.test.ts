@@ -12,7 +12,7 @@ test("quickly refuses variables that repeat each other", () => {
 	const text = letters
 		.map((letter, index) => `${letter}=${`$${letters[index - 1] ?? "{x:-x}"}`.repeat(10)}`)
 		.join("\n");
-	expect(() => parseEnvFile(text, none, found)).toThrow("more than 131072 characters");
+	expect(() => parseEnvFile(text, none, found)).toThrow("exceeds 131072 characters");
 });
 
 test("refuses more than 20 levels of nested defaults", () => {
@@ -23,8 +23,8 @@ test("refuses more than 20 levels of nested defaults", () => {
 });
 
 test.each([
-	["A=1\nB C=2", "line 2: the name of the variable is invalid"],
-	['A=1\n\nB="x', "line 3: the quoted value has no end"],
+	["A=1\nB C=2", "line 2: invalid variable name"],
+	['A=1\n\nB="x', "line 3: unterminated quoted value"],
 	["=x", "line 1: the name before = is missing"],
 ])("%j: %s", (text, message) => {
 	expect(() => parseEnvFile(text, none, new Map())).toThrow(message);

@@ -8,23 +8,31 @@ export type Lookup = (name: string, reference?: Reference) => string | undefined
 
 /** Maximum nesting of defaults; deeper nesting is an error. */
 const nestingMax = 20;
-/** Linux's limit for one variable of a program. It is needed because variables that repeat each other grow fast. */
+/**
+ * Linux's size limit for one environment variable. Without a limit, variables that repeat each other would grow
+ * exponentially.
+ */
 const textMax = 128 * 1024;
 
 /**
- * Replaces the variables in a string of a Compose file: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME:+instead}`,
- * `${NAME:?reason}`, and `$$` for a dollar sign. Without the colon, an empty value counts as set. The text after an operator can
- * also contain variables. Variables that are not set become empty. Error: `SOURCE_INVALID`, which contains the expression.
+ * Expands the variables in a string from a Compose file: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME:+instead}`,
+ * `${NAME:?reason}`, and `$$` for a dollar sign. Without the colon, an empty value counts as set. The text after an
+ * operator can also contain variables. Unset variables expand to the empty string. Error: `SOURCE_INVALID`, which
+ * contains the expression.
  */
 export function fillIn(text: string, lookup: Lookup, depth = 0): string {
 	if (depth > nestingMax) throw invalid(`"${text}" nests variables deeper than ${nestingMax} levels`);
+
 	let result = "";
 	let position = 0;
 	for (;;) {
-		if (result.length > textMax) throw invalid(`a text has more than ${textMax} characters with its variables`);
+		if (result.length > textMax)
+			throw invalid(`a value exceeds ${textMax} characters after its variables are expanded`);
+
 		const dollar = text.indexOf("$", position);
 		if (dollar < 0) return result + text.slice(position);
 		result += text.slice(position, dollar);
+
 		const next = text[dollar + 1];
 		if (next === "$") {
 			result += "$";
@@ -47,14 +55,16 @@ export function fillIn(text: string, lookup: Lookup, depth = 0): string {
 function expanded(inner: string, lookup: Lookup, depth: number): string {
 	const match = /^([a-z_]\w*)(?:(:?)([-+?])(.*))?$/is.exec(inner);
 	if (match?.[1] === undefined) {
-		throw invalid(`"\${${inner}}" is not a variable; write $$ for a dollar sign`);
+		throw invalid(`"\${${inner}}" is not a variable; use $$ for a literal dollar sign`);
 	}
+
 	const [, name, colon, operator, word = ""] = match;
 	const value = lookup(name, operator === undefined ? "braced" : "conditional");
 	const isSet = value !== undefined && (colon !== ":" || value !== "");
 	if (operator === undefined) return value ?? "";
 	if (isSet && operator !== "+") return value;
 	if (!isSet && operator === "+") return "";
+
 	const text = fillIn(word, lookup, depth + 1);
 	if (operator !== "?") return text;
 	const state = value === undefined ? "not set" : "empty";

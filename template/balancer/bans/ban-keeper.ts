@@ -14,9 +14,12 @@ import { type BanList, type BanPart, banChanges, banPart, networksIn, withoutEnd
 
 const poll = { activeMs: 200, idleMs: 6_000 };
 const retryMs = 2_000;
-/** With more changes the whole map is replaced, because older versions of HAProxy search all of it for each removal. */
+/**
+ * Above this many changes the whole map is replaced, because older versions of HAProxy scan the entire map for each
+ * removal.
+ */
 const changesMax = 50;
-/** This many networks fit into one command. */
+/** The number of networks that fit into one command. */
 const batchSize = 300;
 
 type Dependencies = Omit<Following, "onChange" | "onError"> & {
@@ -25,7 +28,10 @@ type Dependencies = Omit<Following, "onChange" | "onError"> & {
 	readonly driver: RouteDriver;
 };
 
-/** Keeps HAProxy's map of banned networks equal to the keys. The map's file keeps the bans active after a start without the agent. */
+/**
+ * Keeps HAProxy's map of banned networks in sync with the KV store. The map is also saved to a file, so that bans stay
+ * active if the balancer starts while the agent is down.
+ */
 export class BanKeeper {
 	readonly #path: string;
 	readonly #deps: Dependencies;
@@ -57,15 +63,17 @@ export class BanKeeper {
 		const { bans } = parseBans(await readFile(this.#path, "utf8"));
 		this.#wanted = new Map([["", banPart(bans, this.#deps.clock.nowMs())]]);
 		bans.clear();
+
 		await Promise.all([this.#follow(), this.#apply()]);
 	}
 
 	async #follow(): Promise<void> {
 		const { client, log } = this.#deps;
-		// The other keys of routes fail for the same reason, which is reported there.
+		// Reading the other route keys fails for the same reason and reports it, so a debug line is enough here.
 		const onError: Following["onError"] = (what, message) => {
 			if (message !== undefined) log.debug(`routes: ${what}: ${message}`);
 		};
+
 		const lists = responses({ ...this.#deps, onError }, routeKeys.bans, async (query) => {
 			try {
 				const response = await client.kv.list(routeKeys.bans, query);
@@ -78,6 +86,7 @@ export class BanKeeper {
 				if (this.#hasHiddenKeys) this.#deps.activity.wakeOnce();
 			}
 		});
+
 		for await (const pairs of lists) await this.#take(pairs);
 	}
 
@@ -86,7 +95,7 @@ export class BanKeeper {
 		const isKnown = ({ Key, ModifyIndex }: KvPair) => this.#indexes.get(Key) === ModifyIndex;
 		if (pairs.length === this.#wanted.size && pairs.every(isKnown)) return;
 
-		// A key that the token cannot see may still exist, so its bans stay.
+		// A key that the token cannot see may still exist, so keep its bans.
 		const list = new Map<string, BanPart>(this.#hasHiddenKeys ? this.#wanted : []);
 		for (const pair of pairs) {
 			let part = isKnown(pair) ? this.#wanted.get(pair.Key) : undefined;
@@ -95,11 +104,12 @@ export class BanKeeper {
 				if (invalid[0] !== undefined)
 					log.warn(`routes: ignoring invalid bans in ${quoteShort(pair.Key)}, such as ${quoteShort(invalid[0])}`);
 				part = banPart(bans, clock.nowMs());
-				// A long list must not delay changes of routes.
+				// Yield, so that a long list does not delay route changes.
 				await pause(0, clock);
 			}
 			list.set(pair.Key, part);
 		}
+
 		this.#wanted = list;
 		this.#deps.activity.notify();
 		this.#indexes = new Map(pairs.map(({ Key, ModifyIndex }) => [Key, ModifyIndex]));
@@ -109,13 +119,15 @@ export class BanKeeper {
 		const { clock, activity, signal, log } = this.#deps;
 		while (!signal.aborted) {
 			this.#wanted = withoutEnded(this.#wanted, clock.nowMs());
-			// A full disk must not keep a ban from HAProxy.
+
+			// Write and send independently, so that a full disk does not keep a ban from reaching HAProxy.
 			const results = await Promise.allSettled([this.#write(this.#wanted), this.#send(this.#wanted)]);
 			const [error] = results.flatMap((result) => (result.status === "rejected" ? errorMessage(result.reason) : []));
-			// A reload can interrupt one attempt.
+
+			// A reload can interrupt a single attempt, so report an error only from the second failure in a row.
 			const lasts = error !== undefined && this.#error !== undefined;
 			if (lasts && error !== this.#error) {
-				log.warn(`routes: failed to update the bans: ${error}; trying again`);
+				log.warn(`routes: failed to update the bans: ${error}; retrying`);
 				activity.notify();
 			}
 			this.#error = error === undefined || lasts ? error : "";
@@ -134,9 +146,10 @@ export class BanKeeper {
 
 	async #send(list: BanList): Promise<void> {
 		const pid = this.#deps.driver.status().process?.pid;
-		// A new process may have read the file before its last change, so it gets the whole list.
+		// A new process may have read the file before its last change, so send it the whole list.
 		const before = this.#sent?.pid === pid ? this.#sent?.list : undefined;
 		if (pid === undefined || before === list) return;
+
 		const changes = before && this.#hasMap ? banChanges(before, list, changesMax) : undefined;
 		this.#sent = undefined;
 		if (changes === undefined) await this.#replace(list);
@@ -144,6 +157,7 @@ export class BanKeeper {
 			await this.#add(this.#path, changes.added);
 			for (const network of changes.removed) await this.#change(`del map ${this.#path} ${network}`);
 		}
+
 		this.#sent = { pid, list };
 	}
 
@@ -152,6 +166,7 @@ export class BanKeeper {
 		const response = await this.#deps.driver.ask(command);
 		this.#hasMap = !response.startsWith("Unknown map");
 		if (!this.#hasMap) return;
+
 		const version = /^New version created: (\d+)/.exec(response)?.[1];
 		if (version === undefined) throw refused(command, response);
 		for (const part of list.values()) await this.#add(`@${version} ${this.#path}`, networksIn(part));

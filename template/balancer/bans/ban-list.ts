@@ -1,9 +1,9 @@
 import { type Bans, bansText, parseBans } from "../../../lib/routes/index.ts";
 
-/** The bans of one key. They are kept as one text, which needs a fraction of the memory of a map. */
+/** The bans stored under one key. They are kept as a single string, which takes a fraction of the memory of a `Map`. */
 export interface BanPart {
 	readonly text: string;
-	/** The time at which the first of them ends. */
+	/** The time at which the first of these bans expires. */
 	readonly changesAtMs: number;
 }
 
@@ -16,7 +16,7 @@ export function banPart(bans: Bans, nowMs: number): BanPart {
 	return { text: bansText(bans, nowMs), changesAtMs };
 }
 
-/** Returns the same list if none of its bans has ended. */
+/** Removes expired bans. Returns the same list object if none has expired. */
 export function withoutEnded(list: BanList, nowMs: number): BanList {
 	const changed = [...list].filter(([, { changesAtMs }]) => changesAtMs <= nowMs);
 	if (changed.length === 0) return list;
@@ -27,9 +27,10 @@ export function networksIn(part: BanPart | undefined): readonly string[] {
 	return part?.text.match(/^\S+/gm) ?? [];
 }
 
-/** Returns the networks to add and to remove; undefined if they are more than `limit`. */
+/** Returns the networks to add and to remove, or undefined if there are more than `limit` changes. */
 export function banChanges(before: BanList, after: BanList, limit: number) {
 	const [added, removed]: [string[], string[]] = [[], []];
+
 	for (const key of new Set([...before.keys(), ...after.keys()])) {
 		if (before.get(key) === after.get(key)) continue;
 		const previous = new Set(networksIn(before.get(key)));
@@ -37,7 +38,8 @@ export function banChanges(before: BanList, after: BanList, limit: number) {
 		for (const network of previous) removed.push(network);
 		if (added.length + removed.length > limit) return undefined;
 	}
-	// A key that was written by hand may have the same network as another one.
+
+	// A key that was written by hand may list the same network as another key.
 	const remains = (network: string) =>
 		[...after.values()].some(({ text }) => text.startsWith(`${network} `) || text.includes(`\n${network} `));
 	return { added, removed: removed.filter((network) => !remains(network)) };

@@ -17,24 +17,31 @@ export interface AcmeDependencies {
 	readonly store: Store;
 	readonly copies: Copies<OrderedCertificate>;
 	readonly imported: ImportedCertificates;
-	readonly world: CertificateDependencies;
+	readonly runtime: CertificateDependencies;
 }
 
 const staging = hashOf(acmeDirectories.staging);
 
-/** The certificates of an ACME authority: fetches those that any balancer has ordered, and takes part in ordering. */
+/**
+ * Provides certificates from an ACME CA. It fetches those that any balancer has ordered, and takes part in ordering new
+ * ones.
+ */
 export class AcmeSource implements Source {
 	readonly #deps: AcmeDependencies;
 	readonly #ca: string;
-	/** The subjects of `-acme-wildcards`. They are ordered without a route, so that the first host need not wait. */
+	/**
+	 * The subjects from `-acme-wildcards`. They are ordered even without a route, so that the first host does not have to
+	 * wait.
+	 */
 	readonly #domains: ReadonlySet<string>;
-	/** All hosts that were taken, and the subjects that are to be ordered. */
+	/** The hosts that were passed to `take` and have not been dropped. */
 	readonly #taken = new Set<string>();
+	/** The subjects to order certificates for. */
 	readonly #hosts = new Set<string>();
-	/** The ID of each host's stored certificate that cannot be opened. */
+	/** For each host whose stored certificate cannot be decrypted, the ID of that certificate. */
 	readonly #damaged = new Map<string, string>();
 	#ordering: { readonly orderer: Orderer; readonly sharing: KeySharing } | undefined;
-	/** Loaded with the orderer, because it needs the Public Suffix List. */
+	/** Loaded lazily with the orderer, because it needs the Public Suffix List. */
 	#orderProblem: typeof orderProblem | undefined;
 
 	constructor(deps: AcmeDependencies) {
@@ -48,18 +55,22 @@ export class AcmeSource implements Source {
 		const subject = domainSubjectsOf(host).find((each) => this.#domains.has(each)) ?? host;
 		const certificate = this.#best(host, subject, nowMs);
 		this.#taken.add(host);
+
 		if (this.#isImported(subject, nowMs)) {
 			this.#hosts.delete(subject);
 			return { certificate };
 		}
+
 		const obstacle = this.#obstacle(subject);
 		if (obstacle !== undefined) return { certificate, problem: obstacle };
 		this.#hosts.add(subject);
+
 		const key = storeKeys.host(subject, this.#ca);
 		const record = hostRecordOf(store.get(key));
 		if (record.certificate !== undefined && this.#damaged.get(subject) === record.certificate.id) {
-			return { certificate, problem: `its stored certificate is missing or damaged; delete the key ${key}` };
+			return { certificate, problem: `the stored certificate is missing or damaged; delete the key ${key}` };
 		}
+
 		const limits = limitsOf(store.get(storeKeys.limits(this.#ca)));
 		const problem = this.#orderProblem?.({ host: subject, record, limits }, nowMs, this.#ordering?.orderer.problem);
 		return {
@@ -75,41 +86,50 @@ export class AcmeSource implements Source {
 	}
 
 	async work(sharing: KeySharing | undefined): Promise<void> {
-		const { settings, store, copies, imported, world } = this.#deps;
+		const { settings, store, copies, imported, runtime } = this.#deps;
+
 		for (const [host, { notAfterMs }] of copies.entries()) {
-			if (notAfterMs <= world.clock.nowMs() && !this.#taken.has(host) && !this.#domains.has(host))
+			if (notAfterMs <= runtime.clock.nowMs() && !this.#taken.has(host) && !this.#domains.has(host))
 				await copies.set(host, undefined);
 		}
+
 		if (this.#ordering?.sharing !== sharing) await this.close();
 		if (sharing === undefined) return;
-		if (await imported.update(sharing.secret, world.clock.nowMs()))
-			for (const host of this.#taken) this.take(host, world.clock.nowMs());
+
+		if (await imported.update(sharing.secret, runtime.clock.nowMs()))
+			for (const host of this.#taken) this.take(host, runtime.clock.nowMs());
 		if (settings === undefined) return;
+
 		for (const subject of this.#domains) {
-			if (this.#isImported(subject, world.clock.nowMs())) this.#hosts.delete(subject);
+			if (this.#isImported(subject, runtime.clock.nowMs())) this.#hosts.delete(subject);
 			else this.#hosts.add(subject);
 		}
+
 		const isOrderKey = (key: string) => key.startsWith(storeKeys.hosts) || key.startsWith(storeKeys.challenges);
 		const hasWork = () => this.#hosts.size > 0 || [...store.keys()].some(isOrderKey);
 		if (this.#ordering === undefined && hasWork()) {
 			const { startOrderer, orderProblem } = await import("./acme/index.ts");
 			this.#orderProblem = orderProblem;
-			const parts = { settings, sharing, world, copies, authority: this.#ca, hosts: this.#hosts };
+			const parts = { settings, sharing, runtime, copies, authority: this.#ca, hosts: this.#hosts };
 			this.#ordering = { sharing, orderer: startOrderer(parts) };
 		}
 		this.#ordering?.orderer.wake();
+
 		for (const host of this.#hosts) if (this.#lacks(host)) await this.#fetch(host, sharing);
 	}
 
 	async close(): Promise<void> {
 		const ordering = this.#ordering;
 		this.#ordering = undefined;
-		// Another secret may open them.
+		// A different secret may be able to decrypt the damaged certificates.
 		this.#damaged.clear();
 		await ordering?.orderer.close();
 	}
 
-	/** Returns the subject's certificate. Until it arrives, the host keeps one from former options or from an import. Those of the staging authority come last. */
+	/**
+	 * Returns the subject's certificate. Until that arrives, the host keeps one that was imported or ordered with
+	 * previous options. Certificates from the staging CA are the last resort.
+	 */
 	#best(host: string, subject: string, nowMs: number) {
 		const { copies, imported } = this.#deps;
 		const own = [subject, host, ...domainSubjectsOf(host)].flatMap((each) => copies.get(each) ?? []);
@@ -119,7 +139,9 @@ export class AcmeSource implements Source {
 		return candidates.find(({ notAfterMs }) => nowMs < notAfterMs) ?? candidates[0];
 	}
 
-	/** Returns whether a subject needs no order yet, because its imported certificates are not due. */
+	/**
+	 * Returns whether imported certificates cover a subject and are not yet due for renewal, so that no order is needed.
+	 */
 	#isImported(subject: string, nowMs: number): boolean {
 		const { copies, imported, store } = this.#deps;
 		const due = store.get(storeKeys.dueImports) ?? {};
@@ -129,12 +151,13 @@ export class AcmeSource implements Source {
 		return namesIn(subject).every(isFresh) && copies.get(subject) === undefined;
 	}
 
+	/** Returns the reason why no certificate can be ordered for a host, if there is one. */
 	#obstacle(host: string): string | undefined {
 		const { settings } = this.#deps;
-		const file = "put a certificate into the directory of -certificates";
+		const file = "put a certificate in the -certificates directory";
 		if (isIP(host) !== 0 || host.includes("_"))
-			return `certificates are not ordered for IP addresses and names with _; ${file}`;
-		if (settings === undefined) return `no certificate is ordered without -acme-email; set it, or ${file}`;
+			return `certificates cannot be ordered for IP addresses or for names that contain _; ${file}`;
+		if (settings === undefined) return `cannot order a certificate without -acme-email; set it, or ${file}`;
 		if (host.startsWith("*") && (settings.dnsProvider ?? settings.dnsCommand) === undefined)
 			return `a wildcard needs -acme-dns-command or -dns-provider; set one, or ${file}`;
 		return undefined;
@@ -148,8 +171,9 @@ export class AcmeSource implements Source {
 		const stored = this.#stored(host);
 		const copy = this.#deps.copies.get(host);
 		if (stored === undefined || stored.id === copy?.id || stored.id === this.#damaged.get(host)) return false;
-		// An authority that was used long ago may have left an expired certificate.
-		const nowMs = this.#deps.world.clock.nowMs();
+
+		// A CA that was last used long ago may have left an expired certificate behind.
+		const nowMs = this.#deps.runtime.clock.nowMs();
 		if (stored.notAfterMs <= nowMs && nowMs < (copy?.notAfterMs ?? 0)) return false;
 		return !isNewerThan(copy, stored, this.#ca);
 	}
@@ -158,10 +182,11 @@ export class AcmeSource implements Source {
 		const { store, copies } = this.#deps;
 		const stored = this.#stored(host);
 		if (stored === undefined) return;
+
 		const { id, notBeforeMs, notAfterMs } = stored;
 		const key = storeKeys.certificate(host, this.#ca);
 		const pem = secret.open(await store.text(key), key);
-		// If the certificate was renewed just now, its record follows with another ID.
+		// If the certificate was renewed just now, a record with its new ID will follow shortly.
 		if (pem === undefined || hashOf(pem) !== id) this.#damaged.set(host, id);
 		else
 			await copies.set(host, {

@@ -18,18 +18,21 @@ import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, CertificateSettings, CertificateState, Certificates } from "./types.ts";
 import { UserDirectory } from "./user-directory.ts";
 
-/** How often files and expiry dates are checked, and failed work is repeated. */
+/** How often files and expiry dates are checked, and failed work is retried. */
 const pollMs = 2_000;
-/** Each poll looks at every host and every file, so thousands of them are polled less often. */
+/** Each poll checks every host and every file, so the interval grows when there are thousands of hosts. */
 const pollMsPerHost = 2;
-/** While the balancer is idle and nothing fails, only files are checked more often than this. */
+/**
+ * The interval for background work while the balancer is idle and nothing is failing. Files are still checked on every
+ * poll.
+ */
 const idleWorkMs = 30_000;
 
 export function createCertificates(settings: CertificateSettings, deps: CertificateDependencies): Certificates {
 	return new BalancerCertificates(settings, deps);
 }
 
-/** Chooses the source of each host, and runs the background work of the sources. */
+/** Chooses the certificate source for each host, and runs the sources' background work. */
 class BalancerCertificates implements Certificates {
 	readonly #settings: CertificateSettings;
 	readonly #deps: CertificateDependencies;
@@ -45,10 +48,10 @@ class BalancerCertificates implements Certificates {
 	/** Undefined until the wanted hosts are known. Nothing is cleaned up before that. */
 	#wanted: Set<string> | undefined;
 	#sharing: KeySharing | undefined;
-	/** Why the secret cannot be used, or the work of a source fails. */
+	/** The latest error from finding the secret, and from each source's background work. */
 	readonly #failures = new Map<Source | "secret", string>();
 	#isStarted = false;
-	/** Makes `run` fail. */
+	/** Rejects the promise that `run` returned. */
 	#fail: ((error: unknown) => void) | undefined;
 	#working: Promise<void> | undefined;
 	#isDue = false;
@@ -58,10 +61,12 @@ class BalancerCertificates implements Certificates {
 		const inner = { ...deps, onChange: () => this.#wake() };
 		this.#settings = settings;
 		this.#deps = deps;
+
 		this.#store = new Store(inner, this.#closing.signal);
 		this.#keys = new Copies(join(dataDir, "shared-keys"), deps.log);
 		this.#ordered = new Copies(join(dataDir, "ordered"), deps.log);
 		this.#imported = new ImportedCertificates(join(dataDir, "imported"), this.#store, deps.log);
+
 		this.#dir = dir === undefined ? undefined : new UserDirectory(dir, deps);
 		this.#local = new LocalSource(this.#keys, inner);
 		this.#acme = new AcmeSource({
@@ -69,7 +74,7 @@ class BalancerCertificates implements Certificates {
 			store: this.#store,
 			copies: this.#ordered,
 			imported: this.#imported,
-			world: inner,
+			runtime: inner,
 		});
 	}
 
@@ -92,18 +97,21 @@ class BalancerCertificates implements Certificates {
 		const nowMs = this.#deps.clock.nowMs();
 		let isChanged = this.#wanted === undefined;
 		this.#wanted ??= new Set();
+
 		for (const host of this.#wanted) {
 			if (hosts.has(host)) continue;
 			this.#wanted.delete(host);
 			this.#sourceOf(host).drop(host);
 			this.#table.set(host, {});
 		}
+
 		for (const host of hosts) {
 			if (this.#wanted.has(host)) continue;
 			this.#wanted.add(host);
 			if (this.#isStarted) this.#table.set(host, this.#find(host, nowMs));
 			isChanged = true;
 		}
+
 		if (isChanged) this.#wake();
 	}
 
@@ -121,7 +129,10 @@ class BalancerCertificates implements Certificates {
 		return isLocalName(host) ? this.#local : this.#acme;
 	}
 
-	/** Uses the first source that has a valid certificate. Without one, an expired certificate is better than none. */
+	/**
+	 * Returns the certificate from the first source that has a valid one. Failing that, an expired certificate is better
+	 * than none.
+	 */
 	#find(host: string, nowMs: number): Finding {
 		const source = this.#sourceOf(host);
 		const { pair, problem: fileProblem } = this.#dir?.find(host, nowMs) ?? {};
@@ -129,25 +140,27 @@ class BalancerCertificates implements Certificates {
 			source.drop(host);
 			return { certificate: pair.certificate, problem: fileProblem };
 		}
+
 		const found = source.take(host, nowMs);
 		const isValid = found.certificate !== undefined && nowMs < found.certificate.notAfterMs;
-		// The balancer reports an agent that is down, so this need not be repeated for every valid certificate.
+		// The balancer already reports when the agent is down, so do not repeat that for every valid certificate.
 		const outage = this.#store.problem;
 		const failure = this.#failures.get("secret") ?? this.#failures.get(source);
 		if (isValid) return outage === undefined ? { ...found, problem: failure ?? found.problem } : found;
+
 		const certificate = found.certificate ?? pair?.certificate;
 		const name = certificate === pair?.certificate ? pair?.path : "its certificate";
-		const invalid =
-			certificate !== undefined && certificate.notAfterMs <= nowMs
-				? `${name} expired on ${timeText(certificate.notAfterMs)}`
-				: pair && `${name} is not valid before ${timeText(pair.notBeforeMs)}`;
+		const hasExpired = certificate !== undefined && certificate.notAfterMs <= nowMs;
+		const invalid = hasExpired
+			? `${name} expired on ${timeText(certificate.notAfterMs)}`
+			: pair && `${name} is not valid before ${timeText(pair.notBeforeMs)}`;
 		const reasons = [invalid, fileProblem ?? this.#dir?.problem, outage ?? failure ?? found.problem];
 		return { certificate, problem: reasons.filter((reason) => reason !== undefined).join("; ") };
 	}
 
 	#publish(): void {
 		const nowMs = this.#deps.clock.nowMs();
-		// The thumbprint becomes part of the balancer's configuration.
+		// Validate the thumbprint, because it becomes part of the balancer's configuration.
 		const thumbprint = /^[\w-]{43}$/.exec(textOf(this.#store.get(storeKeys.account)?.["publicPart"]) ?? "")?.[0];
 		let isChanged = this.#table.setChallenges(thumbprint, pendingTokens(this.#store));
 		for (const host of this.#wanted ?? []) isChanged = this.#table.set(host, this.#find(host, nowMs)) || isChanged;
@@ -165,7 +178,7 @@ class BalancerCertificates implements Certificates {
 
 			const isQuiet = activity?.isIdle === true && this.#failures.size === 0;
 			const isWorkDue = !isQuiet || clock.monotonicMs() - workedMs >= idleWorkMs;
-			// The work may be waiting for the agent, and files must not wait with it.
+			// Publish file changes right here, because the background work may be stuck waiting for the agent.
 			if (isWorkDue || this.#dir !== undefined) this.#publish();
 			if (!isWorkDue) continue;
 
@@ -174,13 +187,17 @@ class BalancerCertificates implements Certificates {
 		}
 	}
 
-	/** Starts the background work. After a failure only the poll does, because failed writes would otherwise wake it without a pause. */
+	/**
+	 * Starts the background work. After a failure only the poll may start it, because failed writes would otherwise
+	 * retrigger it in a tight loop.
+	 */
 	#wake(isPoll = false): void {
 		if (this.#fail === undefined || this.#closing.signal.aborted) return;
 		if (this.#failures.size > 0 && !isPoll) {
 			this.#publish();
 			return;
 		}
+
 		this.#isDue = true;
 		this.#working ??= this.#work().catch((error: unknown) => {
 			this.#working = undefined;
@@ -191,6 +208,7 @@ class BalancerCertificates implements Certificates {
 	async #work(): Promise<void> {
 		const { clock } = this.#deps;
 		const { signal } = this.#closing;
+
 		do {
 			await pause(0, clock, signal);
 			this.#isDue = false;
@@ -207,6 +225,7 @@ class BalancerCertificates implements Certificates {
 		const records = this.#store;
 		if (this.#settings.waitsForHosts && !this.#wanted?.size && !this.#settings.acme?.wildcards?.length) return;
 		if (!records.isRead || this.#sharing?.secret.fits(records) === true) return;
+
 		this.#sharing = undefined;
 		this.#sharing = {
 			records,
@@ -217,6 +236,7 @@ class BalancerCertificates implements Certificates {
 
 	async #attempt(part: Source | "secret", work: () => Promise<void>): Promise<void> {
 		if (this.#closing.signal.aborted) return;
+
 		try {
 			await work();
 			this.#failures.delete(part);

@@ -7,13 +7,13 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { leftBehind, makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 import type { HostCertificate } from "./types.ts";
 
-/** A private key that all balancers use, and its certificate or thumbprint. */
+/** A private key that all balancers use, together with its certificate or thumbprint. */
 export interface SharedKey {
 	readonly publicPart: string;
 	readonly privateKey: string;
 }
 
-/** A certificate from an ACME authority. */
+/** A certificate from an ACME CA. */
 export interface OrderedCertificate extends HostCertificate {
 	/** The hash of `pem`. */
 	readonly id: string;
@@ -25,7 +25,7 @@ export function hashOf(text: string): string {
 	return createHash("sha256").update(text).digest("hex").slice(0, 16);
 }
 
-/** Keeps values in memory and in a folder, so that a balancer starts with them while the agent is down. */
+/** Keeps values in memory and in a directory, so that a balancer has them even if it starts while the agent is down. */
 export class Copies<Value extends object> {
 	readonly #dir: string;
 	readonly #log: Logger;
@@ -46,13 +46,15 @@ export class Copies<Value extends object> {
 
 	async load(): Promise<void> {
 		makeDirs(this.#dir, 0o700);
+
 		for (const file of await readdir(this.#dir)) {
 			const path = join(this.#dir, file);
 			try {
 				if (leftBehind(file) !== undefined) await rm(path);
 				if (!file.endsWith(".json")) continue;
+
 				const { name, value, hash } = parseObject(await readFile(path, "utf8"));
-				if (hash !== hashOf(JSON.stringify([name, value]))) throw new Error("it is damaged");
+				if (hash !== hashOf(JSON.stringify([name, value]))) throw new Error("the file is damaged");
 				this.#values.set(textOf(name) ?? "", objectOf(value) as Value);
 			} catch (error) {
 				this.#log.warn(`ignoring ${path}: ${errorMessage(error)}`);
@@ -60,16 +62,19 @@ export class Copies<Value extends object> {
 		}
 	}
 
-	/** Sets or removes a value. If the disk fails, this is logged, and the value is used nevertheless. */
+	/** Sets or removes a value. A disk error is logged, and the change still takes effect in memory. */
 	async set(name: string, value: Value | undefined): Promise<void> {
-		// File names have at most 255 bytes, and so have host names.
+		// File names are limited to 255 bytes, and a host name can be just as long.
 		const path = join(this.#dir, `${name.length > 200 ? hashOf(name) : name.replace("*", "+")}.json`);
 		try {
 			const text = JSON.stringify({ name, value, hash: hashOf(JSON.stringify([name, value])) });
 			await (value === undefined ? rm(path, { force: true }) : writeFileAtomic(path, text, { mode: 0o600 }));
 		} catch (error) {
-			this.#log.error(`failed to update ${path}, which a restart without the agent needs: ${errorMessage(error)}`);
+			this.#log.error(
+				`failed to update ${path}, which is needed to restart while the agent is down: ${errorMessage(error)}`,
+			);
 		}
+
 		if (value === undefined) this.#values.delete(name);
 		else this.#values.set(name, value);
 	}

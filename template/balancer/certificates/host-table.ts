@@ -2,7 +2,10 @@ import { isDeepStrictEqual } from "node:util";
 import type { Finding } from "./source.ts";
 import type { CertificateState, HostCertificate } from "./types.ts";
 
-/** Collects the state of the hosts. A state that was handed out never changes, and stays the same object until something is set. */
+/**
+ * Collects the certificate state of all hosts. A returned state is immutable, and `state` returns the same object until
+ * something changes.
+ */
 export class HostTable {
 	readonly #certificates = new Map<string, HostCertificate>();
 	readonly #problems = new Map<string, string>();
@@ -10,22 +13,25 @@ export class HostTable {
 	#tokens: ReadonlyMap<string, readonly string[]> = new Map();
 	#state: CertificateState | undefined;
 
-	/** Returns whether this is a change. */
+	/** Sets a host's certificate and problem. Returns whether anything changed. */
 	set(host: string, { certificate, problem }: Finding): boolean {
 		const previous = this.#certificates.get(host);
 		const isSame = previous?.pem === certificate?.pem;
 		if (isSame && this.#problems.get(host) === problem) return false;
+
 		if (certificate === undefined) this.#certificates.delete(host);
 		else if (!isSame) this.#certificates.set(host, certificate);
 		if (problem === undefined) this.#problems.delete(host);
 		else this.#problems.set(host, problem);
+
 		this.#state = undefined;
 		return true;
 	}
 
-	/** Returns whether this is a change. */
+	/** Sets the account thumbprint and the HTTP-01 tokens. Returns whether anything changed. */
 	setChallenges(thumbprint: string | undefined, tokens: ReadonlyMap<string, readonly string[]>): boolean {
 		if (thumbprint === this.#thumbprint && isDeepStrictEqual(tokens, this.#tokens)) return false;
+
 		this.#tokens = tokens;
 		this.#thumbprint = thumbprint;
 		this.#state = undefined;

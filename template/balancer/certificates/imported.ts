@@ -12,20 +12,20 @@ import type { HostCertificate } from "./types.ts";
 /** A certificate that another program has ordered. */
 export interface ImportedCertificate extends HostCertificate {
 	readonly names: readonly string[];
-	/** When its hosts begin to order their own. */
+	/** When the hosts that it covers start ordering their own certificates. */
 	readonly renewAtMs: number;
-	/** Identifies the store that has listed it. An agent that has lost its data has another one. */
+	/** Identifies the store that listed it. The ID changes if the agent loses its data. */
 	readonly storeId?: string;
 }
 
-/** An expired certificate stays for this long, because it is better than none. */
+/** How long an expired certificate is kept, because it is better than none. */
 const graceMs = 30 * 86_400_000;
-/** How often to look for deleted keys of certificates, which are not watched. */
+/** How often to check for deleted certificate keys, which are not watched. */
 const compareMs = 10_000;
-/** Older versions of Consul allow 64 operations in a transaction. */
+/** Older versions of Consul allow only 64 operations in a transaction. */
 const removalsMax = 50;
 
-/** Describes a result of `checkedPem`. */
+/** Builds an `ImportedCertificate` from a PEM text that `checkedPem` returned. */
 export function importedCertificate(pem: string): ImportedCertificate {
 	const leaf = new X509Certificate(pem);
 	const [notBeforeMs, notAfterMs] = [Date.parse(leaf.validFrom), Date.parse(leaf.validTo)];
@@ -44,7 +44,7 @@ export class ImportedCertificates {
 	readonly #store: Store;
 	readonly #log: Logger;
 	#byName = new Map<string, ImportedCertificate>();
-	/** The last list whose certificates were all read. */
+	/** The last import list whose certificates were all read. */
 	#list: object | undefined;
 	#comparedMs = 0;
 
@@ -59,7 +59,7 @@ export class ImportedCertificates {
 		this.#index();
 	}
 
-	/** Returns the certificate for a host that expires last. */
+	/** Returns the certificate for a host. If several match, the one that expires last wins. */
 	find(host: string): ImportedCertificate | undefined {
 		const [exact, wildcard] = [this.#byName.get(host), this.#byName.get(wildcardOf(host) ?? host)];
 		return (wildcard?.notAfterMs ?? 0) > (exact?.notAfterMs ?? 0) ? wildcard : exact;
@@ -74,7 +74,7 @@ export class ImportedCertificates {
 
 		const keys = new Set(await this.#store.list(storeKeys.imported("")));
 		const ids = new Set(Object.keys(list ?? {}).filter((id) => keys.has(storeKeys.imported(id))));
-		// This is read last, so that data that the agent loses meanwhile does not count as deleted.
+		// Read the store ID last, so that data that the agent loses in the meantime is not treated as deleted.
 		const storeId = textOf(parseObject((await this.#store.text(storeKeys.secretCheck)) ?? "")["sealed"]);
 		if (storeId === undefined) return false;
 
@@ -98,7 +98,7 @@ export class ImportedCertificates {
 		const pem = secret.open(await this.#store.text(key), key);
 		if (pem !== undefined && hashOf(pem) === id) return importedCertificate(pem);
 
-		this.#log.error(`certificates: the key ${key} is missing or damaged; repeat the import`);
+		this.#log.error(`certificates: the key ${key} is missing or damaged; run the import again`);
 		return undefined;
 	}
 
@@ -106,16 +106,19 @@ export class ImportedCertificates {
 		const old = [...this.#copies.entries()].filter(([, { notAfterMs }]) => notAfterMs < beforeMs);
 		for (const [id] of old) await this.#copies.set(id, undefined);
 		if (old.length > 0) this.#index();
+
 		const removal = () => {
 			const listed = Object.entries(this.#store.get(storeKeys.imports) ?? {});
 			const expired = listed.filter(([, endMs]) => (numberOf(endMs) ?? 0) < beforeMs).slice(0, removalsMax);
 			if (expired.length === 0) return undefined;
+
 			const kept = listed.filter((each) => !expired.includes(each));
 			return {
 				...Object.fromEntries(expired.map(([id]) => [storeKeys.imported(id), undefined])),
 				[storeKeys.imports]: kept.length === 0 ? undefined : Object.fromEntries(kept),
 			};
 		};
+
 		if (removal() !== undefined) await this.#store.update([storeKeys.imports], removal);
 	}
 

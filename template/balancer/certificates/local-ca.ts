@@ -13,7 +13,7 @@ const dayMs = 86_400_000;
 const caDays = 3_650;
 const hostDays = 30;
 
-/** Describes the authority's key. It can sign only for local names, so that trusting it endangers no other site. */
+/** Describes the local CA's key. The CA can sign only for local names, so trusting it endangers no other site. */
 export function localCaKind(clock: Clock): KeyKind {
 	return {
 		key: storeKeys.localAuthority,
@@ -22,7 +22,7 @@ export function localCaKind(clock: Clock): KeyKind {
 		create() {
 			const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 			const content = {
-				// Trust stores confuse authorities that have the same name.
+				// Make the name unique, because trust stores confuse CAs that have the same name.
 				subject: [["CN", `disco local authority ${keyId(publicKey).toString("hex", 0, 4)}`]] as const,
 				publicKey,
 				days: caDays,
@@ -34,7 +34,10 @@ export function localCaKind(clock: Clock): KeyKind {
 	};
 }
 
-/** Signs certificates for local names. They stay in memory and share one key, because signing again is faster than reading a file. */
+/**
+ * Issues certificates for local names. They are kept only in memory and share one key, because signing again is faster
+ * than reading a file.
+ */
 export class LocalCa {
 	readonly certificate: string;
 	readonly #issuer: X509Certificate;
@@ -52,7 +55,7 @@ export class LocalCa {
 	issue(host: string, nowMs: number): HostCertificate {
 		const content = {
 			issuer: this.#issuer,
-			// A common name has at most 64 characters, and clients ignore it.
+			// A common name is limited to 64 characters. Clients ignore it, so it can be left out.
 			subject: [host.length > 64 ? (["O", "disco"] as const) : (["CN", host] as const)],
 			publicKey: this.#hostKey.publicKey,
 			days: hostDays,
@@ -60,11 +63,12 @@ export class LocalCa {
 			dnsNames: [host],
 			usages: ["server"] as const,
 		};
+
 		const pem = createCertificate(content, this.#signer) + this.#hostKeyText;
 		return { source: "local", pem, notAfterMs: nowMs + hostDays * dayMs };
 	}
 
-	/** Returns whether two thirds of a certificate's lifetime are over. */
+	/** Returns whether a certificate is due for renewal, which is after two thirds of its lifetime. */
 	isDue({ notAfterMs }: HostCertificate, nowMs: number): boolean {
 		return notAfterMs - nowMs < (hostDays * dayMs) / 3;
 	}

@@ -1,4 +1,4 @@
-/** The domains for which no public authority issues certificates, and disco's own does. */
+/** The domains that get certificates from disco's local CA, because no public CA issues them. */
 export const localDomains: readonly string[] = ["localhost", "test", "internal"];
 
 export function isLocalName(host: string): boolean {

@@ -8,15 +8,18 @@ import type { Finding, Source } from "./source.ts";
 import { storeKeys } from "./store-keys.ts";
 import type { CertificateDependencies, HostCertificate } from "./types.ts";
 
-/** Certificates that are signed immediately in one turn of the event loop. Further ones are signed in slices, so that a thousand new hosts do not block it. */
+/**
+ * Maximum number of certificates signed synchronously in one turn of the event loop. The rest are signed in time
+ * slices, so that a thousand new hosts do not block the loop.
+ */
 const immediateMax = 50;
 
-/** The certificates of disco's own authority. */
+/** Provides certificates from disco's local CA. */
 export class LocalSource implements Source {
 	readonly #keys: Copies<SharedKey>;
 	readonly #deps: CertificateDependencies;
 	readonly #hosts = new Map<string, HostCertificate | undefined>();
-	/** Hosts whose certificate is from a former authority. */
+	/** Hosts whose certificate was issued by a previous CA. */
 	readonly #outdated = new Set<string>();
 	#ca: LocalCa | undefined;
 	#immediate = 0;
@@ -26,10 +29,11 @@ export class LocalSource implements Source {
 		this.#deps = deps;
 	}
 
-	/** Uses the authority on disk, if one exists. */
+	/** Loads the CA from disk, if it exists. */
 	async load(): Promise<void> {
 		const key = this.#keys.get(basename(storeKeys.localAuthority));
 		if (key === undefined || key.publicPart === this.#ca?.certificate) return;
+
 		const { LocalCa } = await import("./local-ca.ts");
 		this.#ca = new LocalCa(key);
 		for (const host of this.#hosts.keys()) this.#outdated.add(host);
@@ -43,6 +47,7 @@ export class LocalSource implements Source {
 				});
 			this.#hosts.set(host, this.#immediate <= immediateMax ? this.#ca?.issue(host, nowMs) : undefined);
 		}
+
 		const certificate = this.#hosts.get(host);
 		return certificate === undefined ? { problem: "waiting for disco's local CA" } : { certificate };
 	}
@@ -55,6 +60,7 @@ export class LocalSource implements Source {
 	async work(sharing: KeySharing | undefined): Promise<void> {
 		if (this.#hosts.size === 0) return;
 		await inSlices(this.#issue(), this.#deps.clock);
+
 		if (sharing === undefined) return;
 		const { localCaKind } = await import("./local-ca.ts");
 		await sharedKey(localCaKind(this.#deps.clock), sharing);
@@ -65,6 +71,7 @@ export class LocalSource implements Source {
 	*#issue(): Steps<void> {
 		const ca = this.#ca;
 		if (ca === undefined) return;
+
 		const nowMs = this.#deps.clock.nowMs();
 		for (const [host, certificate] of this.#hosts) {
 			if (!this.#outdated.delete(host) && certificate !== undefined && !ca.isDue(certificate, nowMs)) continue;

@@ -1,6 +1,6 @@
 /**
- * Keeps orders within Let's Encrypt's rate limits. Like theirs, each limit is a bucket that refills steadily, and its whole state is
- * the time at which it is full again.
+ * Keeps orders within Let's Encrypt's rate limits. As at Let's Encrypt, each limit is a bucket that refills steadily. A
+ * bucket's entire state is the time at which it will be full again.
  */
 import { getDomain } from "tldts";
 import { numberOf } from "../../../lib/json/json-object.ts";
@@ -15,23 +15,29 @@ interface Bucket {
 	readonly refillMs: number;
 }
 
-/** Let's Encrypt allows 300 orders, and one more every 36 seconds. */
+/** Let's Encrypt allows a burst of 300 orders, and one more every 36 seconds. */
 const orders: Bucket = { size: 250, refillMs: 40_000 };
-/** Orders without a successful check use only a part of the bucket, so that wrong hosts do not delay right ones. */
+/**
+ * Orders without a successful check may use only part of the bucket, so that misconfigured hosts do not delay working
+ * ones.
+ */
 const uncheckedOrders: Bucket = { ...orders, size: 50 };
-/** New certificates below one registered domain. Renewals do not count. */
+/** The limit on new certificates under one registered domain. Renewals do not count. */
 const domainCertificates: Bucket = { size: 50, refillMs: 202 * minuteMs };
-/** Let's Encrypt allows five failed validations of a host in an hour. */
+/** Let's Encrypt allows five failed validations per host per hour. */
 export const hourlyFailuresMax = 4;
 
-/** One host, and all that limits its orders. */
+/** A host, and all the state that limits its orders. */
 export interface OrderState {
 	readonly host: string;
 	readonly record: HostRecord;
 	readonly limits: Limits;
 }
 
-/** Certificates for one name. The bucket refills faster for short lifetimes, because these could not be renewed otherwise. */
+/**
+ * Returns the limit on certificates for one name. The bucket refills faster for short-lived certificates, which could
+ * not be renewed otherwise.
+ */
 function sameName({ certificate }: HostRecord): Bucket {
 	const lifetimeMs = certificate === undefined ? dayMs * 90 : certificate.notAfterMs - certificate.notBeforeMs;
 	return { size: 5, refillMs: Math.min(34 * hourMs, lifetimeMs / 3) };
@@ -45,7 +51,10 @@ function spend({ refillMs }: Bucket, fullAtMs: number | undefined, nowMs: number
 	return Math.max(fullAtMs ?? 0, nowMs) + refillMs;
 }
 
-/** Returns the registered domain. Like Let's Encrypt, it counts the private part of the Public Suffix List, such as `duckdns.org`. */
+/**
+ * Returns the registered domain. Like Let's Encrypt, it uses the private section of the Public Suffix List too, such as
+ * `duckdns.org`.
+ */
 export function registeredDomain(subject: string): string {
 	const host = subject.replace(/^.*\*\./, "");
 	return getDomain(host, { allowPrivateDomains: true, extractHostname: false }) ?? host;
@@ -66,23 +75,23 @@ export function allowedAtMs(state: OrderState, isChecked = true): number {
 	);
 }
 
-/** Counts an order, and the certificate that it may lead to. */
+/** Counts an order against the limits, along with the certificate that it may produce. */
 export function withOrder(state: OrderState, nowMs: number): Limits {
 	const limits = withDomain(state, spend(domainCertificates, domainFullAtMs(state), nowMs), nowMs);
 	return { ...limits, ordersFullAtMs: spend(orders, limits.ordersFullAtMs, nowMs) };
 }
 
-/** Takes back the certificate of an order that has failed. */
+/** Refunds the certificate that was counted for a failed order. */
 export function withoutCertificate(state: OrderState, nowMs: number): Limits {
 	return withDomain(state, (domainFullAtMs(state) ?? 0) - domainCertificates.refillMs, nowMs);
 }
 
-/** Allows no new certificate below the host's domain before a time that the authority has named. */
+/** Blocks new certificates under the host's domain until the time that the CA specified. */
 export function withDomainRefused(state: OrderState, untilMs: number, nowMs: number): Limits {
 	return withDomain(state, untilMs - availableAtMs(domainCertificates), nowMs);
 }
 
-/** Returns the bucket of the host's name after `record.certificate` was issued. */
+/** Returns the new state of the host's same-name bucket after `record.certificate` was issued. */
 export function afterIssue(record: HostRecord, nowMs: number): number {
 	return spend(sameName(record), record.issuedFullAtMs, nowMs);
 }

@@ -2,16 +2,18 @@ import { allowedAtMs, type OrderState } from "./order-limits.ts";
 import { timeText } from "./pair.ts";
 
 /**
- * Explains why a certificate that is due has not arrived. The text comes from the shared records, so that every balancer reports the
- * same. `ownProblem` is why this balancer cannot take part in ordering.
+ * Explains why a certificate that is due has not been issued. The text comes from the shared records, so that every
+ * balancer reports the same thing. `ownProblem` is the reason why this balancer cannot take part in ordering.
  */
 export function orderProblem(state: OrderState, nowMs: number, ownProblem: string | undefined): string | undefined {
 	const { certificate, order, checkProblem, dnsProblem, orderProblem: failure, retryAtMs = 0 } = state.record;
 	const { problem, pausedUntilMs = 0 } = state.limits;
 	if (certificate !== undefined && nowMs < certificate.renewAtMs) return undefined;
+
 	const limitedMs = order === undefined ? allowedAtMs(state) : 0;
 	const nextMs = Math.max(order?.resumeAtMs ?? retryAtMs, pausedUntilMs, limitedMs);
 	const next = nextMs > nowMs ? `; the next attempt is at ${timeText(nextMs)}` : "";
+
 	if (ownProblem !== undefined) return ownProblem;
 	if (dnsProblem !== undefined) return dnsProblem;
 	if (checkProblem !== undefined) return failure === undefined ? checkProblem : `${checkProblem}; ${failure}`;

@@ -7,50 +7,53 @@ export interface StoredCertificate {
 	readonly notBeforeMs: number;
 	readonly notAfterMs: number;
 	readonly renewAtMs: number;
-	/** The name under which the authority has renewal information (ARI), and when to ask for it. */
+	/** The certificate's ID for ACME renewal information (ARI), and when to request that information. */
 	readonly renewalId?: string | undefined;
 	readonly askAtMs?: number | undefined;
 }
 
-/** An order that the authority has accepted. It is stored so that another balancer can finish it. */
+/** An order that the CA has accepted. It is stored so that another balancer can finish it. */
 export interface OpenOrder {
 	readonly url: string;
 	readonly sealedKey: string;
-	/** Orders of version 0.3.0 lack it. */
+	/** Absent in orders from version 0.3.0. */
 	readonly challenge?: "dns-01" | "http-01" | undefined;
-	/** The HTTP-01 tokens that all balancers respond to. Orders up to version 0.4.0 lack the list. */
+	/** The HTTP-01 tokens that all balancers respond to. Absent in orders from versions up to 0.4.0. */
 	readonly tokens?: readonly string[] | undefined;
 	readonly startedMs: number;
 	readonly resumeAtMs: number;
 }
 
-/** The state of one host at one authority. All times are wall-clock times, because they outlast restarts. */
+/** The state of one host at one CA. All times are wall-clock times, because they must survive restarts. */
 export interface HostRecord {
 	readonly certificate?: StoredCertificate | undefined;
 	readonly order?: OpenOrder | undefined;
-	/** Why the check before an order fails. */
+	/** Why the host fails the check that precedes an order. */
 	readonly checkProblem?: string | undefined;
-	/** Why the records of a challenge cannot be published. Nothing is ordered meanwhile. */
+	/** Why the challenge's DNS records cannot be published. Nothing is ordered while this is set. */
 	readonly dnsProblem?: string | undefined;
-	/** When to order although the check fails, and how often this was done. */
+	/** When to order even though the check fails, and how many such orders were placed. */
 	readonly uncheckedAtMs?: number | undefined;
 	readonly uncheckedOrders?: number | undefined;
 	readonly orderProblem?: string | undefined;
 	/** The number of orders that failed after a successful check, and the earliest time of the next order. */
 	readonly failures?: number | undefined;
 	readonly retryAtMs?: number | undefined;
-	/** The times of the last orders without a certificate. */
+	/** The times of the most recent orders that produced no certificate. */
 	readonly failedMs?: readonly number[] | undefined;
-	/** The bucket of certificates for this name (see order-limits.ts). */
+	/** The state of the rate-limit bucket for certificates with this name (see order-limits.ts). */
 	readonly issuedFullAtMs?: number | undefined;
 }
 
-/** The state of the account at one authority. */
+/** The state of the account at one CA. */
 export interface Limits {
-	/** The buckets of orders, and of new certificates by registered domain (see order-limits.ts). */
+	/**
+	 * The state of the rate-limit buckets for orders, and for new certificates by registered domain (see
+	 * order-limits.ts).
+	 */
 	readonly ordersFullAtMs?: number | undefined;
 	readonly domainsFullAtMs?: JsonObject | undefined;
-	/** No request is sent before this time, because the authority is down or has asked for it. */
+	/** No request is sent before this time, because the CA is down or has asked us to wait. */
 	readonly pausedUntilMs?: number | undefined;
 	readonly pauses?: number | undefined;
 	readonly problem?: string | undefined;
@@ -58,9 +61,12 @@ export interface Limits {
 
 const hostRecords = new WeakMap<JsonObject, HostRecord>();
 
-/** Reads a record. Fields of the wrong type count as missing, because operators can write these keys, too. */
+/**
+ * Parses a host record. Fields of the wrong type are treated as missing, because operators can write these keys too.
+ */
 export function hostRecordOf(stored: JsonObject | undefined): HostRecord {
 	if (stored === undefined) return {};
+
 	const record = hostRecords.get(stored) ?? {
 		certificate: certificateOf(objectOf(stored["certificate"])),
 		order: orderOf(objectOf(stored["order"])),
@@ -74,6 +80,7 @@ export function hostRecordOf(stored: JsonObject | undefined): HostRecord {
 		failedMs: listOf(stored["failedMs"]).flatMap((each) => numberOf(each) ?? []),
 		issuedFullAtMs: numberOf(stored["issuedFullAtMs"]),
 	};
+
 	hostRecords.set(stored, record);
 	return record;
 }
@@ -82,6 +89,7 @@ function certificateOf(stored: JsonObject): StoredCertificate | undefined {
 	const id = textOf(stored["id"]);
 	const time = (field: string) => numberOf(stored[field]) ?? 0;
 	if (id === undefined) return undefined;
+
 	return {
 		id,
 		notBeforeMs: time("notBeforeMs"),
@@ -92,7 +100,10 @@ function certificateOf(stored: JsonObject): StoredCertificate | undefined {
 	};
 }
 
-/** Returns whether a value is a challenge's token (RFC 8555 function orderOf8.1). Tokens become part of the balancer's configuration. */
+/**
+ * Returns whether a value is a valid challenge token (RFC 8555 §8.1). This matters because tokens become part of the
+ * balancer's configuration.
+ */
 export function isToken(value: unknown): value is string {
 	return typeof value === "string" && /^[\w-]{16,256}$/.test(value);
 }
@@ -100,6 +111,7 @@ export function isToken(value: unknown): value is string {
 function orderOf(stored: JsonObject): OpenOrder | undefined {
 	const [url, sealedKey] = [textOf(stored["url"]), textOf(stored["sealedKey"])];
 	if (url === undefined || sealedKey === undefined) return undefined;
+
 	return {
 		url,
 		sealedKey,
@@ -120,7 +132,10 @@ export function limitsOf(stored: JsonObject = {}): Limits {
 	};
 }
 
-/** Returns whether a balancer's copy is newer than the stored certificate, as it is after the agent has lost its data or restored a snapshot. */
+/**
+ * Returns whether a balancer's copy is newer than the stored certificate. This happens after the agent has lost its
+ * data or restored a snapshot.
+ */
 export function isNewerThan(
 	copy: OrderedCertificate | undefined,
 	stored: StoredCertificate | undefined,

@@ -5,7 +5,10 @@ import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 /** A certificate must fit into one command of HAProxy's Runtime API. */
 const pemBytesMax = 14_000;
 
-/** Returns a chain and its key as one text. Throws if a balancer could not load it, because that would cost all other hosts, too. */
+/**
+ * Returns a chain and its key as one PEM text. Throws if a balancer could not load it, because that failure would
+ * affect all other hosts too.
+ */
 export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): string {
 	const pem = pairText(chain, key);
 	const refusal = opensslRefusal([pem]);
@@ -13,23 +16,24 @@ export function checkedPem(chain: readonly X509Certificate[], key: KeyObject): s
 	return pem;
 }
 
-/** Like `checkedPem`, for callers that pass the result to `opensslRefusal` themselves. */
+/** Like `checkedPem`, but without the OpenSSL check. The caller must pass the result to `opensslRejection`. */
 export function pairText(chain: readonly X509Certificate[], key: KeyObject): string {
 	if (chain[0]?.checkPrivateKey(key) !== true) throw unusable("its private key does not match");
 
 	const pem = chain.map((each) => each.toString()).join("") + privateKeyText(key);
-	if (pem.length > pemBytesMax) throw unusable(`chain and key have more than ${pemBytesMax} bytes`);
+	if (pem.length > pemBytesMax) throw unusable(`the chain and key take up more than ${pemBytesMax} bytes`);
 	return pem;
 }
 
-/** Loads the chains of these pairs into one TLS context, and returns why OpenSSL refuses one of them. */
+/** Loads the chains of these pairs into one TLS context. If OpenSSL rejects one of them, returns the reason. */
 export function opensslRefusal(pems: readonly string[]): string | undefined {
 	try {
-		// Debian and others run OpenSSL at this level, which refuses SHA-1 and RSA keys with less than 2,048 bits.
+		// Debian and other systems run OpenSSL at this security level, which rejects SHA-1 and RSA keys shorter than 2,048
+		// bits.
 		createSecureContext({ cert: [...pems], ca: [], ciphers: "DEFAULT:@SECLEVEL=2" });
 		return undefined;
 	} catch (error) {
-		return `OpenSSL refuses it (${errorMessage(error).split("::").at(-1)})`;
+		return `OpenSSL rejects it (${errorMessage(error).split("::").at(-1)})`;
 	}
 }
 
@@ -37,15 +41,17 @@ export function privateKeyText(key: KeyObject): string {
 	return key.export({ type: "pkcs8", format: "pem" }).toString();
 }
 
-/** Returns the hosts and wildcards of a certificate. Its common name counts only if it has no others. */
+/**
+ * Returns the hosts and wildcards that a certificate covers. The common name counts only if there are no alternative
+ * names.
+ */
 export function namesOf({ subjectAltName = "", subject = "" }: X509Certificate): readonly string[] {
 	const found = [...subjectAltName.matchAll(/(?:^|, )(?:DNS|IP Address):([\w*.-]+)(?=,|$)/g)];
-	return (found.length > 0 ? found : [...subject.matchAll(/^CN=([\w*.-]+)$/gm)]).map(([, name = ""]) =>
-		name.toLowerCase(),
-	);
+	const matches = found.length > 0 ? found : [...subject.matchAll(/^CN=([\w*.-]+)$/gm)];
+	return matches.map(([, name = ""]) => name.toLowerCase());
 }
 
-/** Returns a time for a message, such as `2030-01-31 12:00 UTC`. */
+/** Formats a time for a message, such as `2030-01-31 12:00 UTC`. */
 export function timeText(epochMs: number): string {
 	return `${new Date(epochMs).toISOString().slice(0, 16).replace("T", " ")} UTC`;
 }

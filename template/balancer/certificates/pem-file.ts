@@ -12,11 +12,15 @@ export interface PemFile {
 
 const block = /-----BEGIN ([A-Z0-9 ]+)-----(.*?)-----END \1-----/gs;
 
-/** Reads PEM in UTF-8 or UTF-16, with any line ends, indentation and text around it, or a certificate in DER. */
+/**
+ * Parses PEM in UTF-8 or UTF-16, or a certificate in DER. The PEM may have any line endings, indentation and
+ * surrounding text.
+ */
 export function parsePemFile(bytes: Buffer): PemFile {
 	// Only ASCII characters matter, so UTF-16 needs no decoder.
 	const text =
 		utf16Order(bytes) === undefined ? bytes.toString("latin1") : bytes.toString("latin1").replaceAll("\0", "");
+
 	const certificates: X509Certificate[] = [];
 	const keys: KeyObject[] = [];
 	let problem: string | undefined;
@@ -32,7 +36,8 @@ export function parsePemFile(bytes: Buffer): PemFile {
 			problem = `its ${label.toLowerCase()} is damaged (${errorMessage(error)})`;
 		}
 	}
-	if (text.split("-----BEGIN ").length - 1 > blocks.length) problem ??= "it is incomplete: a line -----END is missing";
+
+	if (text.split("-----BEGIN ").length - 1 > blocks.length) problem ??= "it is incomplete: an -----END line is missing";
 	if (blocks.length === 0 && problem === undefined) return parseDer(bytes);
 	return { certificates, keys, problem };
 }

@@ -1,4 +1,4 @@
-/** Makes certificates due. The balancers then renew them like any other, within the rate limits. */
+/** Marks certificates as due. The balancers then renew them as usual, within the rate limits. */
 import { wildcardOf } from "../../../lib/routes/index.ts";
 import { hostRecordOf } from "./order-records.ts";
 import { Store } from "./store.ts";
@@ -11,11 +11,11 @@ export type CommandDependencies = Pick<CertificateDependencies, "client" | "cloc
 export interface RequestedRenewals {
 	/** The subjects of the ordered certificates that are now due. */
 	readonly subjects: readonly string[];
-	/** Whether imported certificates may be affected. Their names are sealed. */
+	/** Whether imported certificates may be affected. This cannot be known for sure, because their names are sealed. */
 	readonly hasImports: boolean;
 }
 
-/** Returns the shared records for a command, which does not follow them. */
+/** Creates a store of the shared records for use in a CLI command. It does not watch them. */
 export function commandStore(deps: CommandDependencies): Store {
 	return new Store({ ...deps, onChange() {} }, new AbortController().signal);
 }
@@ -35,7 +35,10 @@ export async function renewHost(host: string, deps: CommandDependencies): Promis
 	return { subjects: [], hasImports: await markImportsDue([host, wildcard], store) };
 }
 
-/** Requests the renewal of all certificates, and abandons open orders, whose keys the previous secret has sealed. */
+/**
+ * Requests the renewal of all certificates. Also abandons open orders, because their keys were sealed with the previous
+ * secret.
+ */
 export async function renewAll(store: Store): Promise<RequestedRenewals> {
 	const subjects = await markDue(await store.list(storeKeys.hosts), store, { dropsOrders: true });
 	return { subjects, hasImports: await markImportsDue(["*"], store) };

@@ -14,9 +14,9 @@ import { storeKeys } from "./store-keys.ts";
 
 export interface RotationOptions extends CommandDependencies {
 	readonly keyFile: string;
-	/** Continues although the key file does not open the stored keys. */
+	/** Whether to continue even if the key file cannot decrypt the stored keys. */
 	readonly force: boolean;
-	/** Gives the new secret (base64) to the balancers, and resolves when `keyFile` has it. */
+	/** Sends the new secret (base64) to the balancers, and resolves once it is in `keyFile`. */
 	distribute(key: string): Promise<void>;
 }
 
@@ -26,12 +26,13 @@ export interface Rotation extends RequestedRenewals {
 
 type Opener = Pick<Secret, "open">;
 
-/** Each retired key costs one request before a balancer begins to order. */
+/** Each retired key costs one request before a balancer can start ordering. */
 const retiredKeysMax = 4;
 
 /**
- * Replaces the balancers' secret and every key that it has sealed. Sites keep their certificates until the new ones arrive. The previous secrets stay
- * in a file until the end, so that an interrupted run can be repeated. Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, and those of the client.
+ * Replaces the balancers' secret and every key that was sealed with it. Sites keep their certificates until the new
+ * ones arrive. The previous secrets are kept in a file until the end, so that an interrupted rotation can be rerun.
+ * Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, or any error from the client.
  */
 export async function rotateRouteKeys(options: RotationOptions): Promise<Rotation> {
 	const { keyFile, force, random } = options;
@@ -45,7 +46,7 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 		open: (...args) => secrets.map((each) => each.open(...args)).find((text) => text !== undefined),
 	};
 
-	// Writing the same value proves that the token may write, before any key file changes.
+	// Write the same value back to verify that the token has write permission, before any key file is changed.
 	const isSealed = await store.update(
 		[secretCheck],
 		() => store.get(secretCheck) && { [secretCheck]: store.get(secretCheck) },
@@ -53,7 +54,7 @@ export async function rotateRouteKeys(options: RotationOptions): Promise<Rotatio
 	if (isSealed && !force && !secrets.some((each) => each.fits(store))) {
 		throw new DiscoError(
 			"ROUTES_SECRET",
-			`${keyFile} does not open the stored keys; name the balancers' file with -key-file. If that secret is lost, use -force`,
+			`${keyFile} cannot decrypt the stored keys; specify the balancers' key file with -key-file. If that secret is lost, use -force`,
 		);
 	}
 
@@ -78,7 +79,7 @@ async function readPreviousKeys(keyFile: string, journal: string): Promise<reado
 	return [...new Set([Buffer.from(key).toString("base64"), ...interrupted])];
 }
 
-/** Lets a machine that joins before the renewals have finished serve the present certificates. */
+/** Reseals the current certificates, so that a machine that joins before the renewals finish can serve them. */
 async function resealCertificates(
 	store: Store,
 	previous: Opener,
@@ -90,7 +91,7 @@ async function resealCertificates(
 	for (const key of keys) {
 		const { value: pair } = await client.kv.get(key);
 		const pem = pair && previous.open(kvText(pair), key);
-		// A certificate that cannot be opened, or that changes just now, is replaced by its renewal.
+		// Skip a certificate that cannot be decrypted or is being changed right now; its renewal will replace it.
 		if (pair === undefined || pem === undefined) continue;
 		await client.txn.kv([{ verb: "cas", key, value: next.seal(pem, key), index: pair.ModifyIndex }]);
 	}
@@ -113,7 +114,10 @@ async function replaceSharedKeys(
 	}));
 }
 
-/** Keeps the previous key with the new one, because the CA needs its signature for the change. */
+/**
+ * Replaces the account key. The previous key is stored with the new one, because the CA needs its signature for the key
+ * change.
+ */
 function accountChanges(store: Store, previous: Opener, next: Secret): Changes {
 	const { account } = storeKeys;
 	const record = store.get(account);

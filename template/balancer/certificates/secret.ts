@@ -10,7 +10,10 @@ import { storeKeys } from "./store-keys.ts";
 export const secretBytes = 32;
 const nonceBytes = 12;
 
-/** Seals private keys with AES-GCM. A sealed text opens only for the same purpose, so that it cannot be moved to another key. */
+/**
+ * Seals (encrypts) private keys with AES-GCM. A sealed text can be opened only for the same `purpose`, so it cannot be
+ * moved to another KV key.
+ */
 export class Secret {
 	readonly #key: Uint8Array;
 	readonly #random: Random;
@@ -26,7 +29,7 @@ export class Secret {
 		return Buffer.concat([nonce, sealed]).toString("base64");
 	}
 
-	/** Returns undefined if the text is damaged, or was sealed with another secret or purpose. */
+	/** Decrypts a sealed text. Returns undefined if it is damaged, or was sealed with a different secret or purpose. */
 	open(sealed: string | undefined, purpose: string): string | undefined {
 		const bytes = Buffer.from(sealed ?? "", "base64");
 		const options = { key: this.#key, nonce: bytes.subarray(0, nonceBytes), additionalData: Buffer.from(purpose) };
@@ -40,24 +43,31 @@ export class Secret {
 	}
 }
 
-/** Returns the secret that all balancers share, and creates it if no balancer has done so. Error: `ROUTES_SECRET`. */
+/**
+ * Returns the secret that all balancers share, and creates it if no balancer has done so yet. Error: `ROUTES_SECRET`.
+ */
 export async function sharedSecret(path: string, records: Records, random: Random): Promise<Secret> {
 	const { secretCheck } = storeKeys;
 	const isFirst = () => records.get(secretCheck) === undefined;
-	const advice = "copy the key file of the first balancer there";
+	const advice = "copy the first balancer's key file to that path";
+
 	const key = (await readKey(path)) ?? (isFirst() ? await createKey(path, random) : undefined);
 	if (key === undefined) throw unusable(`the key file ${path} is missing; ${advice}`);
 	const secret = new Secret(key, random);
+
 	if (isFirst()) {
 		const check = { [secretCheck]: { sealed: secret.seal("", secretCheck) } };
 		await records.update([secretCheck], () => (isFirst() ? check : undefined));
 	}
+
 	if (!secret.fits(records))
-		throw unusable(`the key file ${path} has another secret than the other balancers; ${advice}`);
+		throw unusable(
+			`the key file ${path} contains a different secret from the one that the other balancers use; ${advice}`,
+		);
 	return secret;
 }
 
-/** Returns undefined if the file does not exist. Error: `ROUTES_SECRET`. */
+/** Reads the key file. Returns undefined if it does not exist. Error: `ROUTES_SECRET`. */
 export async function readKey(path: string): Promise<Uint8Array | undefined> {
 	let text: string;
 	try {
@@ -66,8 +76,9 @@ export async function readKey(path: string): Promise<Uint8Array | undefined> {
 		if (errorCode(error) === "ENOENT") return undefined;
 		throw unusable(`cannot read the key file: ${errorMessage(error)}`);
 	}
+
 	if (!/^[\w+/-]{43}=?$/.test(text))
-		throw unusable(`the key file ${path} must have one line with ${secretBytes} bytes in base64`);
+		throw unusable(`the key file ${path} must contain one line with ${secretBytes} bytes in base64`);
 	return Buffer.from(text, "base64");
 }
 
@@ -76,12 +87,13 @@ async function createKey(path: string, random: Random): Promise<Uint8Array | und
 		const staged = await stageFile(path, `${Buffer.from(random.bytes(secretBytes)).toString("base64")}\n`, {
 			mode: 0o600,
 		});
-		// Unlike a rename, a link never replaces the file of a balancer that starts at the same time.
+		// Unlike a rename, a hard link never replaces a file that another balancer has created at the same time.
 		await link(staged.temporary, path).finally(staged.discard);
 		await staged.settle();
 	} catch (error) {
 		if (errorCode(error) !== "EEXIST") throw unusable(`cannot create the key file ${path}: ${errorMessage(error)}`);
 	}
+
 	return readKey(path);
 }
 

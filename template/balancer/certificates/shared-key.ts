@@ -13,15 +13,15 @@ export interface KeySharing {
 
 export interface KeyKind {
 	readonly key: string;
-	/** A further key that gets the public part. */
+	/** An additional KV key under which the public part is published. */
 	readonly publishedAt?: string;
 	create(): SharedKey;
 	isExpired?(publicPart: string): boolean;
 }
 
 /**
- * Returns a key that all balancers share. The first one that needs it creates it. If the agent has lost it, the copy on disk is stored
- * again, so that clients need not trust a new authority. Error: `CERTIFICATE_STORE`.
+ * Returns a key that all balancers share. The first balancer that needs it creates it. If the agent has lost it, it is
+ * restored from the copy on disk, so that clients do not have to trust a new CA. Error: `CERTIFICATE_STORE`.
  */
 export async function sharedKey(kind: KeyKind, { records, secret, copies }: KeySharing): Promise<SharedKey> {
 	const { key } = kind;
@@ -29,16 +29,16 @@ export async function sharedKey(kind: KeyKind, { records, secret, copies }: KeyS
 	const stored = () => textOf(records.get(key)?.["publicPart"]);
 	const isUsable = (publicPart: string | undefined) =>
 		publicPart !== undefined && kind.isExpired?.(publicPart) !== true;
+
 	if (!isUsable(stored())) {
-		const changes = sharedKeyChanges(
-			kind,
-			copy !== undefined && isUsable(copy.publicPart) ? copy : kind.create(),
-			secret,
-		);
+		const replacement = copy !== undefined && isUsable(copy.publicPart) ? copy : kind.create();
+		const changes = sharedKeyChanges(kind, replacement, secret);
 		await records.update([key], () => (isUsable(stored()) ? undefined : changes));
 	}
+
 	const publicPart = stored() ?? "";
 	if (copy?.publicPart === publicPart) return copy;
+
 	const privateKey = secret.open(textOf(records.get(key)?.["sealed"]), key + publicPart);
 	if (privateKey === undefined) throw new DiscoError("CERTIFICATE_STORE", `the key ${key} is damaged; delete it`);
 	const opened = { publicPart, privateKey };

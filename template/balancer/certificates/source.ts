@@ -1,7 +1,7 @@
 import type { KeySharing } from "./shared-key.ts";
 import type { HostCertificate } from "./types.ts";
 
-/** The certificate and the problem of a host in one source. */
+/** The result of looking up a host in one source: its certificate, a problem, or both. */
 export interface Finding {
 	readonly certificate?: HostCertificate | undefined;
 	readonly problem?: string | undefined;
@@ -9,9 +9,12 @@ export interface Finding {
 
 /** A source of certificates that balancers share. */
 export interface Source {
-	/** Returns what is at hand, and gets the rest in the background until `drop` is called. */
+	/** Returns what is available now, and obtains the rest in the background until `drop` is called. */
 	take(host: string, nowMs: number): Finding;
 	drop(host: string): void;
-	/** Does the background work that is due. Calls do not overlap. `sharing` is undefined while the records cannot be used. */
+	/**
+	 * Does any background work that is due. Calls never overlap. `sharing` is undefined while the shared records are
+	 * unusable.
+	 */
 	work(sharing: KeySharing | undefined): Promise<void>;
 }

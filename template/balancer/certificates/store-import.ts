@@ -10,24 +10,27 @@ import { storeKeys } from "./store-keys.ts";
 import type { HostCertificate } from "./types.ts";
 
 export interface ImportOptions extends CommandDependencies {
-	/** The paths at which the balancers' key file may be. */
+	/** The paths to search for the balancers' key file. */
 	readonly keyFiles: readonly string[];
-	/** Only checks that the key file can be used. */
+	/** Whether to only check that the key file can be used. */
 	readonly dry: boolean;
 }
 
 /**
- * Seals and stores certificates for all balancers. They do not fit into one transaction, so they take effect together when their list is
- * written. Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, and those of the client.
+ * Seals and stores certificates for all balancers. They do not fit into one transaction, so they are written one by
+ * one, and take effect together when the import list is written. Errors: `ROUTES_SECRET`, `CERTIFICATE_STORE`, or any
+ * error from the client.
  */
 export async function storeImport(certificates: readonly HostCertificate[], options: ImportOptions): Promise<void> {
 	const { client, random, keyFiles, dry } = options;
 	const { imports, secretCheck } = storeKeys;
 	const store = commandStore(options);
+
 	const read = () => store.update([secretCheck, imports], () => undefined);
 	await read();
 	const keyFile = await chooseKeyFile(keyFiles, store, random);
 	if (dry) return;
+
 	const secret = await openSecret(keyFile, store, random);
 	const written: Record<string, number> = {};
 	try {
@@ -39,12 +42,12 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
 		await store.update([imports], () => ({ [imports]: { ...store.get(imports), ...written } }));
 	} catch (error) {
 		try {
-			// The list may have been written although its answer was lost.
+			// The list may have been written even though the response was lost.
 			await read();
 			const unlisted = Object.keys(written).filter((id) => store.get(imports)?.[id] === undefined);
 			for (const id of unlisted) await client.kv.delete(storeKeys.imported(id));
 		} catch (cause) {
-			const rest = `unused keys may remain below ${storeKeys.imported("")}; repeat the import`;
+			const rest = `unused keys may remain under ${storeKeys.imported("")}; run the import again`;
 			throw new DiscoError("CERTIFICATE_STORE", `${errorMessage(error)}; ${rest}`, { cause });
 		}
 		throw error;
@@ -54,26 +57,32 @@ export async function storeImport(certificates: readonly HostCertificate[], opti
 async function chooseKeyFile(paths: readonly string[], store: Store, random: Random): Promise<string> {
 	const isFirst = store.get(storeKeys.secretCheck) === undefined;
 	const reasons: string[] = [];
+
 	for (const path of paths.filter((each) => existsSync(each))) {
 		try {
 			const key = await readKey(path);
 			if (key !== undefined && (isFirst || new Secret(key, random).fits(store))) return path;
-			reasons.push(`${path} has another secret than the balancers`);
+			reasons.push(`${path} contains a different secret from the one that the balancers use`);
 		} catch (error) {
 			reasons.push(errorMessage(error));
 		}
 	}
-	// The balancer of disco-all creates no key file before its first route.
+
+	// The balancer in disco-all does not create a key file until it has a route.
 	const created = isFirst && reasons.length === 0 ? paths.find((path) => existsSync(dirname(path))) : undefined;
 	if (created !== undefined) return created;
-	const reason = reasons.join("; ") || `no key file is at ${paths.join(" or ")}`;
+
+	const reason = reasons.join("; ") || `no key file found at ${paths.join(" or ")}`;
 	throw new DiscoError(
 		"ROUTES_SECRET",
-		`cannot seal the private keys: ${reason}; name the balancer's routes.key with -key-file`,
+		`cannot seal the private keys: ${reason}; specify the balancer's routes.key with -key-file`,
 	);
 }
 
-/** Gives a new key file to the owner of its folder, because the balancer may not run as root. */
+/**
+ * Opens the secret. A newly created key file is handed to the owner of its directory, because the balancer may not run
+ * as root.
+ */
 async function openSecret(path: string, store: Store, random: Random): Promise<Secret> {
 	const isNew = !existsSync(path);
 	try {

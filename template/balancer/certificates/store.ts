@@ -10,12 +10,12 @@ export type Changes = Readonly<Record<string, object | string | undefined>>;
 
 /** The records that balancers share. */
 export interface Records {
-	/** Returns a record as it was last seen. A value that is not a JSON object counts as an empty one. */
+	/** Returns a record as it was last seen. A value that is not a JSON object is treated as an empty object. */
 	get(key: string): JsonObject | undefined;
 	keys(): Iterable<string>;
 	/**
-	 * Reads these keys again, and writes what `change` then returns, completely or not at all. If another balancer changes one of the keys
-	 * in between, all is repeated. Returns whether something was written.
+	 * Rereads these keys, calls `change`, and writes its result atomically. If another balancer changes one of the keys
+	 * in between, the whole update is retried. Returns whether anything was written.
 	 */
 	update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean>;
 }
@@ -27,12 +27,14 @@ interface Entry {
 
 const attemptsMax = 5;
 
-/** Follows the records in the key/value store. */
+/** Watches and updates the shared records in the KV store. */
 export class Store implements Records {
 	readonly #world: Omit<CertificateDependencies, "log">;
 	readonly #signal: AbortSignal;
 	#entries = new Map<string, Entry>();
-	/** Keys that were read or written while the watch was waiting. Its answer may be older. */
+	/**
+	 * Keys that were read or written during the current blocking query, whose response may have older values for them.
+	 */
 	readonly #touched = new Set<string>();
 	#queue: Promise<unknown> = Promise.resolve();
 	#isRead = false;
@@ -43,7 +45,7 @@ export class Store implements Records {
 		this.#signal = signal;
 	}
 
-	/** Whether the records are known. Before that, a missing record means nothing. */
+	/** Whether the records have been loaded. Until then, a missing record may still exist. */
 	get isRead(): boolean {
 		return this.#isRead;
 	}
@@ -63,10 +65,13 @@ export class Store implements Records {
 	/** Resolves after the signal has been aborted. */
 	async follow(signal: AbortSignal): Promise<void> {
 		const { client, clock, random, onChange } = this.#world;
+
 		const read = async (query: Parameters<typeof client.kv.list>[1]) => {
 			this.#touched.clear();
 			const response = await client.kv.list(storeKeys.watched, query);
-			// The agent may have lost its data during an outage, and then uses the same indexes for other values.
+
+			// The agent may have lost its data during an outage, in which case it reuses the same indexes for different
+			// values.
 			if (this.#problem !== undefined) this.#entries.clear();
 			this.#problem = undefined;
 			if (this.#take(response.value, response.index) || !this.#isRead) {
@@ -75,11 +80,13 @@ export class Store implements Records {
 			}
 			return response;
 		};
+
 		const onError = ({ error }: { readonly error: Error }) => {
 			this.#problem = `cannot read the shared certificates: ${error.message}`;
 			onChange();
 			return "retry" as const;
 		};
+
 		for await (const _ of watch(read, { clock, random, signal, backoff: { maxMs: 5_000 }, onError }));
 	}
 
@@ -89,7 +96,7 @@ export class Store implements Records {
 		return value && kvText(value);
 	}
 
-	/** Asks the leader for the keys below a prefix. */
+	/** Asks the leader for the keys under a prefix. */
 	async list(prefix: string): Promise<readonly string[]> {
 		const { value } = await this.#world.client.kv.keys(prefix, { signal: this.#signal, consistency: "consistent" });
 		return value;
@@ -105,13 +112,16 @@ export class Store implements Records {
 	async #update(keys: readonly string[], change: () => Changes | undefined): Promise<boolean> {
 		const { client } = this.#world;
 		const signal = this.#signal;
+
 		for (let attempt = 1; ; attempt++) {
 			for (const key of keys) {
 				const { value } = await client.kv.get(key, { signal, consistency: "consistent" });
 				this.#set(key, value && this.#entryOf(value));
 			}
+
 			const changes = change();
 			if (changes === undefined) return false;
+
 			const operations = Object.entries(changes).map(([key, value]) => this.#operation(key, value));
 			const result = await client.txn.kv(operations, { signal });
 			if (result.committed) {
@@ -121,6 +131,7 @@ export class Store implements Records {
 				}
 				return true;
 			}
+
 			if (attempt === attemptsMax) {
 				throw new DiscoError("CERTIFICATE_STORE", `cannot write ${keys.join(", ")}: ${result.errors[0]?.What}`);
 			}
@@ -146,14 +157,16 @@ export class Store implements Records {
 		return known?.index === pair.ModifyIndex ? known : { index: pair.ModifyIndex, value: parseObject(kvText(pair)) };
 	}
 
-	/** Returns whether anything has changed. */
+	/** Replaces the entries with the result of a blocking query. Returns whether anything has changed. */
 	#take(pairs: readonly KvPair[], index: number): boolean {
 		const previous = this.#entries;
 		const entries = new Map(pairs.map((pair) => [pair.Key, this.#entryOf(pair)]));
+
 		for (const key of this.#touched) {
 			const entry = previous.get(key);
 			if (entry !== undefined && entry.index > index) entries.set(key, entry);
 		}
+
 		this.#entries = entries;
 		return entries.size !== previous.size || [...entries].some(([key, entry]) => previous.get(key) !== entry);
 	}

@@ -1,4 +1,7 @@
-/** A subject is what one order asks for: a host, a wildcard, or a domain with its wildcard. It takes the place of a host in the shared records. */
+/**
+ * A subject is what one order requests: a host, a wildcard, or a domain together with its wildcard. The shared records
+ * use it in place of a host name.
+ */
 
 export function domainSubject(domain: string): string {
 	return `${domain},*.${domain}`;
@@ -8,7 +11,7 @@ export function namesIn(subject: string): readonly string[] {
 	return subject.split(",");
 }
 
-/** Returns the subjects of the domains whose certificates would include a host. */
+/** Returns the domain subjects whose certificates would cover a host. */
 export function domainSubjectsOf(host: string): readonly string[] {
 	return [host.slice(host.indexOf(".") + 1), host].map(domainSubject);
 }
@@ -17,7 +20,7 @@ export function hasWildcard(subject: string): boolean {
 	return subject.includes("*");
 }
 
-/** Returns the name of the TXT records, which a domain and its wildcard share. */
+/** Returns the name of the challenge's TXT records. A domain and its wildcard share this name. */
 export function challengeName(subject: string): string {
 	return `_acme-challenge.${subject.replace(/^.*\*\./, "")}`;
 }

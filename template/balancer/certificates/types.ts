@@ -4,30 +4,30 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { ProviderName } from "../dns/providers.ts";
 
 export interface CertificateSettings {
-	/** The balancer's data folder, which exists. Only its owner can read it. */
+	/** The balancer's data directory. It already exists, and only its owner can read it. */
 	readonly dataDir: string;
-	/** The secret that seals private keys. The first balancer creates it. */
+	/** The file with the secret that seals private keys. The first balancer creates it. */
 	readonly keyFile: string;
-	/** Creates no secret and writes no keys before a host needs a certificate. */
+	/** Whether to delay creating the secret and writing keys until a host needs a certificate. */
 	readonly waitsForHosts?: boolean;
-	/** A folder with the user's PEM files. */
+	/** A directory with the user's PEM files. */
 	readonly dir: string | undefined;
-	/** Undefined if no authority is to be asked. */
+	/** Undefined if no ACME CA is to be used. */
 	readonly acme:
 		| {
 				readonly email: string;
 				readonly directory: string;
 				readonly caFile: string | undefined;
-				/** Gets `present` or `cleanup`, the name of a TXT record and its value as further arguments. */
+				/** Called with three additional arguments: `present` or `cleanup`, the name of a TXT record, and its value. */
 				readonly dnsCommand: string | undefined;
-				/** With `command`, all hosts use `dnsCommand`. Otherwise only wildcards outside of the provider's zones do. */
+				/** With `command`, all hosts use `dnsCommand`. Otherwise only wildcards outside the provider's zones use it. */
 				readonly dnsProvider?: ProviderName | "command" | undefined;
-				/** A fixed wait for new records, which replaces the questions to name servers. */
+				/** A fixed time to wait for new records, instead of polling the name servers. */
 				readonly dnsWaitMs?: number | undefined;
 				/** The domains that share one certificate with the hosts directly below them. */
 				readonly wildcards?: readonly string[];
 				readonly profile?: string | undefined;
-				/** The port at which hosts are asked whether a balancer answers, before a certificate is ordered. */
+				/** The port on which a host is checked for a responding balancer before a certificate is ordered. */
 				readonly httpPort: number;
 		  }
 		| undefined;
@@ -36,7 +36,7 @@ export interface CertificateSettings {
 export interface CertificateDependencies {
 	readonly client: Client;
 	readonly clock: Clock;
-	/** Without it, the background work never slows down. */
+	/** Lets the background work slow down when idle. Without it, the work always runs at full rate. */
 	readonly activity?: Activity;
 	readonly random: Random;
 	readonly log: Logger;
@@ -46,21 +46,32 @@ export interface CertificateDependencies {
 
 export interface HostCertificate {
 	readonly source: "file" | "local" | "acme";
-	/** The chain and then its private key, which is known to match. It has no empty lines, and at most 14,000 bytes. */
+	/**
+	 * The chain followed by its private key, which is known to match. The text has no empty lines and is at most 14,000
+	 * bytes long.
+	 */
 	readonly pem: string;
 	readonly notAfterMs: number;
-	/** Only files have it, because the balancer obtains no certificate that is not valid yet. */
+	/** Set only for files, because the balancer never obtains a certificate that is not yet valid. */
 	readonly notBeforeMs?: number;
-	/** The names in it. Hosts below a wildcard in this list share one file, and one entry in HAProxy. */
+	/**
+	 * The names that the certificate covers. Hosts under a wildcard in this list share one file and one entry in HAProxy.
+	 */
 	readonly names?: readonly string[];
 }
 
 export interface CertificateState {
-	/** By wanted host. A certificate that has not changed stays the same object. */
+	/** The certificate of each wanted host. An unchanged certificate remains the same object. */
 	readonly certificates: ReadonlyMap<string, HostCertificate>;
-	/** By wanted host: why it has no certificate, or why its certificate is not renewed. The texts contain no secrets. */
+	/**
+	 * For each wanted host, why it has no certificate or why its certificate is not being renewed. The texts contain no
+	 * secrets.
+	 */
 	readonly problems: ReadonlyMap<string, string>;
-	/** Thumbprint of the shared ACME account. A balancer answers `/.well-known/acme-challenge/TOKEN` with `TOKEN.THUMBPRINT` if the token is its own. */
+	/**
+	 * The thumbprint of the shared ACME account. For its own tokens, a balancer responds to
+	 * `/.well-known/acme-challenge/TOKEN` with `TOKEN.THUMBPRINT`.
+	 */
 	readonly thumbprint: string | undefined;
 	/** The HTTP-01 tokens of open orders, by host. */
 	readonly tokens?: ReadonlyMap<string, readonly string[]>;
@@ -68,11 +79,16 @@ export interface CertificateState {
 
 /** Finds, orders and renews the certificates of a balancer. */
 export interface Certificates {
-	/** Resolves when the certificates on disk are read. It does not wait for the agent. */
+	/** Resolves once the certificates on disk have been read. It does not wait for the agent. */
 	start(): Promise<void>;
-	/** Follows the shared certificates and the files until the signal is aborted. It can be called again after a failure. */
+	/**
+	 * Follows the shared certificates and the files until the signal is aborted. It can be called again after a failure.
+	 */
 	run(signal: AbortSignal): Promise<void>;
-	/** Sets the hosts and wildcards that need a certificate. `state` has those that are at hand immediately afterwards. */
+	/**
+	 * Sets the hosts and wildcards that need a certificate. Certificates that are already available appear in `state`
+	 * immediately.
+	 */
 	want(hosts: ReadonlySet<string>): void;
 	state(): CertificateState;
 	close(): Promise<void>;

@@ -10,20 +10,20 @@ import type { CertificateDependencies } from "./types.ts";
 import { pairFiles, type UserPair, type UserPairs } from "./user-pairs.ts";
 
 const entriesMax = 10_000;
-/** Reaches `live/NAME/fullchain.pem` in certbot's folder. */
+/** Deep enough to reach `live/NAME/fullchain.pem` in certbot's directory. */
 const depthMax = 2;
 const fileBytesMax = 1024 * 1024;
 const extension = /\.(?:pem|crt|cer|cert|key|ca-bundle|der|pfx|p12)$/i;
 
 type VersionedFile = PemFile & { readonly version: string };
 
-/** The certificates in the folder of `-certificates`. */
+/** The certificates in the `-certificates` directory. */
 export class UserDirectory {
 	readonly #dir: string;
 	readonly #world: Pick<CertificateDependencies, "clock" | "log">;
 	#files = new Map<string, VersionedFile>();
 	#found: UserPairs = { pairs: new Map(), problems: new Map() };
-	/** Pairs that are still used although their files are broken now. */
+	/** Pairs that are still in use even though their files are now broken. */
 	#retained = new Set<UserPair>();
 	#problem: string | undefined;
 	#fileProblem: string | undefined;
@@ -33,35 +33,41 @@ export class UserDirectory {
 		this.#world = deps;
 	}
 
-	/** Why the folder or one of its files cannot be read. The file may be that of any host. */
+	/** Why the directory or one of its files cannot be read. An unreadable file could belong to any host. */
 	get problem(): string | undefined {
 		return this.#problem ?? this.#fileProblem;
 	}
 
-	/** Returns the best certificate for a host: a valid one, with its exact name, that expires last, and has the longest chain. */
+	/**
+	 * Returns the best certificate for a host. In order of priority, it prefers one that is valid, has the exact name,
+	 * expires last, and has the longest chain.
+	 */
 	find(host: string, nowMs: number): { readonly pair: UserPair | undefined; readonly problem: string | undefined } {
 		const { pairs, problems } = this.#found;
 		const wildcard = wildcardOf(host) ?? "";
 		const candidates = [...(pairs.get(host) ?? []), ...(pairs.get(wildcard) ?? [])];
 		const pair = candidates.find((each) => each.notBeforeMs <= nowMs && nowMs < each.certificate.notAfterMs);
 		const problem = problems.get(host) ?? problems.get(wildcard);
-		// A file that cannot be used matters only if no other one can.
+
+		// An unusable file matters only if no usable one takes its place.
 		const isReplaced = pair !== undefined && !this.#retained.has(pair);
 		return { pair: pair ?? candidates[0], problem: isReplaced ? undefined : (problem ?? (pair && this.problem)) };
 	}
 
-	/** Reads the files that have changed. A folder that cannot be read keeps its certificates. */
+	/** Reads the files that have changed. If the directory cannot be read, its certificates are kept. */
 	async scan(): Promise<void> {
 		const previousProblem = this.#problem;
 		const versions = new Map<string, string>();
+
 		try {
 			await inSlices(list(this.#dir, 0, { versions, entries: 0 }), this.#world.clock);
 			this.#problem = undefined;
 		} catch (error) {
-			this.#problem = `cannot read the directory of -certificates: ${errorMessage(error)}`;
+			this.#problem = `cannot read the -certificates directory: ${errorMessage(error)}`;
 			if (this.#problem !== previousProblem) this.#world.log.error(this.#problem);
 			return;
 		}
+
 		const isSame = ([path, version]: readonly [string, string]) => this.#files.get(path)?.version === version;
 		if (versions.size === this.#files.size && [...versions].every(isSame)) return;
 
@@ -72,7 +78,9 @@ export class UserDirectory {
 		this.#fileProblem = broken && `cannot use ${broken[0]}: ${broken[1].problem}`;
 	}
 
-	/** Reads synchronously, because the thread pool costs several times as much as reading such small files. */
+	/**
+	 * Reads synchronously, because for such small files the thread pool's overhead is several times the cost of the read.
+	 */
 	*#readChanged(versions: ReadonlyMap<string, string>): Steps<Map<string, VersionedFile>> {
 		const files = new Map<string, VersionedFile>();
 		for (const [path, version] of versions) {
@@ -95,7 +103,10 @@ export class UserDirectory {
 		return file;
 	}
 
-	/** Keeps a pair whose files are half replaced, so that a renewal in two steps interrupts nothing. */
+	/**
+	 * Keeps the previous pair while its files are only half replaced, so that a renewal in two steps causes no
+	 * interruption.
+	 */
 	#merge(next: UserPairs, files: ReadonlyMap<string, PemFile>): UserPairs {
 		const pairs = new Map(next.pairs);
 		this.#retained = new Set();
@@ -105,10 +116,12 @@ export class UserDirectory {
 			pairs.set(name, previous);
 			for (const pair of previous) this.#retained.add(pair);
 		}
+
 		for (const [name, problem] of next.problems) {
 			if (!next.pairs.has(name) && this.#found.problems.get(name) !== problem)
 				this.#world.log.warn(problem, { host: name });
 		}
+
 		for (const [name, found] of pairs) pairs.set(name, found.toSorted(byPreference));
 		return { pairs, problems: next.problems };
 	}
@@ -118,7 +131,10 @@ function byPreference({ certificate: one }: UserPair, { certificate: other }: Us
 	return other.notAfterMs - one.notAfterMs || other.pem.length - one.pem.length;
 }
 
-/** Collects the files with a text that changes with their content. Links are followed, and hidden names are left out. */
+/**
+ * Collects each file's path with a version string that changes with its content. Follows symlinks and skips hidden
+ * names.
+ */
 function* list(
 	dir: string,
 	depth: number,
@@ -127,6 +143,7 @@ function* list(
 	for (const name of readdirSync(dir).sort()) {
 		if (name.startsWith(".")) continue;
 		if (++found.entries > entriesMax) throw new Error(`it has more than ${entriesMax} entries`);
+
 		const path = join(dir, name);
 		try {
 			const stats = statSync(path);
@@ -135,9 +152,10 @@ function* list(
 				found.versions.set(path, `${stats.ino} ${stats.size} ${stats.ctimeMs}`);
 		} catch (error) {
 			if (errorCode(error) === undefined) throw error;
-			// Reading the path fails again, and reports it as one file's problem.
+			// Reading this path will fail in the same way, and will report the error as a problem of this one file.
 			found.versions.set(path, errorMessage(error));
 		}
+
 		yield;
 	}
 }

@@ -108,7 +108,10 @@ test("keeps a pair while it is half replaced or the folder is gone, and forgets 
 	expect(served()).toBe(next.pem);
 	rmSync(path, { recursive: true });
 	await dir.scan();
-	expect([served(), dir.problem]).toEqual([next.pem, expect.stringContaining("cannot read the directory")]);
+	expect([served(), dir.problem]).toEqual([
+		next.pem,
+		expect.stringContaining("cannot read the -certificates directory"),
+	]);
 	await save({ README: "" });
 	expect([served(), dir.problem]).toEqual([undefined, undefined]);
 });
@@ -126,7 +129,7 @@ const manyNames = Array.from({ length: 600 }, (_, index) => `host${index}.exampl
 
 test.each<[string, string | Buffer]>([
 	["its private key has a password", chain + lockedKey],
-	["a line -----END is missing", chain + key.slice(0, 100)],
+	["an -----END line is missing", chain + key.slice(0, 100)],
 	["its certificate is damaged", cert.replace("\nMII", "\nXII") + key],
 	["it is not in PEM format", Buffer.of(0x30, 0x82, 1, 2)],
 	["key too small", issue(["shop.example.com"], 10, weakKey).pem],

@@ -6,7 +6,7 @@ import { namesOf, opensslRefusal, pairText } from "./pair.ts";
 import type { PemFile } from "./pem-file.ts";
 import type { HostCertificate } from "./types.ts";
 
-/** A certificate of the user whose key was found. */
+/** A user-supplied certificate whose private key was found. */
 export interface UserPair {
 	readonly path: string;
 	readonly notBeforeMs: number;
@@ -14,13 +14,13 @@ export interface UserPair {
 }
 
 export interface UserPairs {
-	/** By host or wildcard. */
+	/** The usable pairs, by host or wildcard. */
 	readonly pairs: ReadonlyMap<string, readonly UserPair[]>;
-	/** By host or wildcard: why a certificate for it cannot be used. */
+	/** The reason why a certificate cannot be used, by host or wildcard. */
 	readonly problems: ReadonlyMap<string, string>;
 }
 
-/** A certificate with its chain and key, which OpenSSL may still refuse. */
+/** A certificate with its chain and key, which OpenSSL may still reject. */
 interface Candidate {
 	readonly path: string;
 	readonly leaf: X509Certificate;
@@ -30,12 +30,14 @@ interface Candidate {
 const chainLengthMax = 8;
 /** Creating a TLS context costs six times as much as loading a chain into it, so this many chains share one. */
 const chainsPerCheck = 32;
-/** Exporting and checking are slow, so they are not repeated for files that have not changed. */
+/** Exporting and checking are slow, so their results are cached for files that have not changed. */
 const publicKeys = new WeakMap<KeyObject | X509Certificate, string>();
 const texts = new WeakMap<X509Certificate, { readonly chain: string; readonly pem: string }>();
 const accepted = new WeakMap<X509Certificate, string>();
 
-/** Finds the key and the chain of each certificate. Keys are matched by their content, so the files may have any names. */
+/**
+ * Finds the key and the chain of each certificate. Keys are matched by their content, so the files may have any names.
+ */
 export function* pairFiles(files: ReadonlyMap<string, PemFile>): Steps<UserPairs> {
 	const problems = new Map<string, string>();
 	const refuse = (path: string, leaf: X509Certificate, reason: string) => {
@@ -76,7 +78,7 @@ function* findCandidates(
 		yield;
 	}
 
-	// The index exports every key, so it is built only if a certificate lacks the key in its own file.
+	// Building the index exports every key, so do it only if a certificate's key is not in its own file.
 	let index: ReadonlyMap<string, KeyObject> | undefined;
 	function* findKey(leaf: X509Certificate, [ownKey]: readonly KeyObject[]): Steps<KeyObject> {
 		if (ownKey !== undefined && leaf.checkPrivateKey(ownKey)) return ownKey;
@@ -104,7 +106,7 @@ function* findCandidates(
 	return candidates;
 }
 
-/** Returns all private keys by their public keys. */
+/** Returns all private keys, indexed by their public keys. */
 function* indexKeys(files: ReadonlyMap<string, PemFile>): Steps<ReadonlyMap<string, KeyObject>> {
 	const index = new Map<string, KeyObject>();
 	for (const { keys } of files.values()) {
@@ -114,7 +116,7 @@ function* indexKeys(files: ReadonlyMap<string, PemFile>): Steps<ReadonlyMap<stri
 	return index;
 }
 
-/** Returns the certificate and its issuers in order, without the root, which clients have. */
+/** Returns the certificate and its issuers in order. The root is left out, because clients already have it. */
 function chainOf(leaf: X509Certificate, candidates: readonly X509Certificate[]): readonly X509Certificate[] {
 	const chain = [leaf];
 	for (let last = leaf; chain.length < chainLengthMax; chain.push(last)) {
@@ -125,6 +127,7 @@ function chainOf(leaf: X509Certificate, candidates: readonly X509Certificate[]):
 		if (issuer === undefined) break;
 		last = issuer;
 	}
+
 	return chain;
 }
 
@@ -132,6 +135,7 @@ function pemOf(leaf: X509Certificate, certificates: readonly X509Certificate[], 
 	const chain = certificates.map((each) => each.fingerprint256).join();
 	const known = texts.get(leaf);
 	if (known?.chain === chain) return known.pem;
+
 	const pem = pairText(certificates, key);
 	texts.set(leaf, { chain, pem });
 	return pem;

@@ -15,24 +15,24 @@ import {
 	type Zone,
 } from "./provider.ts";
 
-/** The largest page that the list of zones allows. */
+/** The largest page size that Cloudflare allows when listing zones. */
 const zonesPageSize = 50;
 const recordsPageSize = 2_000;
-/** Proxied records have no other TTL. */
+/** The only TTL that proxied records can have. */
 const automaticTtl = 1;
 const existsCodes = [81_057, 81_058];
 const goneCodes = [81_044];
-/** Cloudflare answers this with status 400 to a credential of the wrong form. */
+/** Cloudflare returns this code, with status 400, for a malformed credential. */
 const malformedCode = 6_003;
-/** Cloudflare counts requests over this time. */
+/** The window of Cloudflare's rate limit. */
 const limitMs = 5 * 60_000;
-/** Cloudflare does not report when all its locations have a record. */
+/** How long we assume propagation takes, because Cloudflare does not report when all its locations have a record. */
 const spreadMs = 5_000;
 
 export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const { clock } = deps;
 	const zones = remembered(clock, async () =>
-		// Other name servers answer for partial zones, and secondary zones take no changes.
+		// Skip partial zones, which other name servers answer for, and secondary zones, which do not accept changes.
 		(await listAll("/zones", {}, deps))
 			.filter(({ type = "full" }) => type === "full")
 			.map((each) => ({
@@ -42,17 +42,19 @@ export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvid
 				servers: listOf(each["name_servers"]).map((name) => publicServer(plainName(String(name)), deps)),
 			})),
 	);
+
 	const pathOf = ({ id }: Zone) => `/zones/${encodeURIComponent(id)}/dns_records`;
 	const records = async (zone: Zone, name: string, type: RecordType) =>
 		(await listAll(pathOf(zone), { "name.exact": name, type }, deps))
 			.filter((each) => each["type"] === type && domainToASCII(required(each, "name")) === name)
 			.map((each) => ({ id: required(each, "id"), value: fromZoneText(type, required(each, "content")) }));
+
 	return {
 		async findZone(name) {
 			const found = innermost(await zones(), name);
 			const zone = found.find(({ status }) => status === "active") ?? found[0];
 			if (zone === undefined || zone.status === "active") return zone;
-			throw new DnsError(`the zone ${zone.name} is ${zone.status}; enter Cloudflare's name servers at your registrar`);
+			throw new DnsError(`the zone ${zone.name} is ${zone.status}; set Cloudflare's name servers at your registrar`);
 		},
 		list: async (zone, name, type) => (await records(zone, name, type)).map(({ value }) => value),
 		readHosts: async (zone, names) =>
@@ -78,9 +80,11 @@ export function cloudflare(deps: ProviderDependencies): DnsProvider & HostProvid
 function entryOf(item: JsonObject): ZoneEntry {
 	const [name, type] = [domainToASCII(required(item, "name")), required(item, "type")];
 	if (!isHostType(type)) return { name, type, records: [] };
+
 	const value = fromZoneText(type, required(item, "content"));
 	const [comment, tags] = [textOf(item["comment"]), listOf(item["tags"])];
 	const notes = { ...(comment && { comment }), ...(tags.length > 0 && { tags }) };
+
 	return {
 		name,
 		type,
@@ -89,8 +93,9 @@ function entryOf(item: JsonObject): ZoneEntry {
 }
 
 /**
- * Returns the new records. Addresses are proxied if the host was, by its own records or by a wildcard, so that they do not reveal the machines. They
- * take over the comment and tags of the records that they replace or join.
+ * Returns the records to create. Addresses are proxied if the host was proxied before, through its own records or a
+ * wildcard, so that they do not reveal the machines. New records inherit the comment and tags of the records that they
+ * replace or join.
  */
 function postsOf({ host, add, remove }: HostChange): readonly object[] {
 	const addresses = host.records.filter(isAddress);
@@ -122,7 +127,7 @@ function listAll(
 	return allPages(1, async (page) => {
 		const query = new URLSearchParams({ ...filter, page: String(page), per_page: String(pageSize) });
 		const { result, result_info: info } = await call({ method: "GET", path: `${path}?${query}` }, deps);
-		if (!Array.isArray(result)) throw new DnsError("the answer has no list");
+		if (!Array.isArray(result)) throw new DnsError("the API response does not contain a list");
 		const pages = numberOf(objectOf(info)["total_pages"]);
 		const hasMore = pages === undefined ? result.length >= pageSize : page < pages;
 		return { items: result.map(objectOf), next: hasMore ? page + 1 : undefined };
@@ -143,14 +148,17 @@ async function call({ method, path, body, harmless = [] }: Call, deps: ProviderD
 	const isForZones = path.startsWith("/zones?");
 	const headers = { ...credentials(isForZones, deps), "Content-Type": "application/json" };
 	const reply = await request(new URL(base.replace(/\/$/, "") + path), { method, headers, body }, deps);
+
 	const { status } = reply;
 	const json = parseObject(reply.text);
-	// The answer to a deletion may have only `result`.
+	// The response to a deletion may contain only `result`.
 	if (status < 300 && json["success"] !== false && json["result"]) return json;
+
 	const errors = listOf(json["errors"])
 		.flatMap((each) => [each, ...listOf(objectOf(each)["error_chain"])])
 		.map(objectOf);
 	if (errors.some(({ code }) => harmless.includes(code))) return json;
+
 	const reasons = errors.map(({ message, code }) => `${textOf(message)} (${numberOf(code)})`);
 	const text = `the API returned ${status}: ${reasons.join(", ") || "no result and no reason"}`;
 	if (status === 429)
@@ -158,8 +166,9 @@ async function call({ method, path, body, harmless = [] }: Call, deps: ProviderD
 	if (status >= 500) throw outage(text, clock);
 	if (errors.some(({ code }) => code === malformedCode))
 		throw new DnsError(
-			`${text}; put a token into CF_DNS_API_TOKEN, a path into CF_DNS_API_TOKEN_FILE, or the global key into CF_API_KEY`,
+			`${text}; set CF_DNS_API_TOKEN to a token, CF_DNS_API_TOKEN_FILE to a path, or CF_API_KEY to the global key`,
 		);
+
 	const advice = `; check the token, which needs the permission ${isForZones ? "Zone:Read" : "DNS:Edit"}`;
 	throw new DnsError(status === 401 || status === 403 ? text + advice : text);
 }
@@ -168,6 +177,7 @@ function credentials(isForZones: boolean, { variables }: ProviderDependencies): 
 	const secret = (name: string) => variables.secret(`CLOUDFLARE_${name}`, `CF_${name}`);
 	const token = (isForZones ? secret("ZONE_API_TOKEN") : undefined) ?? secret("DNS_API_TOKEN");
 	if (token !== undefined) return { Authorization: `Bearer ${token}` };
+
 	const [email, key] = [variables.get("CLOUDFLARE_EMAIL", "CF_API_EMAIL"), secret("API_KEY")];
 	if (email === undefined || key === undefined)
 		throw new DnsError("set CF_DNS_API_TOKEN, or CF_API_EMAIL and CF_API_KEY");
@@ -176,6 +186,6 @@ function credentials(isForZones: boolean, { variables }: ProviderDependencies): 
 
 function required(item: JsonObject, field: string): string {
 	const value = textOf(item[field]);
-	if (value === undefined) throw new DnsError(`an entry of the answer has no "${field}"`);
+	if (value === undefined) throw new DnsError(`an entry in the API response has no "${field}" field`);
 	return value;
 }

@@ -11,14 +11,14 @@ export interface AddressSources {
 const addressesMax = 8;
 
 /**
- * Returns the addresses of a host, or why it has none. The system's lookup is not used, because a few names that time out would occupy the
- * threads that also write files.
+ * Returns the addresses of a host, or a string that explains why it has none. It avoids the system's lookup, because a
+ * few names that time out would tie up the thread pool that also writes files.
  */
 export async function addressesOf(
 	host: string,
 	{ hostsFile, resolver }: AddressSources,
 ): Promise<readonly string[] | string> {
-	// Like the system, this ignores a file that cannot be read.
+	// Like the system resolver, ignore a hosts file that cannot be read.
 	const lines = (await readFile(hostsFile, "utf8").catch(() => "")).toLowerCase().split("\n");
 	const listed = lines
 		.filter((line) => line.includes(host))
@@ -27,11 +27,13 @@ export async function addressesOf(
 			isIP(address) !== 0 && !address.includes("%") && names.includes(host) ? address : [],
 		);
 	if (listed.length > 0) return listed.slice(0, addressesMax);
+
 	const lookups = await Promise.allSettled([resolver.resolve4(host), resolver.resolve6(host)]);
 	const found = lookups.flatMap((each) =>
 		each.status === "fulfilled" ? each.value.toSorted().slice(0, addressesMax) : [],
 	);
 	if (found.length > 0) return found;
+
 	const codes = lookups.flatMap((each) =>
 		each.status === "rejected" ? (errorCode(each.reason) ?? errorMessage(each.reason)) : [],
 	);

@@ -1,11 +1,11 @@
-/** The operations with which a provider reads and changes the addresses of many hosts. */
+/** The provider operations that read and change the addresses of many hosts at a time. */
 import type { DnsRecord } from "./message.ts";
 import type { Zone } from "./provider.ts";
 
 export interface HostProvider {
-	/** Returns an entry for each name. The records of a wildcard do not count for the hosts below it. */
+	/** Returns an entry for each name. A wildcard's records are not counted for the hosts under it. */
 	readHosts(zone: Zone, names: readonly string[]): Promise<readonly HostRecords[]>;
-	/** Makes all changes of one of the `batchesOf`, or none. */
+	/** Applies one batch from `splitIntoBatches` atomically. */
 	changeHosts(zone: Zone, changes: readonly HostChange[]): Promise<void>;
 }
 
@@ -13,21 +13,21 @@ export interface HostProvider {
 export interface StoredRecord extends DnsRecord {
 	readonly id?: string;
 	readonly isProxied?: boolean;
-	/** The user's comment and tags at Cloudflare. */
+	/** The comment and tags that the user has set in Cloudflare. */
 	readonly notes?: { readonly comment?: string; readonly tags?: readonly unknown[] };
-	/** Route 53 deletes only whole sets, and must get them as it has listed them. */
+	/** Route 53 deletes only whole record sets, and needs them exactly as it listed them. */
 	readonly set?: { readonly ttl: string; readonly texts: readonly string[] };
 }
 
 export interface HostRecords {
 	readonly name: string;
-	/** Its A, AAAA and CNAME records, and the TXT records at `markName`. */
+	/** The host's A, AAAA and CNAME records, and the TXT records at `markName`. */
 	readonly records: readonly StoredRecord[];
-	/** Whether the name has records of any type, so that no wildcard answers for it. */
+	/** Whether the name has records of any type, in which case no wildcard matches it. */
 	readonly exists: boolean;
-	/** Whether Cloudflare proxies the nearest wildcard above it. */
+	/** Whether Cloudflare proxies the nearest wildcard above the host. */
 	readonly isBelowProxy?: boolean;
-	/** The reason why its addresses cannot be changed. */
+	/** The reason why the host's addresses cannot be changed. */
 	readonly obstacle: string | undefined;
 }
 
@@ -37,7 +37,7 @@ export interface HostChange {
 	readonly add: readonly DnsRecord[];
 }
 
-/** Begins the text that marks a host's records as those of a cluster. */
+/** The prefix of the TXT value that marks a host's records as owned by a cluster. */
 export const markPrefix = "heritage=disco,owner=";
 export const delegated = "it belongs to another zone, which DISCO_DNS_RECORDS does not list";
 
@@ -49,17 +49,17 @@ export function isHostType(type: string): type is "A" | "AAAA" | "CNAME" | "TXT"
 	return ["A", "AAAA", "CNAME", "TXT"].includes(type);
 }
 
-/** Returns whether one of a host's records says where it is, unlike its mark. */
+/** Returns whether a host's record is an address (A, AAAA or CNAME) rather than its ownership mark. */
 export function isAddress({ type }: DnsRecord): boolean {
 	return type !== "TXT";
 }
 
-/** Returns a name and all domains above it. */
+/** Returns a name and all its parent domains. */
 export function withParents(name: string): readonly string[] {
-	return name.split(".").map((_, at, labels) => labels.slice(at).join("."));
+	return name.split(".").map((_, index, labels) => labels.slice(index).join("."));
 }
 
-/** An entry of a whole zone. It has records only if `isHostType`. */
+/** An entry in a listing of a whole zone. `records` is empty unless the type passes `isHostType`. */
 export interface ZoneEntry {
 	readonly name: string;
 	readonly type: string;
@@ -72,6 +72,7 @@ export function hostsIn(zone: Zone, entries: readonly ZoneEntry[], names: readon
 	const byName = new Map<string, ZoneEntry[]>();
 	for (const entry of entries) byName.set(entry.name, [...(byName.get(entry.name) ?? []), entry]);
 	const at = (name: string) => byName.get(name) ?? [];
+
 	const existing = new Set([...byName.keys()].flatMap(withParents));
 	const isZone = (name: string) => name !== zone.name && at(name).some(({ type }) => type === "NS");
 	const isBelowProxy = (name: string) => {
@@ -101,15 +102,16 @@ export function hostsIn(zone: Zone, entries: readonly ZoneEntry[], names: readon
 	});
 }
 
-/** Cloudflare's free plan takes this many records in a batch, and they fit into one DNS message. */
+/** The most records that Cloudflare's free plan accepts in a batch. This many also fit into one DNS message. */
 const changedMax = 200;
-/** Route 53 takes 1,000 values with 32,000 characters, and needs the unchanged values twice. */
+/** Route 53 accepts up to 1,000 values totalling 32,000 characters, and unchanged values must be sent twice. */
 const valuesMax = 600;
 
 /** Splits changes into batches that every provider accepts. */
 export function batchesOf(changes: readonly HostChange[]): (readonly HostChange[])[] {
 	const batches: HostChange[][] = [];
 	let [changed, values] = [0, 0];
+
 	for (const change of changes) {
 		const count = change.remove.length + change.add.length;
 		const size = 2 * change.host.records.length + change.add.length;
@@ -117,9 +119,11 @@ export function batchesOf(changes: readonly HostChange[]): (readonly HostChange[
 			batches.push([]);
 			[changed, values] = [0, 0];
 		}
+
 		batches.at(-1)?.push(change);
 		changed += count;
 		values += size;
 	}
+
 	return batches;
 }

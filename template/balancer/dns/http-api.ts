@@ -1,4 +1,4 @@
-/** The parts that providers with an HTTP API share. */
+/** Helpers shared by the providers that have an HTTP API. */
 import type { Clock } from "../../../lib/env/index.ts";
 import { errorCode, errorMessage } from "../../../lib/errors.ts";
 import { exchange, type Reply } from "../../../lib/fetch/exchange.ts";
@@ -11,14 +11,15 @@ const pagesMax = 100;
 const keptMs = 60_000;
 const failureKeptMs = 4_000;
 
-/** Sends one request. It cannot be cancelled, because records must still be removed while the balancer ends. */
+/** Sends one request. It cannot be cancelled, because records must still be removed while the balancer shuts down. */
 export async function request(
 	url: URL,
 	options: Pick<SendOptions, "method" | "headers" | "body">,
 	{ variables, clock }: ProviderDependencies,
 ): Promise<Reply> {
 	if (url.protocol !== "https:" && !/^(?:127[.\d]+|\[::1\]|localhost)$/.test(url.hostname))
-		throw new DnsError(`the address of the API at ${url.host} must begin with https://`);
+		throw new DnsError(`the API URL for ${url.host} must begin with https://`);
+
 	try {
 		return await exchange(url, {
 			...options,
@@ -32,31 +33,37 @@ export async function request(
 	}
 }
 
-/** Collects the items of all pages. Fails instead of returning a part. */
+/** Collects the items of all pages. Fails rather than return a partial list. */
 export async function allPages<Item, Position>(
 	first: Position,
 	read: (position: Position) => Promise<{ readonly items: readonly Item[]; readonly next: Position | undefined }>,
 ): Promise<readonly Item[]> {
 	const all: Item[] = [];
 	let position = first;
+
 	for (let count = 0; count < pagesMax; count++) {
 		const { items, next } = await read(position);
 		all.push(...items);
 		if (next === undefined) return all;
 		position = next;
 	}
-	throw new DnsError(`a list has more than ${pagesMax} pages; restrict the credentials to the zones that you need`);
+
+	throw new DnsError(
+		`the API returned a list with more than ${pagesMax} pages; restrict the credentials to the zones that you need`,
+	);
 }
 
-/** Repeats the outcome of `read` for a while, so that a thousand hosts need one request. */
+/** Caches the result or error of `read` for a while, so that a thousand hosts need only one request. */
 export function remembered<Value>(clock: Clock, read: () => Promise<Value>): () => Promise<Value> {
 	let outcome: Promise<Value> | undefined;
 	let untilMs = 0;
 	const keepFor = (durationMs: number) => () => {
 		untilMs = clock.monotonicMs() + durationMs;
 	};
+
 	return () => {
 		if (outcome !== undefined && clock.monotonicMs() < untilMs) return outcome;
+
 		untilMs = Number.POSITIVE_INFINITY;
 		outcome = read();
 		outcome.then(keepFor(keptMs), keepFor(failureKeptMs));

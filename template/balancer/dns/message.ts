@@ -7,12 +7,15 @@ export type RecordType = "A" | "AAAA" | "CNAME" | "NS" | "TXT";
 export interface DnsRecord {
 	readonly name: string;
 	readonly type: RecordType;
-	/** An address in its shortest form, a name as in `plainName`, or at most 255 ASCII characters without surrounding quotes. */
+	/**
+	 * An address in its shortest form, a name as `plainName` returns it, or up to 255 ASCII characters without
+	 * surrounding quotes.
+	 */
 	readonly value: string;
 }
 
 export interface DnsReply {
-	/** Such as `NOERROR` or `REFUSED`. */
+	/** The response code, such as `NOERROR` or `REFUSED`. */
 	readonly code: string;
 	readonly isAuthoritative: boolean;
 	readonly answers: readonly Answer[];
@@ -25,17 +28,17 @@ const classNone = 254;
 const typeAny = 255;
 const codes = "NOERROR FORMERR SERVFAIL NXDOMAIN NOTIMP REFUSED YXDOMAIN YXRRSET NXRRSET NOTAUTH NOTZONE".split(" ");
 
-/** Returns a name in lower case, and without the dot at its end. */
+/** Returns a name in lower case and without a trailing dot. */
 export function plainName(name: string): string {
 	return name.toLowerCase().replace(/\.$/, "");
 }
 
-/** Returns a question that asks for no recursion. */
+/** Encodes a non-recursive query. */
 export function encodeQuestion(name: string, type: RecordType | "SOA"): Buffer {
 	return encode({ type: "query", id: randomInt(65_536), questions: [{ name, type }] });
 }
 
-/** Returns an update that deletes some records, and then adds others (RFC 2136 §2.5). */
+/** Encodes an update that deletes some records and then adds others (RFC 2136 §2.5). */
 export function encodeUpdate(
 	zone: string,
 	remove: readonly DnsRecord[],
@@ -54,16 +57,21 @@ export function encodeUpdate(
 			data: value,
 		})),
 	});
-	// dns-packet does not know this class.
+
+	// Deletions need the class NONE, which dns-packet does not support, so patch it into the encoded records.
 	for (let count = 0, at = skipName(message, headerBytes) + 4; count < remove.length; count++) {
 		at = skipName(message, at);
 		message.writeUInt16BE(classNone, at + 2);
 		at += 10 + message.readUInt16BE(at + 8);
 	}
+
 	return message;
 }
 
-/** Returns an update without changes that fails with YXDOMAIN if a name has records. Unlike a question, it ignores wildcards (RFC 2136 §2.4.5). */
+/**
+ * Encodes an empty update that fails with YXDOMAIN if a name has records. Unlike a query, it ignores wildcards (RFC
+ * 2136 §2.4.5).
+ */
 export function encodeUnusedTest(zone: string, name: string): Buffer {
 	const message = encode({
 		type: "query",
@@ -72,6 +80,7 @@ export function encodeUnusedTest(zone: string, name: string): Buffer {
 		questions: [{ name: zone, type: "SOA" }],
 		answers: [{ name, type: "NULL", ttl: 0, data: Buffer.alloc(0) }],
 	});
+
 	message.writeUInt16BE(typeAny, message.length - 10);
 	message.writeUInt16BE(classNone, message.length - 8);
 	return message;
@@ -82,7 +91,7 @@ export function decodeReply(message: Buffer): DnsReply {
 	return { code: codes[flags & 15] ?? `code ${flags & 15}`, isAuthoritative, answers, authorities };
 }
 
-/** Returns whether a reply says reliably which records a name has. */
+/** Returns whether a reply states authoritatively which records a name has. */
 export function isConclusive({ code, isAuthoritative }: DnsReply): boolean {
 	return isAuthoritative && (code === "NOERROR" || code === "NXDOMAIN");
 }
@@ -94,7 +103,7 @@ export function valuesIn({ answers }: DnsReply, name: string, type: RecordType):
 	});
 }
 
-/** Returns a value as zone files and the providers' APIs write it. */
+/** Formats a value as it appears in zone files and in the providers' APIs. */
 export function zoneText({ type, value }: DnsRecord): string {
 	return type === "TXT" ? `"${value.replace(/["\\]/g, "\\$&")}"` : value;
 }
@@ -104,11 +113,12 @@ export function fromZoneText(type: RecordType, text: string): string {
 		const address = parseIpAddress(text);
 		return address === undefined ? plainName(text) : formatIpAddress(address);
 	}
+
 	if (!text.startsWith('"')) return text;
 	return [...text.matchAll(/"((?:[^"\\]|\\.)*)"/g)].map(([, part = ""]) => part.replace(/\\(["\\])/g, "$1")).join("");
 }
 
-/** Returns the position after a name. Throws if the message ends before. */
+/** Returns the position after a name. Throws if the message is truncated. */
 export function skipName(message: Buffer, start: number): number {
 	for (let at = start; ; ) {
 		const length = message.readUInt8(at);

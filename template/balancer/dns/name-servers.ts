@@ -7,13 +7,17 @@ import { askByUdp } from "./transport.ts";
 const timeoutMs = 2_000;
 export const serversMax = 14;
 
-/** Returns a name server that is asked directly. Its first address that answers counts, because this machine may lack IPv6. */
+/**
+ * Returns a name server that is queried directly. All its addresses are tried and the first reply wins, because this
+ * machine may lack IPv6.
+ */
 export function publicServer(name: string, sources: AddressSources, known: readonly string[] = []): NameServer {
 	return {
 		name,
 		async ask(asked, type) {
 			const addresses = known.length > 0 ? known : await addressesOf(name, sources);
 			if (typeof addresses === "string") throw new Error(addresses);
+
 			const ask = async (host: string) =>
 				decodeReply(await askByUdp({ host, port: 53, timeoutMs }, encodeQuestion(asked, type)));
 			return Promise.any(addresses.map(ask)).catch((error: AggregateError) => {
@@ -23,19 +27,23 @@ export function publicServer(name: string, sources: AddressSources, known: reado
 	};
 }
 
-/** Asks all name servers of a zone. Each reply is conclusive or a delegation, and `failures` says why the other servers have none. */
+/**
+ * Queries all name servers of a zone. `replies` holds the conclusive replies and delegations, and `failures` explains
+ * why the other servers gave neither.
+ */
 export async function askServers(zone: Zone, name: string, type: RecordType) {
 	const failures: string[] = [];
 	const ask = async (server: NameServer) => {
 		try {
 			const reply = await server.ask(name, type);
 			if (isConclusive(reply) || isDelegation(reply, zone)) return [{ server: server.name, reply }];
-			failures.push(`${server.name}: ${reply.code} without authority`);
+			failures.push(`${server.name}: no authoritative answer (${reply.code})`);
 		} catch (error) {
 			failures.push(`${server.name}: ${errorMessage(error)}`);
 		}
 		return [];
 	};
+
 	return { replies: (await Promise.all(zone.servers.slice(0, serversMax).map(ask))).flat(), failures };
 }
 

@@ -4,14 +4,14 @@ import type { AddressSources } from "./host-addresses.ts";
 import type { DnsRecord, DnsReply, RecordType } from "./message.ts";
 import type { ProviderVariables } from "./variables.ts";
 
-/** Changes the zones at a DNS provider. Names are in lower case, and have no dot at their end. */
+/** Reads and changes zones at a DNS provider. Names are in lower case and have no trailing dot. */
 export interface DnsProvider {
-	/** Returns the innermost of the provider's public zones that includes a name; undefined if it has none. */
+	/** Returns the innermost of the provider's public zones that contains a name, or undefined if none does. */
 	findZone(name: string): Promise<Zone | undefined>;
 	list(zone: Zone, name: string, type: RecordType): Promise<readonly string[]>;
-	/** Keeps the other values of the name. Succeeds if the record exists. */
+	/** Adds a record and keeps the name's other values. Succeeds if the record already exists. */
 	add(zone: Zone, record: DnsRecord): Promise<Change>;
-	/** Keeps the other values of the name. Succeeds if the record does not exist. */
+	/** Removes a record and keeps the name's other values. Succeeds if the record is already gone. */
 	remove(zone: Zone, record: DnsRecord): Promise<void>;
 }
 
@@ -27,7 +27,10 @@ export interface NameServer {
 }
 
 export interface Change {
-	/** Returns whether all locations of the provider have it. A name server with anycast shows only the nearest one. */
+	/**
+	 * Returns whether the change has reached all of the provider's locations. Querying an anycast name server shows only
+	 * the nearest one.
+	 */
 	hasSpread(): Promise<boolean>;
 }
 
@@ -36,7 +39,7 @@ export interface ProviderDependencies extends AddressSources {
 	readonly clock: Clock;
 }
 
-/** The lowest value that Cloudflare allows. */
+/** The lowest TTL that Cloudflare allows. */
 export const ttlSeconds = 60;
 
 export class DnsError extends DiscoError {
@@ -49,7 +52,10 @@ export class DnsError extends DiscoError {
 	}
 }
 
-/** Returns the error for a provider that is down or slow. Its pause keeps a thousand hosts from each waiting for a time-out. */
+/**
+ * Returns the error for a provider that is down or slow. It pauses requests, so that a thousand hosts do not each wait
+ * for a timeout.
+ */
 export function outage(message: string, clock: Clock): DnsError {
 	return new DnsError(message, clock.nowMs() + 10_000);
 }
@@ -58,7 +64,7 @@ export function isWithin(name: string, zone: string): boolean {
 	return name === zone || name.endsWith(`.${zone}`);
 }
 
-/** Returns the zones with the longest name that includes this name. */
+/** Returns the most specific zones that contain a name. */
 export function innermost<Each extends { readonly name: string }>(
 	zones: readonly Each[],
 	name: string,

@@ -9,12 +9,17 @@ const providers = { cloudflare, rfc2136, route53 };
 
 export type ProviderName = keyof typeof providers;
 
-/** Returns a provider that fails only with a `DnsError` without secrets, and sends nothing while it is down or limits us. */
+/**
+ * Creates a provider whose failures are always a `DnsError` with secrets hidden. It sends no requests while the
+ * provider is down or rate-limiting us.
+ */
 export function openProvider(name: ProviderName, deps: ProviderDependencies): DnsProvider & HostProvider {
 	const provider = providers[name](deps);
 	let paused: DnsError | undefined;
+
 	async function guarded<Result>(work: () => Promise<Result>): Promise<Result> {
 		if (deps.clock.nowMs() < (paused?.retryAtMs ?? 0)) throw paused;
+
 		try {
 			return await work();
 		} catch (cause) {
@@ -24,6 +29,7 @@ export function openProvider(name: ProviderName, deps: ProviderDependencies): Dn
 			throw error;
 		}
 	}
+
 	return {
 		findZone: (...args) => guarded(() => provider.findZone(...args)),
 		list: (...args) => guarded(() => provider.list(...args)),

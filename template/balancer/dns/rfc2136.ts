@@ -28,10 +28,13 @@ import { askByTcp } from "./transport.ts";
 import { signMessage, verifyReply } from "./tsig.ts";
 
 const timeoutMs = 10_000;
-/** The number of hosts that are read at the same time. */
+/** Maximum number of hosts that are read concurrently. */
 const readsMax = 8;
 
-/** Sends dynamic updates to a name server (RFC 2136). Questions are signed, too, because the key may select the server's view. */
+/**
+ * Sends dynamic updates to a name server (RFC 2136). Queries are signed too, because the key may select the server's
+ * view.
+ */
 export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const ask = (name: string, type: RecordType | "SOA") => send(encodeQuestion(name, type), deps);
 	const refusal = refusalOf(deps);
@@ -59,11 +62,12 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 		async findZone(name) {
 			for (let rest = name; rest !== ""; rest = rest.replace(/^[^.]*\.?/, "")) {
 				const reply = await ask(rest, "SOA");
-				// The reply for an alias describes the zone of its target.
+				// For an alias, the reply describes the zone of its target, so skip it.
 				if (valuesIn(reply, rest, "CNAME").length > 0) continue;
 				if (!["NOERROR", "NXDOMAIN", "REFUSED", "NOTAUTH"].includes(reply.code))
-					throw refusal(reply, `a question for ${rest}`);
+					throw refusal(reply, `a query for ${rest}`);
 				if (!isConclusive(reply)) return undefined;
+
 				const zone = plainName([...reply.answers, ...reply.authorities].find(({ type }) => type === "SOA")?.name ?? "");
 				if (isWithin(name, zone)) return { id: zone, name: zone, servers: await serversOf(zone) };
 			}
@@ -71,7 +75,7 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 		},
 		async list(_zone, name, type) {
 			const reply = await ask(name, type);
-			if (!isConclusive(reply)) throw refusal(reply, `a question for ${name}, without authority`);
+			if (!isConclusive(reply)) throw refusal(reply, `a query for ${name}, with no authoritative answer`);
 			return valuesIn(reply, name, type);
 		},
 		async add(zone, record) {
@@ -97,22 +101,26 @@ export function rfc2136(deps: ProviderDependencies): DnsProvider & HostProvider 
 async function readHost(zone: Zone, name: string, deps: ProviderDependencies): Promise<HostRecords> {
 	const refusal = refusalOf(deps);
 	const recordsIn = (reply: DnsReply, owner: string, type: RecordType) => {
-		// The code of a reply with an alias is about its target.
+		// If the reply contains an alias, its response code refers to the alias's target.
 		if (!isConclusive(reply) && valuesIn(reply, owner, "CNAME").length === 0)
-			throw refusal(reply, `a question for ${owner}`);
+			throw refusal(reply, `a query for ${owner}`);
 		return valuesIn(reply, owner, type).map((value) => ({ name: owner, type, value }));
 	};
 	const read = async (owner: string, type: RecordType) =>
 		recordsIn(await send(encodeQuestion(owner, type), deps), owner, type);
+
 	const host = { name, records: [], exists: false, obstacle: undefined };
 	const reply = await send(encodeQuestion(name, "A"), deps);
 	if (isDelegation(reply, zone)) return { ...host, obstacle: delegated };
+
 	const first = [...recordsIn(reply, name, "A"), ...recordsIn(reply, name, "CNAME")];
 	const marks = (await read(markName(name), "TXT")).filter(({ value }) => value.startsWith(markPrefix));
 	if (reply.code === "NXDOMAIN" && first.length === 0) return { ...host, records: marks };
+
 	const records = [...marks, ...first, ...(await read(name, "AAAA"))];
 	if (marks.length > 0 || records.length === 0) return { ...host, records, exists: true };
-	// The addresses may be those of a wildcard.
+
+	// The addresses may come from a wildcard, so check whether the name itself exists.
 	const test = await send(encodeUnusedTest(zone.name, name), deps);
 	if (test.code === "YXDOMAIN") return { ...host, records, exists: true };
 	if (test.code === "NOERROR") return host;
@@ -121,20 +129,21 @@ async function readHost(zone: Zone, name: string, deps: ProviderDependencies): P
 
 function refusalOf({ variables }: ProviderDependencies) {
 	return ({ code }: DnsReply, subject: string) =>
-		new DnsError(`${primaryOf(variables).name} answered ${code} to ${subject}`);
+		new DnsError(`${primaryOf(variables).name} replied ${code} to ${subject}`);
 }
 
 async function send(unsigned: Buffer, { variables, clock }: ProviderDependencies): Promise<DnsReply> {
 	const [primary, key] = [primaryOf(variables), tsigKeyOf(variables)];
 	const signed = key && { key, ...signMessage(unsigned, key, clock.nowMs()) };
 	const bytes = await askByTcp({ ...primary, timeoutMs }, signed?.message ?? unsigned).catch((error: unknown) => {
-		throw outage(`cannot reach ${primary.name} by TCP: ${errorMessage(error) || errorCode(error)}`, clock);
+		throw outage(`cannot reach ${primary.name} over TCP: ${errorMessage(error) || errorCode(error)}`, clock);
 	});
+
 	try {
 		const reply = decodeReply(bytes);
 		if (signed === undefined || verifyReply(bytes, signed.key, signed.mac, clock.nowMs())) return reply;
 		if (reply.code === "NOERROR" || reply.code === "NXDOMAIN") throw new Error("its reply is not signed");
-		// Servers do not sign every refusal.
+		// Servers do not sign every rejection.
 		return { code: reply.code, isAuthoritative: false, answers: [], authorities: [] };
 	} catch (error) {
 		throw new DnsError(

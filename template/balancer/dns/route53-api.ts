@@ -11,10 +11,10 @@ const busyPausesMs = [500, 1_000, 2_000];
 /** A document or an element. */
 export type Xml = { readonly children: readonly { readonly type: string }[] };
 
-/** Route 53 has refused a change, possibly because the records are not as they were read. */
+/** Route 53 has rejected a change, possibly because the records have changed since they were read. */
 export class RefusedChange extends DnsError {}
 
-/** Returns the content of the answer's element `ACTIONResponse`. */
+/** Calls the Route 53 API, and returns the `<action>Response` element of its response. */
 export async function callRoute53(
 	deps: ProviderDependencies,
 	action: string,
@@ -26,6 +26,7 @@ export async function callRoute53(
 	const url = new URL(`${base.replace(/\/$/, "")}/2013-04-01/${path}`);
 	const body =
 		content && `<${action}Request xmlns="https://route53.amazonaws.com/doc/2013-04-01/">${content}</${action}Request>`;
+
 	const method = body === undefined ? "GET" : "POST";
 	const unsigned = {
 		method,
@@ -36,23 +37,28 @@ export async function callRoute53(
 		body: body ?? "",
 	};
 	const signed = aws4.sign({ ...unsigned, headers: { "Content-Type": "application/xml" } }, await credentialsOf(deps));
+
 	for (let attempt = 0; ; attempt++) {
 		const { status, text } = await request(
 			url,
 			{ method, headers: signed.headers as Record<string, string>, body },
 			deps,
 		);
+
 		const document = await parse(text);
 		const [answer] = elements(document, `${action}Response`);
 		if (status === 200 && answer !== undefined) return answer;
+
 		const code =
 			textIn(document, "Code") ?? elements(document, "InvalidChangeBatch")[0]?.name ?? "no result and no reason";
-		// The further lines about a wrong signature repeat the request with its session token.
+		// Keep only the first line, because the rest of a signature error repeats the request, including its session token.
 		const reason = textIn(document, "Message")?.split(/\n|The Canonical String/)[0];
 		const message = `the API returned ${status} to ${action}: ${code}${reason ? `: ${reason}` : ""}`;
+
 		if (code === "InvalidChangeBatch") throw new RefusedChange(message);
 		if (status < 500 && status !== 429 && !/^(?:Throttling|PriorRequestNotComplete)/.test(code))
 			throw new DnsError(message);
+
 		const pauseMs = busyPausesMs[attempt];
 		if (pauseMs === undefined) throw outage(message, clock);
 		await pause(pauseMs, clock, new AbortController().signal);
@@ -61,7 +67,8 @@ export async function callRoute53(
 
 function credentialsOf({ variables }: ProviderDependencies) {
 	if (variables.get("AWS_ASSUME_ROLE_ARN") !== undefined)
-		throw new DnsError("AWS_ASSUME_ROLE_ARN is not supported; use credentials that may change the zone themselves");
+		throw new DnsError("AWS_ASSUME_ROLE_ARN is not supported; use credentials that can change the zone directly");
+
 	const names = ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_SESSION_TOKEN"];
 	const keys = Object.fromEntries(names.map((name) => [name, variables.secret(name)]));
 	if (!keys["AWS_ACCESS_KEY_ID"] !== !keys["AWS_SECRET_ACCESS_KEY"])
@@ -69,7 +76,10 @@ function credentialsOf({ variables }: ProviderDependencies) {
 	return awsCredentials(new Map(), { ...variables.all, ...keys });
 }
 
-/** Returns an empty document for a body that is not XML, such as a proxy's error page, so that the caller reports its status. */
+/**
+ * Parses a response body. Returns an empty document if it is not XML, such as a proxy's error page, so that the caller
+ * reports the HTTP status.
+ */
 async function parse(text: string): Promise<Xml> {
 	const { parseXml, XmlError } = await import("./xml-parser.ts");
 	try {
@@ -80,13 +90,13 @@ async function parse(text: string): Promise<Xml> {
 	}
 }
 
-/** Returns the elements of this name at any depth. */
+/** Returns the elements with this name, at any depth. */
 export function elements({ children }: Xml, name: string): readonly XmlElement[] {
 	const nested = children.filter((child): child is XmlElement => child.type === "element");
 	return nested.flatMap((child) => (child.name === name ? [child] : elements(child, name)));
 }
 
-/** Returns the text of the first element of this name. */
+/** Returns the text of the first element with this name. */
 export function textIn(xml: Xml, name: string): string | undefined {
 	return elements(xml, name)[0]?.text.trim();
 }

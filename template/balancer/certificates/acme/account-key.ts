@@ -17,7 +17,7 @@ export const accountKind: KeyKind = {
 	},
 };
 
-/** Returns the keys that rotations have replaced, the newest first. */
+/** Returns the keys that rotations have replaced, newest first. */
 export function retiredAccountKeys(account: JsonObject | undefined, secret: Pick<Secret, "open">): readonly string[] {
 	return listOf(account?.["retired"]).flatMap((sealed) => secret.open(textOf(sealed), storeKeys.account) ?? []);
 }
@@ -26,9 +26,9 @@ export function newKey(): KeyObject {
 	return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
 }
 
-/** Returns the public key with its fields in the order that the thumbprint needs. */
+/** Returns the public key as a JWK, with its fields in the order that the thumbprint requires. */
 export function jwkOf(key: KeyObject): object {
-	// The point is the end of the DER form. Node 20 can deadlock when it exports a new key as JWK.
+	// Take the curve point from the end of the DER form, because Node 20 can deadlock when it exports a new key as JWK.
 	const point = createPublicKey(key).export({ type: "spki", format: "der" }).subarray(-64);
 	return { crv: "P-256", kty: "EC", x: point.toString("base64url", 0, 32), y: point.toString("base64url", 32) };
 }

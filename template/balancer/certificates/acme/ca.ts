@@ -1,13 +1,16 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import { showInvisible } from "../../../../lib/text/index.ts";
 
-/** An authority, for as long as this balancer holds the lock. Its methods fail with an `AcmeError`. */
+/** A client for a CA, valid for as long as this balancer holds the lock. Its methods fail with an `AcmeError`. */
 export interface Ca {
-	/** Creates an order and a private key for it. `replaces` is the renewal ID of the present certificate. */
+	/** Creates an order and a private key for it. `replaces` is the renewal ID of the current certificate. */
 	order(host: string, replaces: string | undefined): Promise<StartedOrder>;
-	/** Continues an order from whichever state it has, until the certificate is issued. `serve` gives an HTTP-01 token to the balancers. */
+	/**
+	 * Continues an order from whatever state it is in, until the certificate is issued. `serve` passes an HTTP-01 token
+	 * to the balancers.
+	 */
 	finish(host: string, order: StartedOrder, serve?: ServeToken): Promise<IssuedCertificate>;
-	/** Returns when a certificate should be renewed; undefined if the authority offers no such information. */
+	/** Returns when a certificate should be renewed, or undefined if the CA does not offer renewal information. */
 	renewalWindow(renewalId: string): Promise<RenewalWindow | undefined>;
 }
 
@@ -16,7 +19,7 @@ export type ServeToken = (token: string) => Promise<void>;
 export type Challenge = "dns-01" | "http-01";
 
 export interface StartedOrder {
-	/** Default: DNS for wildcards, and HTTP for others. */
+	/** Defaults to DNS for wildcards and to HTTP for other hosts. */
 	readonly challenge?: Challenge | undefined;
 	readonly url: string;
 	readonly privateKey: string;
@@ -32,13 +35,17 @@ export interface IssuedCertificate {
 export interface RenewalWindow {
 	readonly startMs: number;
 	readonly endMs: number;
-	/** When to ask again. */
+	/** When to request the window again. */
 	readonly retryAtMs: number | undefined;
 }
 
 /**
- * Whom a failure concerns. `authority`: every host, because the authority is down or refuses the account. `domain`: new certificates
- * below the host's registered domain. `host`: this order has failed. `pending`: this order takes longer.
+ * What a failure affects.
+ *
+ * - `authority`: every host, because the CA is down or rejects the account.
+ * - `domain`: new certificates under the host's registered domain.
+ * - `host`: only this order, which has failed.
+ * - `pending`: only this order, which needs more time.
  */
 export type FailureScope = "authority" | "domain" | "host" | "pending";
 
@@ -46,9 +53,9 @@ const messageLengthMax = 400;
 
 export class AcmeError extends DiscoError {
 	readonly scope: FailureScope;
-	/** The last part of the problem's type, such as `badNonce`; `notFound` for the status 404. */
+	/** The last part of the ACME problem type, such as `badNonce`, or `notFound` for status 404. */
 	readonly type: string | undefined;
-	/** From the header `Retry-After`. */
+	/** Taken from the `Retry-After` header. */
 	readonly retryAtMs: number | undefined;
 
 	constructor(

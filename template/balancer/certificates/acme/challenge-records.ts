@@ -15,7 +15,7 @@ interface Dependencies {
 	readonly secret: Secret;
 	readonly clock: Clock;
 	readonly log: Logger;
-	/** Returns the place of a noted record. Error: `DnsError`. */
+	/** Returns the place where a tracked record was published. Error: `DnsError`. */
 	placeOf(name: string, zone: string | undefined): Promise<ChallengePlace>;
 	/** Removes the wildcard copies of a challenge's name. Error: `DnsError`. */
 	removeCopies(name: string, copies: readonly DnsRecord[]): Promise<void>;
@@ -24,7 +24,10 @@ interface Dependencies {
 const retryMsMin = 10_000;
 const triedMsMax = 7 * dayMs;
 
-/** Notes each TXT record in the key/value store before it is added, so that any balancer can remove exactly our values after a crash. */
+/**
+ * Writes a note about each TXT record to the KV store before adding the record. After a crash, any balancer can use the
+ * notes to remove exactly our values.
+ */
 export class ChallengeRecords {
 	readonly #deps: Dependencies;
 	readonly #inUse = new Set<string>();
@@ -34,17 +37,18 @@ export class ChallengeRecords {
 		this.#deps = deps;
 	}
 
-	/** Publishes values while `work` runs. A removal that fails is repeated later, and does not fail the work. */
+	/** Publishes values while `work` runs. A failed removal is retried later and does not fail the work. */
 	async during(place: ChallengePlace, values: readonly string[], work: () => Promise<void>): Promise<void> {
 		const { records, clock } = this.#deps;
 		const { name, zone } = place;
 		const used = new Map<string, string>();
+
 		try {
 			for (const value of values) {
 				const key = storeKeys.challenges + hashOf(`${name} ${value}`);
 				used.set(key, value);
 				this.#inUse.add(key);
-				// A resumed order needs the same value that is just being removed.
+				// Wait for any sweep of this key, because a resumed order needs the very value that is being removed.
 				await this.#sweeps.get(key);
 				await records.update([key], () => ({
 					[key]: { addedMs: clock.nowMs(), ...records.get(key), name, zone, value },
@@ -59,7 +63,10 @@ export class ChallengeRecords {
 		}
 	}
 
-	/** Notes the wildcard copies that `work` adds, and removes them afterwards. The note is sealed, so that a forged one cannot delete addresses. */
+	/**
+	 * Writes a note about the wildcard copies that `work` adds, and removes them afterwards. The note is sealed, so that
+	 * a forged one cannot delete addresses.
+	 */
 	async withCopies(name: string, copies: readonly DnsRecord[], work: () => Promise<void>): Promise<void> {
 		const { records, secret, clock } = this.#deps;
 		const text = JSON.stringify(copies);
@@ -85,12 +92,12 @@ export class ChallengeRecords {
 		);
 
 		const failure = areNeeded
-			? new DnsError("its TXT record still exists")
+			? new DnsError("the challenge's TXT record still exists")
 			: await failureOf(this.#deps.removeCopies(name, copies));
 		await this.#note(key, failure);
 	}
 
-	/** Returns when the record of a key is to be removed. */
+	/** Returns when the record that a key tracks should be removed. */
 	removalMs(key: string): number {
 		return this.#inUse.has(key)
 			? Number.POSITIVE_INFINITY
@@ -108,43 +115,51 @@ export class ChallengeRecords {
 		const { records, clock } = this.#deps;
 		await records.update([key], () => undefined);
 		if (this.removalMs(key) > clock.nowMs()) return;
+
 		const [name = "", zone, value = ""] = ["name", "zone", "value"].map((field) => textOf(records.get(key)?.[field]));
 
 		const sealed = textOf(records.get(key)?.["copies"]);
 		const copies = sealed && this.#deps.secret.open(sealed, key);
 		if (copies) return this.#releaseCopies(key, name, JSON.parse(copies));
 		if (sealed)
-			this.#deps.log.warn(`the note about the wildcard copies for ${name} does not open; remove them yourself`);
+			this.#deps.log.warn(`cannot decrypt the list of wildcard copies for ${name}; remove the copies manually`);
 
-		// Operators can write these keys, too, and only the value of a challenge may be removed.
+		// Operators can write these keys too, so remove the value only if it looks like a challenge.
 		const isChallenge = /^\w[\w.-]*$/.test(name) && /^[\w-]{43}$/.test(value);
 		const remove = async () => (await this.#deps.placeOf(name, zone)).remove(value);
 		await this.#note(key, isChallenge ? await failureOf(remove()) : undefined);
 	}
 
-	/** Removes all values first, because the notes cannot be changed while the balancer ends. */
+	/**
+	 * Removes all values before updating any note, because notes cannot be written while the balancer is shutting down.
+	 */
 	async #release(place: ChallengePlace, used: ReadonlyMap<string, string>): Promise<void> {
 		const failures = new Map<string, DnsError | undefined>();
 		for (const [key, value] of used) failures.set(key, await failureOf(place.remove(value)));
 		for (const [key, failure] of failures) await this.#note(key, failure);
 	}
 
+	/** Deletes the note after a successful removal. After a failure, schedules a retry unless the note is too old. */
 	async #note(key: string, failure: DnsError | undefined): Promise<void> {
 		const { records, clock, log } = this.#deps;
 		const note = records.get(key);
 		if (note === undefined) return;
+
 		const nowMs = clock.nowMs();
 		const ageMs = nowMs - (numberOf(note["addedMs"]) ?? 0);
 		const isKept = failure !== undefined && ageMs < triedMsMax;
+
 		if (failure !== undefined) {
 			const [what, which] =
 				note["copies"] === undefined
 					? ["a TXT record of", `the value ${textOf(note["value"])}`]
 					: ["the wildcard copies for", "them"];
-			const next = isKept ? "this is repeated later" : `remove ${which} yourself`;
+			const next = isKept ? "will retry later" : `remove ${which} manually`;
 			log.warn(`failed to remove ${what} ${textOf(note["name"])}: ${failure.message}; ${next}`);
 		}
-		const removeAtMs = Math.max(failure?.retryAtMs ?? 0, nowMs + Math.min(Math.max(ageMs, retryMsMin), hourMs));
+
+		const backoffMs = Math.min(Math.max(ageMs, retryMsMin), hourMs);
+		const removeAtMs = Math.max(failure?.retryAtMs ?? 0, nowMs + backoffMs);
 		await records.update([key], () => records.get(key) && { [key]: isKept ? { ...note, removeAtMs } : undefined });
 	}
 }

@@ -15,18 +15,18 @@ import { findPlace, type ZoneDependencies, zonePlace } from "./zone-place.ts";
 
 interface Dependencies extends Omit<ZoneDependencies, "provider"> {
 	readonly provider: (DnsProvider & HostProvider) | undefined;
-	/** The user's command. It serves the wildcards outside of the provider's zones, or all hosts. */
+	/** The user's DNS command. It handles either all hosts, or only the wildcards outside the provider's zones. */
 	readonly command: { readonly isForAll: boolean; placeOf(name: string): ChallengePlace } | undefined;
-	/** A fixed wait for new records, which replaces the questions to name servers. */
+	/** A fixed time to wait for new records, instead of polling the name servers. */
 	readonly waitMs: number | undefined;
 	readonly records: Records;
 	readonly secret: Secret;
 }
 
-/** Returns why a host does not reach a balancer by HTTP; undefined if it does. */
+/** Returns why HTTP requests for a host do not reach a balancer, or undefined if they do. */
 type HttpCheck = (host: string) => Promise<string | undefined>;
 
-/** Publishes TXT records. `refusal` says why they may hide a wildcard. */
+/** Publishes TXT records. `rejection` is set if the wildcard could not be copied, so the records may hide it. */
 type Publish = (refusal?: DnsError) => Promise<void>;
 
 const lookupsMax = 8;
@@ -37,10 +37,13 @@ export class DnsChallenges {
 	readonly records: ChallengeRecords;
 	readonly #deps: Dependencies;
 	readonly #lanes = new Map<number, InOrder>();
-	/** Challenges below one name take turns while they need wildcard copies, because they would share them. */
+	/**
+	 * Challenges under the same name run one at a time while they need wildcard copies, because they would share the
+	 * copies.
+	 */
 	readonly #branches = new Map<string, InOrder>();
 	#lookups = 0;
-	/** Until when each zone is known to pass new records on to its name servers. */
+	/** For each zone, the time until which we trust that new records propagate to its name servers. */
 	readonly #provenUntilMs = new Map<string | undefined, number>();
 
 	constructor(deps: Dependencies) {
@@ -55,31 +58,42 @@ export class DnsChallenges {
 		});
 	}
 
-	/** Checks a host that needs HTTP. Failures of the provider are left to `prepare`, because a failed check only delays an order. */
+	/**
+	 * Checks a host if it needs the HTTP challenge. Provider failures are left to `prepare`, because a failed check only
+	 * delays an order.
+	 */
 	async check(host: string, checkHttp: HttpCheck, signal: AbortSignal): Promise<string | undefined> {
 		const index = this.#lookups++ % lookupsMax;
 		const lane = this.#lanes.get(index) ?? new InOrder();
 		this.#lanes.set(index, lane);
 		const place = await lane.run(() => this.#find(host, signal));
 		if (typeof place !== "string") return undefined;
+
 		const problem = await checkHttp(host);
 		return problem === undefined || this.#deps.provider === undefined ? problem : `${problem}; ${place}`;
 	}
 
-	/** Chooses the challenge. For DNS it adds and removes a record, because only that proves the right to write. Error: `AcmeError`. */
+	/**
+	 * Chooses the challenge. For DNS it adds and removes a trial record, because that is the only way to verify write
+	 * permission. Error: `AcmeError`.
+	 */
 	async prepare(subject: string, checkHttp: HttpCheck, signal: AbortSignal, hasFailed: boolean): Promise<Challenge> {
 		const { clock, log, command, waitMs } = this.#deps;
 		const found = await this.#find(subject, signal);
 		if (!hasWildcard(subject)) {
 			if (typeof found === "string") return "http-01";
-			// The host may be outside of the provider's zones, and its renewal must then not depend on the provider.
+			// The host may be outside the provider's zones, in which case its renewal must not depend on the provider.
 			if (found instanceof DnsError && (await checkHttp(subject)) === undefined) {
-				log.warn(`ordering ${subject} by HTTP, because its zone is unknown: ${found.message}`);
+				log.warn(
+					`using the HTTP-01 challenge for ${subject}, because its DNS zone could not be determined: ${found.message}`,
+				);
 				return "http-01";
 			}
 		}
+
 		const place = usable(found);
 		if (place.zone === undefined && !command?.isForAll) return "dns-01";
+
 		const values = [hash("sha256", `disco's trial for ${subject}`, "base64url")];
 		const trial = async () => {
 			if (waitMs !== undefined || clock.nowMs() < (this.#provenUntilMs.get(place.zone) ?? 0)) return;
@@ -90,11 +104,13 @@ export class DnsChallenges {
 		let challenge: Challenge = "dns-01";
 		await this.#keepingWildcard(place, async (refusal) => {
 			if (refusal !== undefined) {
-				// The CA may not reach what this machine reaches, so HTTP gets only one attempt.
+				// The CA may be unable to reach what this machine can reach, so HTTP gets only one attempt.
 				const mayUseHttp = !hasFailed && !hasWildcard(subject) && (await checkHttp(subject)) === undefined;
 				if (mayUseHttp) challenge = "http-01";
 
-				const effect = mayUseHttp ? "is ordered by HTTP" : "may have no address during its order";
+				const effect = mayUseHttp
+					? "will use the HTTP-01 challenge"
+					: "may not resolve while its certificate is ordered";
 				log.warn(
 					`${subject} ${effect}, because the wildcard record above it cannot be copied: ${refusal.message}; give the host its own record`,
 				);
@@ -116,6 +132,7 @@ export class DnsChallenges {
 		// The options or the zones have changed since the order began.
 		if (typeof found === "string") throw new AcmeError("host", found);
 		const place = usable(found);
+
 		const work = async () => {
 			await (waitMs === undefined ? place.wait(values, { isTrial: false, signal }) : pause(waitMs, clock, signal));
 			signal.throwIfAborted();
@@ -124,7 +141,10 @@ export class DnsChallenges {
 		await this.#keepingWildcard(place, () => this.records.during(place, values, work));
 	}
 
-	/** Runs `publish` while the hosts that its records would take out of a wildcard have copies of it. Error: `AcmeError`. */
+	/**
+	 * Runs `publish`. If its records would hide a wildcard from some hosts, those hosts get copies of the wildcard in the
+	 * meantime. Error: `AcmeError`.
+	 */
 	async #keepingWildcard({ name, zone }: ChallengePlace, publish: Publish): Promise<void> {
 		try {
 			const branch = zone && namesBetween(name, zone).at(-1);
@@ -139,7 +159,7 @@ export class DnsChallenges {
 		}
 	}
 
-	/** Returns false, and does nothing, if a record at this name hides no wildcard. */
+	/** Publishes with wildcard copies. Returns false without publishing if a record at this name hides no wildcard. */
 	async #publishIfHiding(name: string, publish: Publish): Promise<boolean> {
 		const { zone, provider } = await this.#zoneOf(name);
 		const changes = await planCopies(name, zone, provider).catch(asRefusal);
@@ -157,11 +177,15 @@ export class DnsChallenges {
 		return true;
 	}
 
-	/** Returns the place, why the subject has none, or why this is unknown. */
+	/**
+	 * Finds where to publish a subject's challenge. Returns the place, a string that explains why there is none, or the
+	 * error that prevented the lookup.
+	 */
 	async #find(subject: string, signal: AbortSignal): Promise<ChallengePlace | string | DnsError> {
 		const { provider, command } = this.#deps;
 		const name = challengeName(subject);
 		signal.throwIfAborted();
+
 		try {
 			const found =
 				provider === undefined ? "-dns-provider is not set" : await findPlace(name, { ...this.#deps, provider });
@@ -184,24 +208,27 @@ export class DnsChallenges {
 		const { provider } = this.#deps;
 		const zone = await provider?.findZone(name);
 		if (provider === undefined || zone === undefined)
-			throw new DnsError("this balancer has no DNS provider for its zone");
+			throw new DnsError("this balancer has no DNS provider for the record's zone");
 		return { zone, provider };
 	}
 }
 
 function usable(found: ChallengePlace | string | DnsError): ChallengePlace {
 	if (typeof found === "string")
-		throw new AcmeError("host", `${found}; check the domain, and the zones that the credentials may use`);
+		throw new AcmeError("host", `${found}; check the domain name and which zones the credentials can access`);
 	if (found instanceof DnsError) throw postponed(found);
 	return found;
 }
 
-/** Keeps an order open, so that a failure of the provider costs no further one. */
+/**
+ * Wraps a provider failure in an error that keeps the order open, so that the failure does not cost an additional
+ * order.
+ */
 function postponed(error: DnsError): AcmeError {
 	return new AcmeError("pending", error.message, error);
 }
 
-/** Returns the error if the provider has refused a request, and throws it if the provider is only unavailable. */
+/** Returns the error if the provider rejected the request. Rethrows it if the provider is merely unavailable. */
 function asRefusal(error: unknown): DnsError {
 	if (error instanceof DnsError && error.retryAtMs === undefined) return error;
 	throw error;

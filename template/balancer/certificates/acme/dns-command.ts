@@ -20,7 +20,7 @@ const timeoutMs = 5 * minuteMs;
 const visibleMsMax = minuteMs;
 const lookupPauseMs = 2_000;
 
-/** Publishes TXT records with the user's command, which must follow aliases itself. */
+/** Publishes TXT records with the user's command, which must follow CNAME records itself. */
 export function commandPlace(name: string, options: DnsCommandOptions): ChallengePlace {
 	return {
 		name,
@@ -36,19 +36,23 @@ export function commandPlace(name: string, options: DnsCommandOptions): Challeng
 async function run({ command, environment, log }: DnsCommandOptions, args: readonly string[]): Promise<void> {
 	const isProgram = !/\s/.test(command) || existsSync(command);
 	const argv = isProgram ? [command, ...args] : ["sh", "-c", `${command.trim()} "$@"`, "sh", ...args];
+
 	try {
 		await runCommand({ argv }, { environment, timeoutMs, capture: true });
 	} catch (error) {
-		// The command line may have a token of the DNS provider.
+		// Hide the command line, which may contain a token for the DNS provider.
 		log.error(
 			errorMessage(error).replace(`command "${argv.join(" ")}"`, () => `-acme-dns-command ${args[0]} ${args[1]}`),
 		);
-		// The output may have secrets, so it stays out of the problem, which others can read.
-		throw new DnsError("-acme-dns-command has failed; the log of the balancer that ran it says why");
+		// The output may contain secrets, so keep it out of the problem text, which others can read.
+		throw new DnsError("-acme-dns-command failed; see the log of the balancer that ran it");
 	}
 }
 
-/** The authority is asked even if the record does not appear, because this machine may see another zone or a cached answer. */
+/**
+ * Waits for the record to appear, but does not fail if it never does. This machine may see a different zone or a cached
+ * answer, so the CA is asked anyway.
+ */
 async function waitUntilVisible(
 	{ resolver, clock, log }: DnsCommandOptions,
 	name: string,

@@ -14,33 +14,42 @@ export interface HostCheckOptions extends AddressSources {
 const timeoutMs = 5_000;
 const servedMsMax = 20_000;
 const pollMs = 500;
-/** Balancers that cannot be asked get this long to load a token. */
+/** How long to give balancers that we cannot reach to load a token. */
 const blindMs = 3_000;
-/** Whoever sets a label chooses the host, and must not make a balancer ask a cloud's metadata service. */
+/**
+ * Link-local addresses are never contacted. Anyone who sets a label chooses the host, and must not be able to make a
+ * balancer call a cloud metadata service.
+ */
 const linkLocal = /^(?:(?:::ffff:)?169\.254\.|fe[89ab].:|fd00:ec2:)/i;
 
 /**
- * Requests a challenge from a host as the authority will, and returns why this fails; undefined if a balancer answers. An address that is
- * silent does not matter if another one answers, because one entry machine may be down, and this one may lack IPv6.
+ * Requests a challenge from a host the same way the CA will. Returns the reason for a failure, or undefined if a
+ * balancer responds. A silent address is ignored if another one responds, because one entry machine may be down, or
+ * this machine may lack IPv6.
  */
 export async function checkHost(host: string, options: HostCheckOptions): Promise<string | undefined> {
 	const addresses = await addressesOf(host, options);
 	if (typeof addresses === "string") return addresses;
+
 	const token = hostCheckPrefix + Buffer.from(options.random.bytes(16)).toString("hex");
 	const responses = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
+
 	const strangers = addresses.filter((_, index) => responses[index] === "other");
 	if (strangers.length === 0 && responses.includes("balancer")) return undefined;
 	return `resolves to ${(strangers.length > 0 ? strangers : addresses).join(" and ")}, where no balancer responds`;
 }
 
-/** Waits until the balancers at a host's addresses respond to a token. It does not fail, because the CA may see other addresses. */
+/**
+ * Waits until the balancers at a host's addresses respond to a token. It never fails, because the CA may see different
+ * addresses.
+ */
 export async function awaitToken(host: string, token: string, clock: Clock, options: HostCheckOptions): Promise<void> {
 	const startMs = clock.monotonicMs();
 	const found = await addressesOf(host, options);
 	const addresses = typeof found === "string" ? [] : found;
 
 	while (!options.signal.aborted && clock.monotonicMs() < startMs + servedMsMax) {
-		// The pause comes first, because several balancers can be behind one address.
+		// Pause first, because several balancers can be behind one address.
 		await pause(pollMs, clock, options.signal);
 		const responses = await Promise.all(addresses.map((address) => ask(host, address, token, options)));
 		if (responses.includes("other")) continue;
@@ -52,6 +61,7 @@ export async function awaitToken(host: string, token: string, clock: Clock, opti
 
 async function ask(host: string, address: string, token: string, { port, thumbprint, signal }: HostCheckOptions) {
 	if (linkLocal.test(address)) return "silent";
+
 	const url = new URL(
 		`http://${isIPv6(address) ? `[${address}]` : address}:${port}/.well-known/acme-challenge/${token}`,
 	);

@@ -23,34 +23,36 @@ import {
 export interface WorkDependencies {
 	readonly records: Records;
 	readonly secret: Secret;
-	/** The hash of the authority's directory. */
+	/** The hash of the CA's directory URL. */
 	readonly authority: string;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly log: Logger;
 }
 
-/** The parts that a balancer uses while it holds the lock. */
+/** The operations available to a balancer while it holds the ordering lock. */
 export interface Term {
 	readonly authority: Ca;
-	/** Returns why the host does not reach a balancer; undefined if it does. */
+	/** Returns why requests for the host do not reach a balancer, or undefined if they do. */
 	check(host: string): Promise<string | undefined>;
-	/** Chooses the challenge of an order, and tries the DNS provider if it is needed. Error: `AcmeError`. */
+	/** Chooses the challenge for an order, and tests the DNS provider if the challenge needs it. Error: `AcmeError`. */
 	prepare(host: string, hasFailed: boolean): Promise<Challenge>;
-	/** Aborted when the lock is lost. Failures then say nothing about the host or the authority. */
+	/** Aborted when the lock is lost. Failures after that say nothing about the host or the CA. */
 	readonly signal: AbortSignal;
 }
 
 /**
- * Carries out the steps of one host, and stores their outcomes. `isDue` is asked again after the records were read, because another balancer may
- * have taken the step.
+ * Carries out the ordering steps for one host, and stores their outcomes. Each step calls `isDue` again after rereading
+ * the records, because another balancer may have done it already.
  */
 export class HostWork {
 	readonly #host: string;
 	readonly #deps: WorkDependencies;
 	readonly #key: string;
 	readonly #limitsKey: string;
-	/** Failures of the DNS provider are not stored, so that a restart with corrected credentials tries immediately. */
+	/**
+	 * DNS provider failures are kept only in memory, so that a restart with corrected credentials retries immediately.
+	 */
 	#unprepared = { failures: 0, untilMs: 0 };
 
 	constructor(host: string, deps: WorkDependencies) {
@@ -60,7 +62,7 @@ export class HostWork {
 		this.#limitsKey = storeKeys.limits(deps.authority);
 	}
 
-	/** No order begins before this time, because the DNS provider has failed. */
+	/** No order starts before this time, because the DNS provider has failed. */
 	get pausedUntilMs(): number {
 		return this.#unprepared.untilMs;
 	}
@@ -77,6 +79,7 @@ export class HostWork {
 	async recordCheck(problem: string | undefined): Promise<void> {
 		const { checkProblem, dnsProblem } = this.state().record;
 		if (checkProblem === problem && (problem === undefined || dnsProblem === undefined)) return;
+
 		if (problem !== undefined) this.#deps.log.warn(`${this.#host} ${problem}`);
 		await this.#change((state, nowMs) =>
 			nowMs < (state.record.certificate?.renewAtMs ?? 0)
@@ -88,12 +91,14 @@ export class HostWork {
 	async order(term: Term, isChecked: boolean, isDue: () => boolean): Promise<void> {
 		const challenge = await this.#prepare(term);
 		if (challenge === undefined) return;
+
 		let before: HostRecord = {};
 		const isCounted = await this.#change((state, nowMs) => {
 			before = state.record;
 			return isDue() ? beforeOrder(state, isChecked, nowMs) : undefined;
 		});
 		if (!isCounted) return;
+
 		await this.#finish(term, before, async () => {
 			const started = await term.authority.order(this.#host, before.certificate?.renewalId);
 			const sealedKey = this.#deps.secret.seal(started.privateKey, this.#key);
@@ -113,6 +118,7 @@ export class HostWork {
 		const { record } = this.state();
 		const { order } = record;
 		if (order === undefined || !isDue()) return;
+
 		await this.#finish(term, record, async () => {
 			const privateKey = this.#deps.secret.open(order.sealedKey, this.#key);
 			if (privateKey === undefined) throw new AcmeError("host", "the private key of the order is damaged");
@@ -120,15 +126,18 @@ export class HostWork {
 		});
 	}
 
+	/** Asks the CA when the certificate should be renewed, and stores the result. */
 	async ask(term: Term, isDue: () => boolean): Promise<void> {
 		await this.#change(() => undefined);
 		const { certificate } = this.state().record;
 		if (certificate === undefined || !isDue()) return;
-		// An operator may request a renewal in the meantime, which the CA's window must not postpone.
+
+		// An operator may request a renewal in the meantime, and the CA's window must not postpone it.
 		const changed = ({ record }: OrderState, next: StoredCertificate) =>
 			record.certificate?.id === next.id && record.certificate.renewAtMs === certificate.renewAtMs
 				? { ...record, certificate: next }
 				: record;
+
 		try {
 			const window = await term.authority.renewalWindow(certificate.renewalId ?? "");
 			await this.#change((state, nowMs) => ({
@@ -138,7 +147,7 @@ export class HostWork {
 			}));
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
-			this.#deps.log.warn(`failed to ask when to renew ${this.#host}: ${error.message}`);
+			this.#deps.log.warn(`failed to get renewal information for ${this.#host}: ${error.message}`);
 			await this.#change((state, nowMs) => ({
 				...state,
 				record: changed(state, afterFailedAsk(certificate, error, nowMs)),
@@ -155,12 +164,13 @@ export class HostWork {
 			record: afterCertificate(state.record, hashOf(issued.pem), issued, nowMs),
 			limits: withoutOutage(state.limits, nowMs),
 		});
+
 		return this.#change((state, nowMs) => (isDue() ? change(state, nowMs) : undefined), {
 			[key]: this.#deps.secret.seal(issued.pem, key),
 		});
 	}
 
-	/** Returns undefined if no order should be sent. */
+	/** Chooses the challenge. Returns undefined if no order should be sent. */
 	async #prepare(term: Term): Promise<Challenge | undefined> {
 		const { clock, log } = this.#deps;
 		try {
@@ -169,16 +179,18 @@ export class HostWork {
 			return challenge;
 		} catch (error) {
 			if (!(error instanceof AcmeError) || term.signal.aborted) throw error;
+
 			const { failures } = this.#unprepared;
 			const isNews = this.state().record.dnsProblem !== error.message;
 			this.#unprepared = { failures: failures + 1, untilMs: providerRetryMs(failures, error, clock.nowMs()) };
+
 			if (isNews || failures === 0) log.warn(`cannot order a certificate for ${this.#host}: ${error.message}`);
 			if (isNews) await this.#change((state) => ({ ...state, record: { ...state.record, dnsProblem: error.message } }));
 			return undefined;
 		}
 	}
 
-	/** Stores a token with the open order, from which every balancer takes it. */
+	/** Stores a token with the open order, where every balancer picks it up. */
 	async #serve(token: string): Promise<void> {
 		await this.#change((state) => {
 			const { order } = state.record;
@@ -207,6 +219,7 @@ export class HostWork {
 			const state = this.state();
 			const next = change(state, clock.nowMs());
 			if (next === undefined) return undefined;
+
 			const isSame = JSON.stringify(next.limits) === JSON.stringify(state.limits);
 			return { ...more, [this.#key]: next.record, ...(isSame ? {} : { [this.#limitsKey]: next.limits }) };
 		});

@@ -6,13 +6,14 @@ import { parsePemFile } from "../pem-file.ts";
 import { namesIn } from "../subjects.ts";
 import { AcmeError, type IssuedCertificate } from "./ca.ts";
 
-/** Reads a chain and its key, and checks that a balancer can serve the host with them. */
+/** Parses a chain and its key, and checks that a balancer can serve the host with them. */
 export function readIssued(host: string, text: string): IssuedCertificate {
 	try {
 		const { certificates } = parsePemFile(Buffer.from(text));
 		const [leaf] = certificates;
 		if (leaf === undefined || !namesIn(host).every((name) => namesOf(leaf).includes(name)))
 			throw new Error(`it is not a certificate for ${host}`);
+
 		return {
 			pem: checkedPem(certificates, createPrivateKey(text)),
 			notBeforeMs: Date.parse(leaf.validFrom),
@@ -20,6 +21,6 @@ export function readIssued(host: string, text: string): IssuedCertificate {
 			renewalId: renewalId(leaf.raw),
 		};
 	} catch (error) {
-		throw new AcmeError("host", `cannot use the certificate that the CA has issued: ${errorMessage(error)}`);
+		throw new AcmeError("host", `cannot use the certificate that the CA issued: ${errorMessage(error)}`);
 	}
 }

@@ -11,15 +11,15 @@ import { readIssued } from "./issued.ts";
 import { type LastCheck, nextStep, removalMs, type Step, unreportedChecks } from "./schedule.ts";
 
 export interface OrdererDependencies extends WorkDependencies {
-	/** The wanted subjects (subjects.ts). The set changes, and `wake` is called then. */
+	/** The wanted subjects (see subjects.ts). The owner mutates this set and then calls `wake`. */
 	readonly hosts: ReadonlySet<string>;
 	readonly challenges: Pick<ChallengeRecords, "removalMs" | "sweep">;
 	copyOf(host: string): OrderedCertificate | undefined;
 	/** Waits for the lock. Returns undefined if the signal is aborted first. */
 	lock(signal: AbortSignal): Promise<{ readonly lost: AbortSignal; release(): Promise<void> } | undefined>;
-	/** Makes sure that the account is stored, and connects to the authority. */
+	/** Makes sure that the account is stored, and connects to the CA. */
 	begin(signal: AbortSignal): Promise<Term>;
-	/** Returns whether the account of `begin` is still stored. */
+	/** Returns whether the account that `begin` used is still stored. */
 	hasAccount(): boolean;
 	/** Called after `problem` has changed. */
 	onChange(): void;
@@ -32,17 +32,22 @@ interface Task {
 	readonly name: string;
 }
 
-/** Lower numbers start first, so that renewals and open orders do not wait for a thousand new hosts. */
+/**
+ * Task priorities. Lower numbers start first, so that renewals and open orders do not wait behind a thousand new hosts.
+ */
 const ranks = { restore: 0, resume: 1, order: 3, check: 3, ask: 4, sweep: 4, unchecked: 5, remove: 6 } as const;
 const renewalRank = 2;
 const requestsMax = 4;
-/** A thousand hosts that time out can be checked every 30 seconds. */
+/** High enough to check a thousand hosts every 30 seconds, even if they all time out. */
 const checksMax = 200;
 const idleMsMax = minuteMs;
 const retryMs = 5_000;
 const closeMsMax = 3_000;
 
-/** Takes the lock whenever a step is due, and releases it when no step is due within a minute. */
+/**
+ * Runs the ordering steps for all hosts. It takes the lock whenever a step is due, and releases it when no step is due
+ * within a minute.
+ */
 export class Orderer {
 	readonly #deps: OrdererDependencies;
 	readonly #closing = new AbortController();
@@ -56,17 +61,20 @@ export class Orderer {
 		this.#running = this.#run();
 	}
 
-	/** Why this balancer cannot order. */
+	/** Why this balancer cannot order certificates. */
 	get problem(): string | undefined {
 		return this.#problem;
 	}
 
-	/** Looks at the hosts and their records again. */
+	/** Makes the orderer re-examine the hosts and their records. */
 	wake(): void {
 		this.#wake?.();
 	}
 
-	/** Waits only briefly for the agent and the DNS command. The lock expires by itself, and open orders are stored. */
+	/**
+	 * Stops the orderer. It waits only briefly for the agent and the DNS command, because the lock expires by itself and
+	 * open orders are stored.
+	 */
 	async close(): Promise<void> {
 		const ended = new AbortController();
 		this.#closing.abort();
@@ -77,6 +85,7 @@ export class Orderer {
 	async #run(): Promise<void> {
 		const { clock, log } = this.#deps;
 		const { signal } = this.#closing;
+
 		while (!signal.aborted) {
 			const dueMs = earliest(this.#tasks());
 			if (dueMs > clock.nowMs()) {
@@ -84,6 +93,7 @@ export class Orderer {
 				await this.#sleep(dueMs, signal);
 				continue;
 			}
+
 			try {
 				await this.#withLock();
 			} catch (error) {
@@ -104,15 +114,18 @@ export class Orderer {
 
 	async #withLock(): Promise<void> {
 		const { signal } = this.#closing;
-		// The wait for the lock can be long, and a former problem may be over.
+		// Waiting for the lock can take a long time, so clear the previous problem, which may no longer apply.
 		const cleared = this.#deps.clock.after(retryMs, () => this.#report(undefined));
+
 		try {
 			const lock = await this.#deps.lock(signal);
 			if (lock === undefined) return;
+
 			const ended = new AbortController();
 			const end = () => ended.abort(new Error("the lock was lost"));
 			setMaxListeners(0, ended.signal);
 			for (const each of [signal, lock.lost]) each.addEventListener("abort", end);
+
 			try {
 				if (!signal.aborted) await this.#lead(await this.#deps.begin(ended.signal), ended);
 			} finally {
@@ -125,14 +138,17 @@ export class Orderer {
 		}
 	}
 
+	/** Runs due tasks while this balancer holds the lock. Returns once it is idle or the account is no longer stored. */
 	async #lead(term: Term, ended: AbortController): Promise<void> {
 		const { clock } = this.#deps;
 		const jobs = new Map<string, Promise<void>>();
 		const counts = { checks: 0, requests: 0 };
+
 		while (!ended.signal.aborted) {
 			const nowMs = clock.nowMs();
 			const tasks = this.#tasks().filter(({ name }) => !jobs.has(name));
 			if (jobs.size === 0 && (earliest(tasks) > nowMs + idleMsMax || !this.#deps.hasAccount())) return;
+
 			for (const task of this.#ranked(tasks.filter(({ atMs }) => atMs <= nowMs))) {
 				const lane = task.kind === "check" ? "checks" : "requests";
 				if (counts[lane] >= (lane === "checks" ? checksMax : requestsMax) || !this.#deps.hasAccount()) continue;
@@ -147,19 +163,24 @@ export class Orderer {
 					}),
 				);
 			}
+
 			await this.#sleep(earliest(tasks.filter(({ atMs }) => atMs > nowMs)), ended.signal);
 		}
+
 		await Promise.all(jobs.values());
 		throw ended.signal.reason;
 	}
 
-	/** Waits until a time or `wake`. The wall clock can jump, so no wait is longer than an hour. */
+	/**
+	 * Sleeps until `untilMs` or until `wake` is called. The wall clock can jump, so it never sleeps longer than an hour.
+	 */
 	async #sleep(untilMs: number, signal: AbortSignal): Promise<void> {
 		const { clock } = this.#deps;
 		const woken = new AbortController();
 		const wake = () => woken.abort(null);
 		this.#wake = wake;
 		signal.addEventListener("abort", wake);
+
 		if (!signal.aborted) await pause(Math.min(untilMs - clock.nowMs(), hourMs), clock, woken.signal);
 		signal.removeEventListener("abort", wake);
 	}
@@ -176,9 +197,11 @@ export class Orderer {
 		const state = work.state();
 		const copy = this.#deps.copyOf(host);
 		const nowMs = clock.nowMs();
+
 		if (isNewerThan(copy, state.record.certificate, authority) && nowMs < (copy?.notAfterMs ?? 0)) {
 			return { kind: "restore", atMs: 0, name: host };
 		}
+
 		const { kind, atMs } = nextStep(state, check, nowMs);
 		return { kind, atMs: Math.max(atMs, work.pausedUntilMs), name: host };
 	}
@@ -187,6 +210,7 @@ export class Orderer {
 		const { hosts, records, authority, challenges } = this.#deps;
 		for (const host of this.#hosts.keys()) if (!hosts.has(host)) this.#hosts.delete(host);
 		const tasks = [...hosts].map((host) => this.#taskOf(host));
+
 		for (const key of records.keys()) {
 			if (key.startsWith(storeKeys.challenges))
 				tasks.push({ kind: "sweep", atMs: challenges.removalMs(key), name: key });
@@ -195,6 +219,7 @@ export class Orderer {
 			if (owner !== authority || !hosts.has(host))
 				tasks.push({ kind: "remove", atMs: removalMs(hostRecordOf(records.get(key))), name: key });
 		}
+
 		return tasks;
 	}
 
@@ -211,11 +236,13 @@ export class Orderer {
 		const { clock } = this.#deps;
 		if (kind === "remove") return this.#remove(name);
 		if (kind === "sweep") return this.#deps.challenges.sweep(name);
+
 		const entry = this.#entry(name);
 		const isDue = () => {
 			const task = this.#taskOf(name);
 			return task.kind === kind && task.atMs <= clock.nowMs() && !term.signal.aborted;
 		};
+
 		switch (kind) {
 			case "check": {
 				const atMs = clock.nowMs();

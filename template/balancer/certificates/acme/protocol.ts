@@ -29,14 +29,17 @@ export interface ProtocolOptions extends SessionOptions {
 	readonly withRecords: (subject: string, values: readonly string[], validate: () => Promise<void>) => Promise<void>;
 }
 
-/** An order that takes longer is continued later, so that it does not delay others. */
+/** An order that takes longer than this is resumed later, so that it does not delay other orders. */
 const waitMsMax = 2 * minuteMs;
-/** Longer values of `Retry-After` on an unfinished object are ignored. ZeroSSL sends a day for objects that it finishes in seconds. */
+/**
+ * Longer `Retry-After` values on an unfinished object are ignored. ZeroSSL asks for a day's wait on objects that it
+ * finishes in seconds.
+ */
 const pendingHintMsMax = 30_000;
 const processingHintMsMax = 10 * minuteMs;
 const notFoundPausesMs = [250, 500, 1_000, 2_000, 4_000, 8_000];
 
-/** Orders with HTTP-01 or DNS-01 (RFC 8555 §7), and reads renewal information (RFC 9773). */
+/** Orders certificates with HTTP-01 or DNS-01 (RFC 8555 §7), and reads renewal information (RFC 9773). */
 export class AcmeCa implements Ca {
 	readonly #options: ProtocolOptions;
 	readonly #session: AcmeSession;
@@ -50,6 +53,7 @@ export class AcmeCa implements Ca {
 		const session = this.#session;
 		const named =
 			replaces !== undefined && (await session.resource("renewalInfo")) !== undefined ? { replaces } : undefined;
+
 		try {
 			const identifiers = namesIn(host).map((value) => ({ type: "dns", value }));
 			const payload = { identifiers, profile: await this.#profile(), ...named };
@@ -58,7 +62,8 @@ export class AcmeCa implements Ca {
 			return { url: headers.location, privateKey: privateKeyText(newKey()) };
 		} catch (error) {
 			if (!(error instanceof AcmeError)) throw error;
-			// The certificate may belong to a former account, or another order may have named it.
+			// Retry without `replaces`: the certificate may belong to a previous account, or another order may already be
+			// replacing it.
 			if (named !== undefined && error.scope === "host" && error.retryAtMs === undefined)
 				return this.order(host, undefined);
 			throw narrowed(error, host);
@@ -76,6 +81,7 @@ export class AcmeCa implements Ca {
 			await this.#authorize(host, urls, challenge ?? (hasWildcard(host) ? "dns-01" : "http-01"), serve);
 			order = await this.#waitWhile(["pending"], url, await this.#post(url));
 		}
+
 		if (order.json["status"] === "ready") {
 			const request = createSigningRequest({ dnsNames: namesIn(host) }, createPrivateKey(privateKey));
 			const csr = Buffer.from(request.replace(/-----.*-----/g, ""), "base64").toString("base64url");
@@ -83,7 +89,8 @@ export class AcmeCa implements Ca {
 				throw error instanceof AcmeError ? narrowed(error, host) : error;
 			});
 		}
-		// A lagging replica of the CA can still show a state from before the finalization.
+
+		// A lagging replica of the CA can still report a status from before finalization.
 		const { json } = await this.#waitWhile(["pending", "ready", "processing"], url, order);
 		if (json["status"] !== "valid") throw new AcmeError("host", `the order has failed: ${problemText(json["error"])}`);
 		return readIssued(host, `${privateKey}${(await this.#post(json["certificate"])).text}`);
@@ -92,6 +99,7 @@ export class AcmeCa implements Ca {
 	async renewalWindow(renewalId: string): Promise<RenewalWindow | undefined> {
 		const base = await this.#session.resource("renewalInfo");
 		if (base === undefined) return undefined;
+
 		const { json, retryAtMs } = await this.#session.get(`${base.replace(/\/$/, "")}/${renewalId}`);
 		const time = (field: string) => Date.parse(textOf(objectOf(json["suggestedWindow"])[field]) ?? "");
 		const [startMs, endMs] = [time("start"), time("end")];
@@ -99,7 +107,10 @@ export class AcmeCa implements Ca {
 		return { startMs, endMs, retryAtMs };
 	}
 
-	/** Checks the profile, because an authority without profiles would ignore it. */
+	/**
+	 * Returns the configured profile after checking that the CA offers it, because a CA without profiles would silently
+	 * ignore it.
+	 */
 	async #profile(): Promise<string | undefined> {
 		const { profile } = this.#options;
 		if (profile === undefined) return undefined;
@@ -107,7 +118,7 @@ export class AcmeCa implements Ca {
 		if (offered.includes(profile)) return profile;
 		throw new AcmeError(
 			"authority",
-			`the CA has no profile "${profile}"; it offers ${offered.join(", ") || "none"} for -acme-profile`,
+			`-acme-profile: the CA has no profile "${profile}"; it offers ${offered.join(", ") || "none"}`,
 		);
 	}
 
@@ -122,18 +133,21 @@ export class AcmeCa implements Ca {
 			listOf(json["challenges"])
 				.map(objectOf)
 				.find((each) => each["type"] === type);
+
 		const requireValid = (reply: AcmeReply) => {
 			if (reply.json["status"] === "valid") return;
 			throw new AcmeError("host", `the CA could not validate the host: ${problemText(challengeOf(reply)?.["error"])}`);
 		};
+
 		const pending: { readonly url: unknown; readonly reply: AcmeReply; readonly challenge: JsonObject }[] = [];
 		for (const url of urls) {
 			const reply = await this.#post(url);
 			const challenge = challengeOf(reply);
 			if (reply.json["status"] !== "pending") requireValid(reply);
-			else if (challenge === undefined) throw new AcmeError("host", `the CA does not offer the challenge ${type}`);
+			else if (challenge === undefined) throw new AcmeError("host", `the CA does not offer the ${type} challenge`);
 			else pending.push({ url, reply, challenge });
 		}
+
 		const validate = async () => {
 			for (const { url, reply, challenge } of pending) {
 				if (type === "http-01") {
@@ -147,13 +161,16 @@ export class AcmeCa implements Ca {
 				requireValid(await this.#waitWhile(["pending"], url, reply));
 			}
 		};
+
 		const values = pending.map(({ challenge }) =>
 			createHash("sha256").update(`${challenge["token"]}.${thumbprint}`).digest("base64url"),
 		);
 		await (type === "dns-01" && values.length > 0 ? withRecords(host, values, validate) : validate());
 	}
 
-	/** Sends a request about an order, and retries a 404, which Let's Encrypt's replicas return for objects that were just created. */
+	/**
+	 * Sends a request about an order. Retries on 404, which Let's Encrypt's replicas return for newly created objects.
+	 */
 	async #post(url: unknown, payload?: object): Promise<AcmeReply> {
 		const { clock, signal } = this.#options;
 
@@ -175,6 +192,7 @@ export class AcmeCa implements Ca {
 		const endMs = clock.monotonicMs() + waitMsMax;
 		let reply = first;
 		const backoff = new Backoff({ firstMs: 250, maxMs: 5_000 });
+
 		while (statuses.includes(reply.json["status"])) {
 			const pauseMs = backoff.nextMs();
 			const hintMs = (reply.retryAtMs ?? 0) - clock.nowMs();
@@ -192,7 +210,10 @@ export class AcmeCa implements Ca {
 	}
 }
 
-/** A rate limit that names a host or its domain must not delay others. Let's Encrypt names them only in the text. */
+/**
+ * Narrows a rate-limit error to the host or domain that it mentions, so that it does not delay others. Let's Encrypt
+ * identifies them only in the message text.
+ */
 function narrowed(error: AcmeError, host: string): AcmeError {
 	if (error.type !== "rateLimited") return error;
 	const isAbout = (name: string) => error.message.split(/[^\w.*-]+/).includes(name);

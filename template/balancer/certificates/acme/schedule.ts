@@ -22,48 +22,58 @@ export interface Step {
 	readonly atMs: number;
 }
 
-/** The last check of a host, which only the balancer that made it knows. */
+/** The last check of a host. Only the balancer that ran the check knows about it. */
 export interface LastCheck {
 	readonly atMs: number;
-	/** Failed checks in a row; 0 if it passed. */
+	/** The number of consecutive failed checks; 0 if this one passed. */
 	readonly failures: number;
 }
 
-/** The first checks are repeated quickly and not reported, because the balancers may still be adding the host. */
+/** The first checks are retried quickly and not reported, because the balancers may still be adding the host. */
 const checkPausesMs = [200, 500, 1_000, 3_000, 10_000, 30_000];
 export const unreportedChecks = 2;
 const checkValidMs = 10 * minuteMs;
-/** Orders without a successful check follow after 1, 10 and 100 minutes, and then daily. */
+/** If the check keeps failing, orders are placed anyway after 1, 10 and 100 minutes, and then daily. */
 const uncheckedPausesMs = [minuteMs, 9 * minuteMs, 90 * minuteMs, dayMs];
 const failurePausesMs = [1, 4, 16, 60, 240, 720, 1_440].map((minutes) => minutes * minuteMs);
 const outagePausesMs = [10_000, 30_000, minuteMs, 5 * minuteMs, 15 * minuteMs];
 const providerPausesMs = [5_000, 15_000, 30_000, minuteMs, 2 * minuteMs, 5 * minuteMs];
 const askPauseMs = 6 * hourMs;
 const openOrderMsMax = dayMs;
-/** A CA that does not know an order after this time has lost it. */
+/** If the CA still cannot find an order after this long, it has lost the order. */
 const notFoundMsMax = 10 * minuteMs;
 
+/** Returns the pause at `index`, or the last one if `index` is beyond the end. */
 function nth(pausesMs: readonly number[], index = 0): number {
 	return pausesMs[Math.min(index, pausesMs.length - 1)] ?? 0;
 }
 
+/** Returns the next step for a host, and when it is due. */
 export function nextStep(state: OrderState, check: LastCheck | undefined, nowMs: number): Step {
 	const { certificate, order, retryAtMs = 0, uncheckedAtMs } = state.record;
 	const { pausedUntilMs = 0 } = state.limits;
 	if (order !== undefined) return { kind: "resume", atMs: Math.max(order.resumeAtMs, pausedUntilMs) };
+
 	const dueMs = Math.max(certificate?.renewAtMs ?? 0, retryAtMs, pausedUntilMs, allowedAtMs(state));
 	const { askAtMs = Number.POSITIVE_INFINITY, renewAtMs = 0 } = certificate ?? {};
 	if (Math.max(askAtMs, nowMs) < renewAtMs) return { kind: "ask", atMs: Math.max(askAtMs, pausedUntilMs) };
+
 	if (hasWildcard(state.host)) return { kind: "order", atMs: dueMs };
 	if (check === undefined) return { kind: "check", atMs: dueMs };
-	if (check.failures === 0)
-		return { kind: Math.max(dueMs, nowMs) < check.atMs + checkValidMs ? "order" : "check", atMs: dueMs };
+	if (check.failures === 0) {
+		const isCheckStillValid = Math.max(dueMs, nowMs) < check.atMs + checkValidMs;
+		return { kind: isCheckStillValid ? "order" : "check", atMs: dueMs };
+	}
+
 	const checkMs = Math.max(dueMs, check.atMs + nth(checkPausesMs, check.failures - 1));
 	const uncheckedMs = Math.max(dueMs, uncheckedAtMs ?? Number.POSITIVE_INFINITY, allowedAtMs(state, false));
 	return uncheckedMs < checkMs ? { kind: "unchecked", atMs: uncheckedMs } : { kind: "check", atMs: checkMs };
 }
 
-/** Returns when the records of a host that is not wanted are deleted. They stay for as long as they limit its orders. */
+/**
+ * Returns when to delete the records of a host that is no longer wanted. They are kept for as long as they limit its
+ * orders.
+ */
 export function removalMs({ certificate, order, retryAtMs = 0, uncheckedAtMs = 0, failedMs }: HostRecord): number {
 	const usedMs = Math.max(retryAtMs, uncheckedAtMs, failedMs?.at(-1) ?? 0, order?.resumeAtMs ?? 0);
 	return Math.max(certificate?.notAfterMs ?? 0, usedMs + dayMs);
@@ -80,17 +90,18 @@ export function afterCheck(record: HostRecord, problem: string | undefined, nowM
 	};
 }
 
-/** Returns when to try the DNS provider again. `failures` counts the earlier ones in a row. */
+/** Returns when to retry the DNS provider. `failures` is the number of earlier consecutive failures. */
 export function providerRetryMs(failures: number, { retryAtMs = 0 }: AcmeError, nowMs: number): number {
 	return Math.max(retryAtMs, nowMs + nth(providerPausesMs, failures));
 }
 
-/** Counts an order as failed before it is sent, so that the limits also hold if the balancer is killed. */
+/** Counts an order as failed before it is sent, so that the limits hold even if the balancer is killed. */
 export function beforeOrder(state: OrderState, isChecked: boolean, nowMs: number): OrderState {
 	const { failures = 0, uncheckedOrders = 0, failedMs = [] } = state.record;
 	const pause = isChecked
 		? { failures: failures + 1, retryAtMs: nowMs + nth(failurePausesMs, failures) }
 		: { uncheckedOrders: uncheckedOrders + 1, uncheckedAtMs: nowMs + nth(uncheckedPausesMs, uncheckedOrders + 1) };
+
 	const record = {
 		...state.record,
 		...pause,
@@ -104,21 +115,22 @@ export function beforeOrder(state: OrderState, isChecked: boolean, nowMs: number
 export function afterFailure(state: OrderState, error: AcmeError, before: HostRecord, nowMs: number): OrderState {
 	const { record } = state;
 	const { scope, message, retryAtMs = 0 } = error;
+
 	if (scope === "authority" && record.order === undefined) {
-		// An outage is not the host's fault, so its pauses do not grow.
+		// The host did not cause the outage, so its backoff does not grow.
 		return { ...state, record: before, limits: afterOutage(withoutCertificate(state, nowMs), error, nowMs) };
 	}
+
 	const limits = scope === "authority" ? afterOutage(state.limits, error, nowMs) : withoutOutage(state.limits, nowMs);
-	if (
-		record.order !== undefined &&
-		(scope === "authority" || scope === "pending") &&
-		nowMs < record.order.startedMs + (error.type === "notFound" ? notFoundMsMax : openOrderMsMax)
-	) {
+	const mayStayOpen = scope === "authority" || scope === "pending";
+	const openMsMax = error.type === "notFound" ? notFoundMsMax : openOrderMsMax;
+	if (record.order !== undefined && mayStayOpen && nowMs < record.order.startedMs + openMsMax) {
 		if (scope === "authority") return { ...state, limits };
 		const pauseMs = Math.min(Math.max((nowMs - record.order.startedMs) / 4, minuteMs), 15 * minuteMs);
 		const order = { ...record.order, resumeAtMs: Math.max(retryAtMs, nowMs + pauseMs) };
 		return { ...state, limits, record: { ...record, order, orderProblem: message } };
 	}
+
 	const untilMs = Math.max(record.retryAtMs ?? 0, retryAtMs);
 	const failedMs = [...(record.failedMs ?? []).slice(0, -1), nowMs];
 	return {
@@ -133,7 +145,7 @@ export function afterFailure(state: OrderState, error: AcmeError, before: HostRe
 
 export function afterOutage(limits: Limits, { message, retryAtMs = 0 }: AcmeError, nowMs: number): Limits {
 	const { pauses = 0, pausedUntilMs = 0 } = limits;
-	// Requests that fail together count once.
+	// Requests that fail at the same time count as one failure.
 	const pause =
 		pausedUntilMs > nowMs
 			? { pauses, untilMs: pausedUntilMs }
@@ -141,17 +153,21 @@ export function afterOutage(limits: Limits, { message, retryAtMs = 0 }: AcmeErro
 	return { ...limits, problem: message, pauses: pause.pauses, pausedUntilMs: Math.max(pause.untilMs, retryAtMs) };
 }
 
-/** Records that the authority answers. A pause that another request has just caused stays. */
+/** Records that the CA is responding again. A pause that another request has just started is kept. */
 export function withoutOutage(limits: Limits, nowMs: number): Limits {
 	return (limits.pausedUntilMs ?? 0) > nowMs
 		? limits
 		: { ...limits, problem: undefined, pauses: undefined, pausedUntilMs: undefined };
 }
 
-/** Returns the record of a host with a new certificate, which is renewed after two thirds of its lifetime unless the authority knows better. */
+/**
+ * Returns the record of a host with a new certificate. It is renewed after two thirds of its lifetime, unless the CA
+ * suggests another time.
+ */
 export function afterCertificate(record: HostRecord, id: string, issued: IssuedCertificate, nowMs: number): HostRecord {
 	const { notBeforeMs, notAfterMs, renewalId } = issued;
 	const renewAtMs = Math.round(notBeforeMs + ((notAfterMs - notBeforeMs) * 2) / 3);
+
 	const certificate = {
 		id,
 		notBeforeMs,
@@ -160,10 +176,14 @@ export function afterCertificate(record: HostRecord, id: string, issued: IssuedC
 		renewalId,
 		askAtMs: renewalId === undefined ? undefined : nowMs,
 	};
+
 	return { certificate, issuedFullAtMs: afterIssue({ ...record, certificate }, nowMs) };
 }
 
-/** Chooses a random time in the authority's window (RFC 9773 §4.2), and keeps it for as long as the window includes it. */
+/**
+ * Chooses a random renewal time in the CA's window (RFC 9773 §4.2), and keeps that time for as long as the window
+ * includes it.
+ */
 export function afterWindow(
 	certificate: StoredCertificate,
 	window: RenewalWindow | undefined,
@@ -171,9 +191,11 @@ export function afterWindow(
 	nowMs: number,
 ): StoredCertificate {
 	if (window === undefined) return { ...certificate, askAtMs: undefined };
+
 	const { startMs, endMs, retryAtMs = nowMs + askPauseMs } = window;
 	const { notBeforeMs, notAfterMs, renewAtMs } = certificate;
 	const chosenMs = startMs <= renewAtMs && renewAtMs <= endMs ? renewAtMs : startMs + random.next() * (endMs - startMs);
+
 	return {
 		...certificate,
 		renewAtMs: Math.round(Math.min(chosenMs, notAfterMs - (notAfterMs - notBeforeMs) / 10)),

@@ -17,7 +17,7 @@ export interface SessionOptions {
 	readonly privateKey: string;
 	/** Keys that the account had before a rotation, and that the CA must no longer accept. */
 	readonly retiredKeys?: readonly string[];
-	/** The environment, which may name a proxy and an external account. */
+	/** The environment variables, which may configure a proxy and an external account binding. */
 	readonly variables: Readonly<Record<string, string | undefined>>;
 	readonly clock: Clock;
 	readonly log: Logger;
@@ -33,7 +33,10 @@ const timeoutMs = 30_000;
 const bytesMax = 256 * 1024;
 const nonceAttemptsMax = 10;
 const noncesMax = 8;
-/** Let's Encrypt's longest limit lasts a week. A later `Retry-After` is a mistake, and must not end renewals permanently. */
+/**
+ * Let's Encrypt's longest rate limit lasts a week. A later `Retry-After` is a mistake, and must not stop renewals
+ * permanently.
+ */
 const retryAfterMsMax = 7 * dayMs;
 const accountProblems: ReadonlySet<string | undefined> = new Set([
 	"accountDoesNotExist",
@@ -47,7 +50,7 @@ const contactProblems: ReadonlySet<string | undefined> = new Set([
 	"invalidEmail",
 ]);
 
-/** Sends signed requests of one account to an authority. */
+/** Sends signed requests to a CA on behalf of one account. */
 export class AcmeSession {
 	readonly #options: SessionOptions;
 	readonly #key: KeyObject;
@@ -60,12 +63,12 @@ export class AcmeSession {
 		this.#key = createPrivateKey(options.privateKey);
 	}
 
-	/** Returns the URL of a resource in the directory; undefined if the authority does not offer it. */
+	/** Returns the URL of a resource in the ACME directory, or undefined if the CA does not offer it. */
 	async resource(name: string): Promise<string | undefined> {
 		return textOf((await this.#readDirectory())[name]);
 	}
 
-	/** Returns what the directory says about the authority. */
+	/** Returns the CA's metadata from the ACME directory. */
 	async meta(): Promise<JsonObject> {
 		return objectOf((await this.#readDirectory())["meta"]);
 	}
@@ -84,13 +87,13 @@ export class AcmeSession {
 		return this.#accepted(await this.#send("GET", url));
 	}
 
-	/** Sends a signed request. Without a payload it reads the resource. */
+	/** Sends a signed request. Without a payload, it just reads the resource (POST-as-GET). */
 	async post(url: unknown, payload?: object): Promise<AcmeReply> {
 		this.#account ??= this.#forAllHosts(() => this.#register());
 		return this.#signed(url, { kid: await this.#account }, payload);
 	}
 
-	/** Creates the account, or finds it if the authority knows the key. */
+	/** Creates the account, or looks it up if the CA already knows the key. */
 	async #register(): Promise<string> {
 		const { email, variables, log } = this.#options;
 		const url = await this.resource("newAccount");
@@ -100,20 +103,23 @@ export class AcmeSession {
 		const externalAccountBinding = accountBinding(variables, url, jwk);
 		const send = (fields: object) =>
 			this.#signed(url, { jwk }, { termsOfServiceAgreed: true, externalAccountBinding, ...fields });
+
 		const { headers } = await send({ contact: [`mailto:${email}`] }).catch((error: unknown) => {
 			if (error instanceof AcmeError && error.type === "externalAccountRequired")
 				throw new Error(`${error.message}; set DISCO_ACME_EAB_KID and DISCO_ACME_EAB_HMAC`);
 			if (!(error instanceof AcmeError && contactProblems.has(error.type))) throw error;
-			log.warn(`registering without a contact, because ${error.message}; set -acme-email to an address of yours`);
+			log.warn(`registering without a contact, because ${error.message}; set -acme-email to your own email address`);
 			return send({});
 		});
+
 		if (headers.location === undefined) throw new Error("the CA's response has no URL for the account");
 		return headers.location;
 	}
 
 	/**
-	 * Moves the account of a previous key to the present one (RFC 8555 	async #forAllHosts7.3.5), which keeps its external binding and CAA records valid. If the CA
-	 * refuses that, the account is deactivated, because its cached authorizations would let the previous key order certificates.
+	 * Moves the account of a previous key to the current key (RFC 8555 §7.3.5), which keeps its external binding and CAA
+	 * records valid. If the CA rejects the change, the account is deactivated, because its cached authorizations would
+	 * let the previous key order certificates.
 	 */
 	async #retire(previous: KeyObject): Promise<void> {
 		const { log } = this.#options;
@@ -132,7 +138,7 @@ export class AcmeSession {
 		}
 	}
 
-	/** Returns the URL of a key's account; undefined if it has none, or a deactivated one. */
+	/** Returns the URL of a key's account, or undefined if the key has no account or the account is deactivated. */
 	async #findAccount(key: KeyObject): Promise<string | undefined> {
 		try {
 			const url = await this.resource("newAccount");
@@ -145,6 +151,7 @@ export class AcmeSession {
 		}
 	}
 
+	/** Runs work that every host depends on, so any failure is reported with the scope `authority`. */
 	async #forAllHosts<Result>(work: () => Promise<Result>): Promise<Result> {
 		try {
 			return await work();
@@ -154,7 +161,10 @@ export class AcmeSession {
 		}
 	}
 
-	/** An authority that has failed may come back with other URLs, or without the account. */
+	/**
+	 * Clears the cached directory and account, because a CA that has failed may come back with different URLs or without
+	 * the account.
+	 */
 	#forget(): void {
 		this.#directory = undefined;
 		this.#account = undefined;
@@ -162,11 +172,13 @@ export class AcmeSession {
 
 	async #signed(url: unknown, identity: object, payload: object | undefined, key = this.#key): Promise<AcmeReply> {
 		let nonce = this.#nonces.pop();
+
 		for (let attempt = 1; ; attempt++) {
 			nonce ??= nonceOf(
 				await this.#forAllHosts(async () => this.#accepted(await this.#send("HEAD", await this.resource("newNonce")))),
 			);
 			const reply = await this.#send("POST", url, JSON.stringify(signJws(key, { nonce, url, ...identity }, payload)));
+
 			nonce = nonceOf(reply);
 			if (typeOf(reply.json) === "badNonce" && attempt < nonceAttemptsMax) continue;
 			if (nonce !== undefined && this.#nonces.length < noncesMax) this.#nonces.push(nonce);
@@ -177,9 +189,11 @@ export class AcmeSession {
 	#accepted(reply: AcmeReply): AcmeReply {
 		const { status, json, retryAtMs } = reply;
 		if (status >= 200 && status < 300) return reply;
+
 		const type = typeOf(json);
 		const isGeneral = status >= 500 || status === 429 || type === "rateLimited" || accountProblems.has(type);
 		if (isGeneral) this.#forget();
+
 		const message = `the CA returned ${status}${type === undefined ? "" : `: ${problemText(json)}`}`;
 		throw new AcmeError(isGeneral ? "authority" : "host", message, {
 			type: status === 404 && !isGeneral ? "notFound" : type,
@@ -191,10 +205,12 @@ export class AcmeSession {
 		const { directory, variables, signal, clock } = this.#options;
 		const url = typeof target === "string" && URL.canParse(target) ? new URL(target) : undefined;
 		if (url === undefined || (url.protocol !== "https:" && url.origin !== new URL(directory).origin)) {
-			throw new AcmeError("host", "the CA's response lacks an HTTPS URL");
+			throw new AcmeError("host", "the CA's response has a missing or non-HTTPS URL");
 		}
+
 		const headers = body === undefined ? {} : { "content-type": "application/jose+json" };
 		const ca = this.#trusted();
+
 		try {
 			const reply = await exchange(url, { method, headers, body, ca, variables, signal, timeoutMs, bytesMax });
 			return {
@@ -215,7 +231,7 @@ export class AcmeSession {
 		if (caFile === undefined) return [];
 		try {
 			const certificates = certificatesIn(caFile);
-			if (certificates === undefined) throw new Error("it has no certificate");
+			if (certificates === undefined) throw new Error("the file contains no certificate");
 			return [certificates];
 		} catch (error) {
 			throw new AcmeError("authority", `cannot use -acme-ca-file ${caFile}: ${errorMessage(error)}`);

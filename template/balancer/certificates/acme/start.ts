@@ -17,7 +17,7 @@ import { AcmeCa } from "./protocol.ts";
 export interface OrderingDependencies {
 	readonly settings: NonNullable<CertificateSettings["acme"]>;
 	readonly sharing: KeySharing;
-	readonly world: CertificateDependencies;
+	readonly runtime: CertificateDependencies;
 	readonly copies: Copies<OrderedCertificate>;
 	readonly authority: string;
 	readonly hosts: ReadonlySet<string>;
@@ -25,9 +25,9 @@ export interface OrderingDependencies {
 
 const hostsFile = "/etc/hosts";
 
-/** Connects an `Orderer` to the agent's lock, the authority and DNS. */
-export function startOrderer({ settings, sharing, world, copies, authority, hosts }: OrderingDependencies): Orderer {
-	const { client, clock, random, log, onChange } = world;
+/** Creates an `Orderer` and connects it to the agent's lock, the CA and DNS. */
+export function startOrderer({ settings, sharing, runtime, copies, authority, hosts }: OrderingDependencies): Orderer {
+	const { client, clock, random, log, onChange } = runtime;
 	const { records, secret } = sharing;
 	const lock = {
 		client,
@@ -36,10 +36,12 @@ export function startOrderer({ settings, sharing, world, copies, authority, host
 		name: "certificates of disco's balancers",
 		monitorRetries: 3,
 	};
+
 	// Unlike the default resolver, this one can be cancelled.
 	const resolver = new dns.promises.Resolver({ timeout: 2_000, tries: 2 });
 	resolver.setServers(dns.getServers());
-	const challenges = dnsChallengesOf({ settings, sharing, world }, resolver);
+	const challenges = dnsChallengesOf({ settings, sharing, runtime }, resolver);
+
 	let thumbprint = "";
 	return new Orderer({
 		records,
@@ -52,14 +54,17 @@ export function startOrderer({ settings, sharing, world, copies, authority, host
 		onChange,
 		challenges: challenges.records,
 		copyOf: (host) => copies.get(host),
-		lock: (signal) => acquireLock({ ...lock, signal, tell: () => log.debug("another balancer orders certificates") }),
+		lock: (signal) =>
+			acquireLock({ ...lock, signal, tell: () => log.debug("another balancer is ordering certificates") }),
 		hasAccount: () => records.get(storeKeys.account)?.["publicPart"] === thumbprint,
 		async begin(signal) {
 			const { publicPart, privateKey } = await sharedKey(accountKind, sharing);
 			thumbprint = publicPart;
 			signal.addEventListener("abort", () => resolver.cancel(), { once: true });
+
 			const checking = { resolver, hostsFile, port: settings.httpPort, thumbprint, random, signal };
 			const checkHttp = (host: string) => checkHost(host, checking);
+
 			return {
 				signal,
 				check: (host) => challenges.check(host, checkHttp, signal),
@@ -82,14 +87,15 @@ export function startOrderer({ settings, sharing, world, copies, authority, host
 }
 
 function dnsChallengesOf(
-	{ settings, sharing, world }: Pick<OrderingDependencies, "settings" | "sharing" | "world">,
+	{ settings, sharing, runtime }: Pick<OrderingDependencies, "settings" | "sharing" | "runtime">,
 	resolver: dns.promises.Resolver,
 ): DnsChallenges {
 	const { dnsProvider: name, dnsCommand: command, dnsWaitMs: waitMs } = settings;
-	const common = { resolver, hostsFile, clock: world.clock, log: world.log };
+	const common = { resolver, hostsFile, clock: runtime.clock, log: runtime.log };
 	const variables = new ProviderVariables(process.env);
 	const environment = withoutSecretsOf([name], process.env);
 	const isForAll = name === "command";
+
 	return new DnsChallenges({
 		...common,
 		waitMs,

@@ -1,25 +1,29 @@
 /**
- * A wildcard answers only for names that do not exist (RFC 4592). A TXT record at `_acme-challenge.shop.example.com` makes `shop.example.com` exist,
- * which hides `*.example.com` for that host and all below it. Temporary copies of the wildcard's addresses keep them in DNS.
+ * A wildcard matches only names that do not exist (RFC 4592). A TXT record at `_acme-challenge.shop.example.com` makes
+ * `shop.example.com` exist, which hides `*.example.com` from that host and everything under it. Temporary copies of the
+ * wildcard's addresses keep those names resolvable.
  */
 import { type HostChange, type HostProvider, isAddress, markPrefix, withParents } from "../../dns/host-records.ts";
 import type { DnsRecord } from "../../dns/message.ts";
 import { askServers } from "../../dns/name-servers.ts";
 import { DnsError, type Zone } from "../../dns/provider.ts";
 
-/** Returns the names between a record and its zone, the longest first. */
+/** Returns the names between a record and its zone, longest first. */
 export function namesBetween(name: string, zone: string): readonly string[] {
 	return withParents(name)
 		.slice(1)
 		.filter((parent) => parent.length > zone.length);
 }
 
-/** Returns the copies that a record at this name needs. Error: `DnsError`, also if the wildcard cannot be copied. */
+/**
+ * Returns the wildcard copies that a record at this name needs. Error: `DnsError`, including when the wildcard cannot
+ * be copied.
+ */
 export async function planCopies(name: string, zone: Zone, provider: HostProvider): Promise<readonly HostChange[]> {
 	const parents = namesBetween(name, zone.name);
 	if (parents.length === 0) return [];
 
-	// Most providers list the whole zone below, which this question avoids unless a wildcard covers the name.
+	// For most providers, `readHosts` lists the whole zone. This query avoids that unless a wildcard covers the name.
 	const [first] = (await askServers(zone, name, "A")).replies;
 	if (first?.reply.code === "NXDOMAIN" && first.reply.answers.length === 0) return [];
 
@@ -39,7 +43,10 @@ export async function planCopies(name: string, zone: Zone, provider: HostProvide
 		.map((host) => ({ host, remove: [], add: addresses.map(({ type, value }) => ({ name: host.name, type, value })) }));
 }
 
-/** Removes those copies that exist, except at hosts that `DISCO_DNS_RECORDS` has taken over in the meantime. Error: `DnsError`. */
+/**
+ * Removes the copies that still exist, except at hosts that `DISCO_DNS_RECORDS` has taken over in the meantime. Error:
+ * `DnsError`.
+ */
 export async function removeCopies(copies: readonly DnsRecord[], zone: Zone, provider: HostProvider): Promise<void> {
 	const hosts = await provider.readHosts(zone, [...new Set(copies.map(({ name }) => name))]);
 	const isCopy = ({ name, value }: DnsRecord) => copies.some((copy) => copy.name === name && copy.value === value);

@@ -17,23 +17,32 @@ export interface ZoneDependencies {
 
 const aliasesMax = 8;
 const visibleMsMax = 120_000;
-/** Some networks block other name servers than their own. Servers that cannot be asked get this long to receive a record. */
+/**
+ * How long to give unreachable name servers to receive a record. Some networks block all name servers but their own.
+ */
 const someSilentMs = 10_000;
 const allSilentMs = 60_000;
 
-/** Follows the aliases of a challenge's name to a zone of the provider. Returns the reason if they lead to none. Error: `DnsError`. */
+/**
+ * Follows the CNAME chain from a challenge's name to one of the provider's zones. If it leads to no such zone, returns
+ * the reason as a string. Error: `DnsError`.
+ */
 export async function findPlace(first: string, deps: ZoneDependencies): Promise<ChallengePlace | string> {
 	let name = first;
 	for (let count = 0; count <= aliasesMax; count++) {
 		const zone = await deps.provider.findZone(name);
 		const own = zone && (await ownAlias(zone, name, deps.provider));
 		if (zone !== undefined && own !== undefined && own.alias === undefined) return zonePlace(zone, name, deps);
+
 		const { alias, note = "" } = own ?? (await foreignAlias(name, deps));
-		if (alias === undefined)
-			return `${name === first ? name : `${first} is an alias of ${name}, which`} is in no zone of the DNS provider${note}`;
+		if (alias === undefined) {
+			const subject = name === first ? name : `${first} is an alias of ${name}, which`;
+			return `${subject} is not in any of the DNS provider's zones${note}`;
+		}
 		name = alias;
 	}
-	throw new DnsError(`the CNAME records of ${first} form a loop, or more than ${aliasesMax} steps`);
+
+	throw new DnsError(`the CNAME records of ${first} form a loop or a chain of more than ${aliasesMax} aliases`);
 }
 
 interface Alias {
@@ -41,14 +50,19 @@ interface Alias {
 	readonly note?: string;
 }
 
-/** Asks the zone's own servers, because resolvers at home often answer for the domain themselves. Returns undefined if the name is delegated. */
+/**
+ * Looks up a name's CNAME on the zone's own servers, because home resolvers often answer for the domain themselves.
+ * Returns undefined if the name is delegated.
+ */
 async function ownAlias(zone: Zone, name: string, provider: DnsProvider): Promise<Alias | undefined> {
 	const [{ reply } = {}] = (await askServers(zone, name, "CNAME")).replies;
 	if (reply === undefined) return { alias: (await provider.list(zone, name, "CNAME"))[0] };
 	if (isDelegation(reply, zone)) return undefined;
+
 	const [alias] = valuesIn(reply, name, "CNAME");
 	if (alias === undefined) return { alias };
-	// An alias that comes from a wildcard ends as soon as the name has its own record.
+
+	// Ignore an alias that comes from a wildcard, because it disappears as soon as the name has its own record.
 	const sibling = name.replace(/^[^.]*/, "*");
 	const { replies } = await askServers(zone, sibling, "CNAME");
 	return { alias: replies.some((each) => valuesIn(each.reply, sibling, "CNAME").includes(alias)) ? undefined : alias };
@@ -60,10 +74,11 @@ async function foreignAlias(name: string, { resolver }: ZoneDependencies): Promi
 	} catch (error) {
 		const code = errorCode(error) ?? errorMessage(error);
 		const isAbsent = code === "ENODATA" || code === "ENOTFOUND";
-		return { alias: undefined, note: isAbsent ? "" : `, and the question for its CNAME has failed (${code})` };
+		return { alias: undefined, note: isAbsent ? "" : `, and its CNAME lookup failed (${code})` };
 	}
 }
 
+/** Publishes TXT records through the provider that hosts the zone. */
 export function zonePlace(zone: Zone, name: string, { provider, clock, log }: ZoneDependencies): ChallengePlace {
 	let last: Change | undefined;
 	return {
@@ -75,7 +90,7 @@ export function zonePlace(zone: Zone, name: string, { provider, clock, log }: Zo
 		remove: (value) => provider.remove(zone, { name, type: "TXT", value }),
 		async wait(values, { isTrial, signal }) {
 			const startMs = clock.monotonicMs();
-			// A server that has lacked the values stays in this set while it is silent.
+			// A server that was missing the values stays in this set even if it stops responding.
 			const lacking = new Set<string>();
 			const backoff = new Backoff({ firstMs: 250, maxMs: 3_000 });
 			for (;;) {
@@ -84,13 +99,15 @@ export function zonePlace(zone: Zone, name: string, { provider, clock, log }: Zo
 					if (values.every((value) => valuesIn(reply, name, "TXT").includes(value))) lacking.delete(server);
 					else lacking.add(server);
 				}
+
 				if (lacking.size === 0 && isTrial) return;
 				const waitedMs = clock.monotonicMs() - startMs;
 				const blindMs = replies.length === 0 ? allSilentMs : Math.min(failures.length, 1) * someSilentMs;
 				if (lacking.size === 0 && waitedMs >= blindMs && (await last?.hasSpread())) {
-					if (failures.length > 0) log.warn(`not every name server could be asked for ${name}: ${failures.join("; ")}`);
+					if (failures.length > 0) log.warn(`could not query every name server for ${name}: ${failures.join("; ")}`);
 					return;
 				}
+
 				if (waitedMs >= visibleMsMax) throw notVisible(name, lacking);
 				await backoff.wait(clock, signal);
 				signal.throwIfAborted();
