@@ -15,7 +15,7 @@ export const devFlags = {
 	"dns-port": { kind: "int", usage: "Port of the agent's DNS server (default: 8600)", placeholder: "port" },
 	"proxy-port": { kind: "int", usage: "Port that HAProxy listens on (default: 8080)", placeholder: "port" },
 	template: { kind: "string", usage: "Template for haproxy.cfg (default: the balancer's)", placeholder: "path" },
-	dir: {
+	folder: {
 		kind: "string",
 		usage: "Directory for the rendered file, removed on exit (default: .disco)",
 		placeholder: "path",
@@ -66,7 +66,7 @@ export function parseDevOptions(
 		dnsPort: port("dns-port", values["dns-port"] ?? 8600),
 		proxyPort: port("proxy-port", values["proxy-port"] ?? 8080),
 		template: values.template && present("template", resolve(values.template), "check -template"),
-		dir: resolve(values.dir ?? ".disco"),
+		dir: resolve(values.folder ?? ".disco"),
 		haproxy: values.haproxy ?? findHaproxy(path),
 		templateProgram: present("program", join(dist, "disco-template.js"), "run npm run build"),
 		serviceProgram: present("sample service", join(examples, "dev", "api.mjs"), "it comes with disco's package"),
