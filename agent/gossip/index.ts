@@ -1,13 +1,15 @@
 /**
- * Gossip: the pool's members, failure detection, and messages that reach every member. It speaks the protocols of memberlist and
- * Serf, so that real Serf and Consul agents can be members. `Serf` is the whole implementation; `Keyring` and the settings are its
- * arguments.
+ * Gossip tracks the pool's members, detects failures, and delivers messages to every member. It speaks the memberlist
+ * and Serf protocols, so real Serf and Consul agents can be members. The `Serf` class is the entry point; it takes a
+ * `Keyring` and the settings as arguments.
  *
- * `wire/` encodes and decodes messages (compared with test/vectors). `swim/` keeps the members (rules in `members.ts`, probes in
- * `prober.ts`, streams in `stream-exchange.ts`). `serf/` adds tags, events and queries on top, and `coordinate/` estimates round
- * trips. Clock, random and network are arguments everywhere: agent/sim runs whole pools from one seed (`npm run sim`), test/gossip
- * runs pools together with real Serf agents, and docs/internals/gossip.md has the numbers. `agent/runtime/pool` makes the agent a
- * member.
+ * `wire/` encodes and decodes messages (checked against test/vectors). `swim/` maintains the membership (rules in
+ * `members.ts`, probes in `prober.ts`, streams in `stream-exchange.ts`). `serf/` adds tags, events and queries on top,
+ * and `coordinate/` estimates round-trip times. `agent/runtime/pool` makes the agent a member.
+ *
+ * The clock, random source and network are always injected, so agent/sim can run whole pools from one seed
+ * (`npm run sim -- gossip`). test/gossip runs pools together with real Serf agents, and docs/internals/gossip.md has
+ * the measurements.
  */
 export type { Coordinate } from "./coordinate/vivaldi.ts";
 export type { KeyOperation, KeyReport } from "./serf/key-queries.ts";

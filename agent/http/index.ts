@@ -1,4 +1,6 @@
-/** The HTTP API: parses requests, checks permissions, asks the local agent or the servers, and encodes the answers. */
+/**
+ * The HTTP API: parses requests, checks permissions, calls the local agent or the servers, and encodes the responses.
+ */
 
 export type {
 	ClusterActions,

@@ -13,7 +13,7 @@ import {
 } from "../structs/index.ts";
 import { compileFilter, parseFilter, type SchemaName, schemas } from "./filter/index.ts";
 
-/** Applies `?filter=` for RPC callers as the HTTP API does. */
+/** Applies `?filter=` for RPC callers, in the same way as the HTTP API. */
 export const responseFilters: ResultFilters = {
 	node: filterOf("node", nodeJson.view),
 	nodeInfo: filterOf("node-info", nodeInfoShape),

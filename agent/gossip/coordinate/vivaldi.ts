@@ -1,9 +1,9 @@
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Random } from "../../../lib/env/index.ts";
 
-/** A node's position in a space whose distances are round trip times. All values are in seconds. */
+/** A node's position in a space where distance represents round-trip time. All values are in seconds. */
 export interface Coordinate {
-	/** `dimensions` numbers. */
+	/** The position vector, of length `dimensions`. */
 	readonly Vec: readonly number[];
 	readonly Error: number;
 	readonly Adjustment: number;
@@ -20,7 +20,7 @@ const latencyWindow = 3;
 const gravityRho = 150;
 const roundTripSecondsMax = 10;
 const zeroThreshold = 1e-6;
-/** Maximum number of nodes whose last round trips are remembered. The oldest are removed first. */
+/** Maximum number of nodes whose recent round-trip times are remembered. The oldest are evicted first. */
 const filteredMax = 10_000;
 
 export const originCoordinate: Coordinate = {
@@ -35,14 +35,14 @@ export function isCoordinate({ Vec, Error: error, Adjustment, Height }: Coordina
 	return Vec.length === dimensions && [...Vec, error, Adjustment, Height].every(Number.isFinite);
 }
 
-/** Returns the estimated round trip in seconds, cut to whole nanoseconds. */
+/** Returns the estimated round-trip time in seconds, truncated to whole nanoseconds. */
 export function distanceSeconds(a: Coordinate, b: Coordinate): number {
 	const raw = rawDistance(a, b);
 	const adjusted = raw + a.Adjustment + b.Adjustment;
 	return Math.trunc((adjusted > 0 ? adjusted : raw) * 1e9) / 1e9;
 }
 
-/** Keeps this node's coordinate and moves it with every measured round trip. */
+/** Maintains this node's coordinate and updates it with every measured round trip (the Vivaldi algorithm). */
 export class CoordinateClient {
 	readonly #random: Random;
 	readonly #latencies = new BoundedMap<string, number[]>({ entriesMax: filteredMax });
@@ -65,20 +65,22 @@ export class CoordinateClient {
 	}
 
 	/**
-	 * Moves our coordinate after a measurement. Returns false and changes nothing if the other coordinate or the round trip is
-	 * invalid.
+	 * Moves our coordinate after a measurement. Returns false and changes nothing if the other coordinate or the round
+	 * trip is invalid.
 	 */
 	update(node: string, other: Coordinate, roundTripSeconds: number): boolean {
 		if (!isCoordinate(other) || roundTripSeconds < 0 || roundTripSeconds > roundTripSecondsMax) return false;
+
 		const seconds = this.#filtered(node, roundTripSeconds);
 		let moved = this.#attract(other, seconds);
 		moved = this.#adjust(moved, other, seconds);
 		moved = this.#pullToOrigin(moved);
+
 		this.#coordinate = isCoordinate(moved) ? moved : originCoordinate;
 		return true;
 	}
 
-	/** Returns the median of the last round trips to that node. */
+	/** Records a sample and returns the median of the node's recent round-trip times. */
 	#filtered(node: string, seconds: number): number {
 		const samples = [...(this.#latencies.peek(node) ?? []), seconds].slice(-latencyWindow);
 		this.#latencies.set(node, samples);
@@ -90,9 +92,11 @@ export class CoordinateClient {
 		const seconds = Math.max(measuredSeconds, zeroThreshold);
 		const distance = distanceSeconds(self, other);
 		const wrongness = Math.abs(distance - seconds) / seconds;
+
 		const totalError = Math.max(self.Error + other.Error, zeroThreshold);
 		const weight = self.Error / totalError;
 		const error = Math.min(errorMax, errorGain * weight * wrongness + self.Error * (1 - errorGain * weight));
+
 		return this.#push({ ...self, Error: error }, other, forceGain * weight * (seconds - distance));
 	}
 
@@ -119,11 +123,14 @@ export class CoordinateClient {
 		return { ...self, Vec, Height };
 	}
 
-	/** Returns the direction from `from` to `to`; a random one if both are at the same place. */
+	/**
+	 * Returns the unit vector and the distance from `from` to `to`. The direction is random if the two points coincide.
+	 */
 	#direction(to: readonly number[], from: readonly number[]): { unit: readonly number[]; magnitude: number } {
 		const between = to.map((value, at) => value - (from[at] ?? 0));
 		const magnitude = length(between);
 		if (magnitude > zeroThreshold) return { unit: between.map((value) => value * (1 / magnitude)), magnitude };
+
 		const chance = to.map(() => this.#random.next() - 0.5);
 		const size = length(chance);
 		const unit =

@@ -10,19 +10,23 @@ export class EventRing<T> {
 		this.#same = same;
 	}
 
-	/** Adds the item and returns whether it is new. `now` is the clock after it witnessed `time`. */
+	/**
+	 * Adds the item and returns whether it is new. `now` is the value of the Lamport clock after it has witnessed `time`.
+	 */
 	add(time: number, item: T, now: number): boolean {
 		const size = this.#slots.length;
 		if (time < this.minTime) return false;
 		if (now > size && time < now - size) return false;
+
 		const at = time % size;
 		const slot = this.#slots[at];
 		if (slot?.time !== time) {
 			this.#slots[at] = { time, items: [item] };
 			return true;
 		}
+
 		if (slot.items.some((known) => this.#same(known, item))) return false;
-		// Keep at most this many items for one Lamport time. No real pool fires more, so further ones are a flood.
+		// Limit the number of items per Lamport time. No real pool produces this many, so any more are a flood.
 		if (slot.items.length >= size) return false;
 		slot.items.push(item);
 		return true;

@@ -27,5 +27,5 @@ it("asks members again that have not answered after half of the query's time", a
 	expect(asked.map(({ nodes }) => nodes)).toEqual([undefined, ["n2", "n3"]]);
 	await clock.advanceAsync(timeoutMs / 2);
 	expect(await report).toMatchObject({ memberCount: 3, responseCount: 2 });
-	expect(warnings).toEqual(["no answer to _serf_list-keys from n3"]);
+	expect(warnings).toEqual(["no response to _serf_list-keys from n3"]);
 });

@@ -19,7 +19,7 @@ import type { QueryOptions, QueryReply, QueryResult } from "./query.ts";
 
 const statusNumbers: Readonly<Record<MemberStatus, number>> = { alive: 1, leaving: 2, left: 3, failed: 4 };
 
-/** Maximum number of members that are asked again by name. More do not fit into a query. */
+/** Maximum number of members that a retry addresses by name. More names would not fit into a query. */
 const askedAgainMax = 5;
 
 export interface KeyQueryOptions extends QueryOptions {
@@ -28,22 +28,22 @@ export interface KeyQueryOptions extends QueryOptions {
 
 export interface InternalQueryDependencies {
 	readonly name: string;
-	/** Returns the present keys; undefined in a pool without encryption. */
+	/** Returns the current keyring, or undefined in a pool without encryption. */
 	readonly keyring: () => Keyring | undefined;
 	readonly responseSizeBytesMax: number;
 	readonly save: () => Promise<void>;
-	/** See `answerKeyQuery`. */
+	/** See `handleKeyQuery`. */
 	readonly fetchKey: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined;
 	readonly members: () => readonly Member[];
 	readonly ask: (name: string, payload: Uint8Array, options: QueryOptions) => Promise<QueryResult>;
 	readonly self: () => Address;
-	/** Returns the default time for a query to all members. */
+	/** Returns the default timeout for a query to all members. */
 	readonly queryTimeoutMs: () => number;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
 
-/** Serf's own queries: changing and listing keys, and finding out which node owns a name. */
+/** Sends and handles Serf's internal queries, which change and list keys and determine which node owns a name. */
 export class InternalQueries {
 	readonly #deps: InternalQueryDependencies;
 
@@ -51,32 +51,39 @@ export class InternalQueries {
 		this.#deps = deps;
 	}
 
-	/** Answers an internal query. Never fails: errors are logged. A `ping` needs no response besides the ack that it asks for. */
-	answer(received: QueryReceived): void {
+	/**
+	 * Handles an internal query. Never throws; errors are logged. A `ping` needs no response other than the ack that it
+	 * requests.
+	 */
+	handle(received: QueryReceived): void {
 		const { keyring, save, fetchKey, logger, responseSizeBytesMax } = this.#deps;
 		const name = received.name.slice(internalPrefix.length);
+
 		if (name === "conflict") this.#answerConflict(received);
 		else if (isKeyOperation(name)) {
 			// Leave room for the query response that wraps the payload.
 			const sizeBytesMax = responseSizeBytesMax - 128;
 			answerKeyQuery(name, received.payload, { keyring: keyring(), save, fetchKey, sizeBytesMax })
 				.then((payload) => received.respond(payload))
-				.catch((error: unknown) => logger.error(`failed to answer ${received.name}: ${errorMessage(error)}`));
+				.catch((error: unknown) => logger.error(`failed to respond to ${received.name}: ${errorMessage(error)}`));
 		} else if (name !== "ping") logger.warn(`unhandled internal query '${received.name}'`);
 	}
 
 	/**
-	 * Sends a key query. Resolves when every member has answered, or at the end of the query's time. Members that have not answered after half of
-	 * it are asked again, because a packet may be lost. Members for which `ignores` returns true do not count.
+	 * Sends a key query. Resolves when every member has responded or the query times out. Because packets can be lost,
+	 * the query is resent after half of the timeout to members that have not responded. Members for which `ignores`
+	 * returns true are not counted.
 	 */
 	async keys(operation: KeyOperation, key: Uint8Array | undefined, options: KeyQueryOptions): Promise<KeyReport> {
 		const { ignores = () => false } = options;
 		const { clock, logger, ask } = this.#deps;
+
 		const asked = this.#deps
 			.members()
 			.flatMap(({ status, name }) => (status === "alive" && !ignores(name) ? [name] : []));
 		const missing = new Set(asked);
 		const replies = new Map<string, QueryReply>();
+
 		let allAnswered: () => void = () => undefined;
 		const complete = new Promise<void>((resolve) => {
 			allAnswered = resolve;
@@ -87,29 +94,36 @@ export class InternalQueries {
 			missing.delete(reply.from);
 			if (replies.size >= asked.length) allAnswered();
 		};
+
 		const name = `${internalPrefix}${operation}`;
 		const payload = key === undefined ? new Uint8Array() : encodeKeyRequest(key);
 		const timeoutMs = options.timeoutMs ?? this.#deps.queryTimeoutMs();
 		const secondTry = clock.after(timeoutMs / 2, () => {
 			const nodes = [...missing].slice(0, askedAgainMax);
 			ask(name, payload, { ...options, nodes, onResponse, timeoutMs: timeoutMs / 2 }).catch((error: unknown) =>
-				logger.warn(`failed to repeat the query ${name}: ${errorMessage(error)}`),
+				logger.warn(`failed to retry query ${name}: ${errorMessage(error)}`),
 			);
 		});
+
 		try {
 			await Promise.race([ask(name, payload, { ...options, onResponse, timeoutMs }), complete]);
 		} finally {
 			secondTry.cancel();
 		}
-		if (missing.size > 0) logger.warn(`no answer to ${name} from ${[...missing].slice(0, askedAgainMax).join(", ")}`);
+
+		if (missing.size > 0) logger.warn(`no response to ${name} from ${[...missing].slice(0, askedAgainMax).join(", ")}`);
 		return keyReport(asked.length, [...replies.values()]);
 	}
 
-	/** Returns whether most of the members that answer know our name at our address. If the query fails, returns true. */
+	/**
+	 * Returns whether a majority of the responding members associate our name with our address. Returns true if the query
+	 * fails.
+	 */
 	async isOurName(): Promise<boolean> {
 		const { ask, name, self, logger } = this.#deps;
 		try {
 			const { responses } = await ask(`${internalPrefix}conflict`, new TextEncoder().encode(name), {});
+
 			const address = self();
 			const matching = responses.filter(({ payload }) => {
 				if (payload[0] !== serfType.conflictResponse) return false;
@@ -123,12 +137,15 @@ export class InternalQueries {
 		}
 	}
 
-	/** Responds with the member that we know by the name. A node does not respond to a question about its own name. */
+	/**
+	 * Responds with the member that we know by the queried name. A node does not respond to a query about its own name.
+	 */
 	#answerConflict(received: QueryReceived): void {
 		const name = new TextDecoder().decode(received.payload);
 		if (name === this.#deps.name) return;
-		const member = this.#deps.members().find((one) => one.name === name);
+		const member = this.#deps.members().find((candidate) => candidate.name === name);
 		if (member === undefined) return;
+
 		const [ProtocolMin = 0, ProtocolMax = 0, ProtocolCur = 0, DelegateMin = 0, DelegateMax = 0, DelegateCur = 0] =
 			member.versions;
 		const payload = encode(

@@ -6,7 +6,7 @@ import { type KeyResponse, keyRequest, keyResponse, serfType } from "../wire/ser
 
 export type KeyOperation = "install-key" | "use-key" | "remove-key" | "list-keys";
 
-/** Prefix of the names of Serf's own queries. */
+/** Name prefix of Serf's internal queries. */
 export const internalPrefix = "_serf_";
 
 export function isKeyOperation(name: string): name is KeyOperation {
@@ -22,11 +22,11 @@ function decodeKeyResponse(payload: Uint8Array): KeyResponse {
 	return decode(keyResponse, payload, 1);
 }
 
-/** The summed answers of all members to a key query. Keys are in base64. */
+/** The combined responses of all members to a key query. Keys are in base64. */
 export interface KeyReport {
 	readonly memberCount: number;
 	readonly responseCount: number;
-	/** Member -> its error or remark. */
+	/** Member name -> its error or informational message. */
 	readonly messages: ReadonlyMap<string, string>;
 	readonly errorCount: number;
 	/** Key -> number of members that have it. */
@@ -36,8 +36,8 @@ export interface KeyReport {
 }
 
 /**
- * Executes a key query and returns the encoded response. A key list is cut to fit into `sizeBytesMax`. The error texts are the same
- * as Serf's.
+ * Executes a key query and returns the encoded response. A key list is truncated to fit into `sizeBytesMax`. The error
+ * messages match Serf's.
  */
 export async function answerKeyQuery(
 	operation: KeyOperation,
@@ -45,8 +45,8 @@ export async function answerKeyQuery(
 	parts: {
 		readonly keyring: Keyring | undefined;
 		/**
-		 * Returns the key with a reference from a place that only trusted members can ask. A member that was removed but still runs receives
-		 * all queries, so they cannot contain a key that it must not get.
+		 * Resolves a key reference through a source that only trusted members can access. A member that was removed but is
+		 * still running receives every query, so queries must not contain a key that is to be kept from it.
 		 */
 		readonly fetchKey: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined;
 		/** Stores the keys for the next start. Fails if they cannot be stored. */
@@ -56,19 +56,23 @@ export async function answerKeyQuery(
 ): Promise<Uint8Array> {
 	const { keyring } = parts;
 	const refuse = (text: string) => encodeResponse({ Result: false, Message: text, Keys: null, PrimaryKey: "" });
+
 	if (operation === "list-keys") {
 		if (keyring === undefined) return refuse("Keyring is empty (encryption not enabled)");
 		return listKeys(keyring, parts.sizeBytesMax);
 	}
+
 	if (keyring === undefined) return refuse("No keyring to modify (encryption not enabled)");
 	try {
 		const { Key } = decode(keyRequest, payload, 1);
 		const given = Key ?? new Uint8Array();
 		const key = (isKeyReference(given) ? keyring.withReference(given) : undefined) ?? given;
+
 		if (operation === "install-key" && isKeyReference(key)) keyring.installSecret(await fetched(key, parts.fetchKey));
 		else if (operation === "install-key") keyring.install(key);
 		else if (operation === "use-key") keyring.use(key);
 		else keyring.remove(key);
+
 		await parts.save();
 		return encodeResponse({ Result: true, Message: "", Keys: null, PrimaryKey: "" });
 	} catch (error) {
@@ -81,13 +85,14 @@ async function fetched(
 	fetchKey: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined,
 ): Promise<Uint8Array> {
 	if (fetchKey === undefined)
-		throw new DiscoError("GOSSIP_KEY_UNKNOWN", "this agent has no server to get the key from");
+		throw new DiscoError("GOSSIP_KEY_UNKNOWN", "this agent has no server to fetch the key from");
 	return fetchKey(reference);
 }
 
 function listKeys(keyring: Keyring, sizeBytesMax: number): Uint8Array {
 	const keys = keyring.shown.map(base64);
 	const PrimaryKey = base64(keyring.primary);
+
 	for (let shown = keys.length; ; shown--) {
 		const cut = `truncated key list response, showing first ${shown} of ${keys.length} keys`;
 		const Message = shown === keys.length ? "" : cut;
@@ -96,7 +101,7 @@ function listKeys(keyring: Keyring, sizeBytesMax: number): Uint8Array {
 	}
 }
 
-/** Adds up the answers of all members. */
+/** Combines the responses of all members into one report. */
 export function keyReport(
 	memberCount: number,
 	replies: readonly { readonly from: string; readonly payload: Uint8Array }[],
@@ -105,15 +110,18 @@ export function keyReport(
 	const keys = new Map<string, number>();
 	const primaryKeys = new Map<string, number>();
 	let errorCount = 0;
+
 	for (const { from, payload } of replies) {
 		const response = tryDecode(payload);
 		if (response === undefined || !response.Result) errorCount++;
-		const message = response === undefined ? "the answer is malformed" : response.Message;
+		const message = response === undefined ? "malformed response" : response.Message;
 		if (message !== "") messages.set(from, message);
+
 		for (const key of response?.Keys ?? []) keys.set(key, (keys.get(key) ?? 0) + 1);
 		const primary = response?.PrimaryKey ?? "";
 		if (primary !== "") primaryKeys.set(primary, (primaryKeys.get(primary) ?? 0) + 1);
 	}
+
 	return { memberCount, responseCount: replies.length, messages, errorCount, keys, primaryKeys };
 }
 

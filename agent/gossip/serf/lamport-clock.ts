@@ -1,4 +1,4 @@
-/** Orders events at different members (Lamport 1978). Starts at 1, like Serf's clock. */
+/** Orders events across members (Lamport 1978). Starts at 1, like Serf's clock. */
 export class LamportClock {
 	#time: number;
 
@@ -17,7 +17,8 @@ export class LamportClock {
 
 	/** Moves the clock past `seen`, the time of an event from another member. */
 	witness(seen: number): void {
-		// Ignore times near the largest safe integer. No real pool reaches them, and the clock could not increase any further.
+		// Ignore times near the largest safe integer. No real pool reaches them, and the clock would be unable to advance
+		// afterwards.
 		if (seen >= this.#time && seen < Number.MAX_SAFE_INTEGER - 1) this.#time = seen + 1;
 	}
 }

@@ -9,18 +9,19 @@ import type { SerfSettings } from "./settings.ts";
 interface Intent {
 	readonly kind: "join" | "leave";
 	readonly time: number;
-	readonly heardMs: number;
+	readonly receivedMs: number;
 }
 
 /** Maximum number of remembered intents about unknown nodes. */
 const intentsMax = 16_384;
 
-/** The statuses by their number in `#statuses`; 0 is a node that is not in the table. */
+/** Maps the numbers stored in `#statuses` to statuses. 0 means that the node is not in the table. */
 const statuses: readonly (MemberStatus | undefined)[] = [undefined, "alive", "leaving", "left", "failed"];
 
 /**
- * The members and their status, computed from memberlist's notifications and the members' own intents. The table stores them in
- * columns indexed by node number, about 17 bytes for each member. `Member` objects are created on demand and do not change.
+ * The members and their status, computed from memberlist's notifications and the members' own intents. The table stores
+ * them in columns indexed by node number, at about 17 bytes per member. `Member` objects are created on demand and are
+ * immutable.
  */
 export class MemberTable {
 	readonly #directory: NodeDirectory;
@@ -34,7 +35,7 @@ export class MemberTable {
 	readonly #lamport: LamportClock;
 	readonly #settings: SerfSettings;
 	readonly #emit: (event: SerfEvent) => void;
-	/** Called when another member says that we left, and we did not. */
+	/** Called when another member wrongly claims that we left. */
 	readonly #refuteLeave: () => void;
 
 	constructor(parts: {
@@ -71,13 +72,14 @@ export class MemberTable {
 	count(status: MemberStatus): number {
 		const wanted = statuses.indexOf(status);
 		let count = 0;
-		for (const one of this.#statuses) if (one === wanted) count++;
+		for (const stored of this.#statuses) if (stored === wanted) count++;
 		return count;
 	}
 
 	/**
-	 * Returns the Lamport time of each member's status for a full exchange, by name. Members that are leaving are omitted: the
-	 * receiver would take their time for a join, ignore the leave intent with the same time, and report them as failed.
+	 * Returns the Lamport time of each member's status, by name, for a push/pull. Members that are leaving are omitted,
+	 * because the receiver would mistake their time for a join, ignore the leave intent with the same time, and report
+	 * them as failed.
 	 */
 	statusTimes(): ReadonlyMap<string, number> {
 		const settled = this.#numbers().filter((number) => this.#statusAt(number) !== "leaving");
@@ -95,6 +97,7 @@ export class MemberTable {
 	adopt(other: MemberTable): void {
 		for (const number of other.#numbers()) this.#directory.takeAgain(number);
 		for (const number of this.#numbers()) this.#directory.giveBack(number);
+
 		this.#announcements = other.#announcements.slice();
 		this.#statuses = other.#statuses.slice();
 		this.#statusTimes = other.#statusTimes.slice();
@@ -102,11 +105,12 @@ export class MemberTable {
 		for (const [number, sinceMs] of other.#goneSinceMs) this.#goneSinceMs.set(number, sinceMs);
 	}
 
-	/** Applies the intent and returns whether it is new and must be passed on. */
+	/** Applies the intent and returns whether it is new and must be rebroadcast. */
 	joinIntent({ LTime, Node }: JoinIntent): boolean {
 		this.#lamport.witness(LTime);
 		const number = this.#numberOf(Node);
 		if (number === undefined) return this.#remember(Node, "join", LTime);
+
 		if (LTime <= (this.#statusTimes[number] as number)) return false;
 		this.#statusTimes[number] = LTime;
 		if (this.#statusAt(number) === "leaving") this.#setStatus(number, "alive");
@@ -114,20 +118,23 @@ export class MemberTable {
 	}
 
 	/**
-	 * Applies the intent and returns whether it is new and must be passed on. `isLeaving`: this node is leaving, so that an intent
-	 * about itself is true.
+	 * Applies the intent and returns whether it is new and must be rebroadcast. `isLeaving` means that this node really
+	 * is leaving, so an intent about it is not refuted.
 	 */
 	leaveIntent({ LTime, Node, Prune }: LeaveIntent, isLeaving: boolean): boolean {
 		this.#lamport.witness(LTime);
 		const number = this.#numberOf(Node);
 		if (number === undefined) return this.#remember(Node, "leave", LTime);
-		// Each exchange of states raises the time of a member that has left, and could overtake the intent to prune it.
+
+		// Each push/pull advances the status time of a member that has left, so that time can overtake the intent to prune
+		// it.
 		const prunesLeft = Prune && this.#statusAt(number) === "left";
 		if (LTime <= (this.#statusTimes[number] as number) && !prunesLeft) return false;
 		if (Node === this.#self && !isLeaving) {
 			this.#refuteLeave();
 			return false;
 		}
+
 		this.#statusTimes[number] = LTime;
 		const status = this.#statusAt(number);
 		if (status === "alive") this.#setStatus(number, "leaving");
@@ -135,6 +142,7 @@ export class MemberTable {
 			this.#setStatus(number, "left");
 			this.#emit({ kind: "leave", member: this.#member(number) });
 		}
+
 		if (Prune) this.#prune(number);
 		return true;
 	}
@@ -143,6 +151,7 @@ export class MemberTable {
 		const { name } = announcement;
 		const known = this.#numberOf(name);
 		const number = known ?? this.#directory.take(name);
+
 		if (known === undefined) {
 			const intent = this.#intents.get(name);
 			this.#intents.delete(name);
@@ -152,17 +161,22 @@ export class MemberTable {
 			this.#statusTimes[number] = intent?.time ?? 0;
 			this.#setStatus(number, intent?.kind === "leave" ? "leaving" : "alive");
 		} else this.#setStatus(number, "alive");
+
 		this.#announcements[number] = announcement;
 		this.#goneSinceMs.delete(number);
 		this.#emit({ kind: "join", member: this.#member(number) });
 	}
 
-	/** `isVoluntary`: the member has sent the dead message itself, so it has left even if its intent did not arrive. */
+	/**
+	 * Marks a member as left or failed. `isVoluntary` means that the member sent the dead message itself, so it has left
+	 * even if its intent never arrived.
+	 */
 	onLeave(name: string, isVoluntary = false): void {
 		const number = this.#numberOf(name);
 		if (number === undefined) return;
 		const status = this.#statusAt(number);
 		if (status !== "alive" && status !== "leaving") return;
+
 		const isLeave = status === "leaving" || isVoluntary;
 		this.#setStatus(number, isLeave ? "left" : "failed");
 		this.#goneSinceMs.set(number, this.#clock.monotonicMs());
@@ -176,7 +190,7 @@ export class MemberTable {
 		this.#emit({ kind: "update", member: this.#member(number) });
 	}
 
-	/** Removes members that have been left or failed for longer than their timeout, and old intents. */
+	/** Removes expired intents, and members that left or failed longer ago than their timeout. */
 	reap(): void {
 		const nowMs = this.#clock.monotonicMs();
 		for (const [number, goneSinceMs] of [...this.#goneSinceMs]) {
@@ -184,12 +198,13 @@ export class MemberTable {
 			const keptMs =
 				status === "left"
 					? this.#settings.tombstoneTimeoutMs
-					: // Consul's members announce their own reconnect timeout in the tag `rc_tm`.
+					: // Consul's members announce their own reconnect timeout in the `rc_tm` tag.
 						(tryParseDurationMs(tags.get("rc_tm") ?? "") ?? this.#settings.reconnectTimeoutMs);
 			if (nowMs - goneSinceMs > keptMs) this.#erase(number);
 		}
+
 		for (const [name, intent] of this.#intents)
-			if (nowMs - intent.heardMs > this.#settings.recentIntentTimeoutMs) this.#intents.delete(name);
+			if (nowMs - intent.receivedMs > this.#settings.recentIntentTimeoutMs) this.#intents.delete(name);
 	}
 
 	#prune(number: number): void {
@@ -198,6 +213,7 @@ export class MemberTable {
 			this.#erase(number);
 			return;
 		}
+
 		const name = this.#nameOf(number);
 		this.#clock.after(broadcastTimeoutMs + leavePropagateDelayMs, () => {
 			const later = this.#numberOf(name);
@@ -256,12 +272,12 @@ export class MemberTable {
 		const known = this.#intents.get(name);
 		if (known !== undefined && time <= known.time) return false;
 		if (known === undefined && this.#intents.size >= intentsMax) return false;
-		this.#intents.set(name, { kind, time, heardMs: this.#clock.monotonicMs() });
+		this.#intents.set(name, { kind, time, receivedMs: this.#clock.monotonicMs() });
 		return true;
 	}
 }
 
-/** Tags by their encoded form, so that members that share an announcement decode it once. */
+/** Caches decoded tags by their encoded form, so that members that share an announcement decode it only once. */
 const tagsOfMeta = new WeakMap<Uint8Array, ReadonlyMap<string, string>>();
 
 function tagsOf(meta: Uint8Array): ReadonlyMap<string, string> {

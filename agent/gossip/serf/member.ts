@@ -10,7 +10,7 @@ export interface Member {
 	readonly status: MemberStatus;
 	/** Lamport time of the last intent that changed the status. */
 	readonly statusTime: number;
-	/** Lowest, highest and current protocol version of memberlist, then the same of Serf. */
+	/** The lowest, highest and current protocol version of memberlist, followed by the same three for Serf. */
 	readonly versions: Uint8Array;
 	/** Monotonic time at which it left or failed. */
 	readonly goneSinceMs: number | undefined;
@@ -37,7 +37,7 @@ export interface QueryReceived {
 	readonly lamportTime: number;
 	readonly from: string;
 	/**
-	 * Sends the response. Works once and until the query's time is over; other calls do nothing. Fails with
+	 * Sends the response. Only the first call before the query's deadline has an effect. Fails with
 	 * `QUERY_RESPONSE_TOO_LARGE`.
 	 */
 	respond(payload: Uint8Array): void;

@@ -32,7 +32,7 @@ import type { SerfSettings } from "./settings.ts";
 /** Maximum number of our own queries that are open at the same time. */
 const openQueriesMax = 1_024;
 const eventSizeBytesCeiling = 9_216;
-/** First delegate protocol version whose members relay query responses. */
+/** Lowest delegate protocol version that supports relaying query responses. */
 const relayProtocolMin = 5;
 
 export interface MessengerDependencies {
@@ -50,7 +50,7 @@ export interface MessengerDependencies {
 	readonly members: () => readonly Member[];
 	readonly matches: (expression: string, text: string) => boolean;
 	readonly emit: (event: SerfEvent) => void;
-	/** Called with queries that Serf answers itself. */
+	/** Called with queries that Serf handles itself. */
 	readonly onInternalQuery: (received: QueryReceived) => void;
 }
 
@@ -75,17 +75,19 @@ export class Messenger {
 		const limit = Math.min(this.#deps.settings.userEventSizeBytesMax, eventSizeBytesCeiling);
 		const event: UserEvent = { LTime: this.eventClock.time, Name: name, Payload: orNil(payload), CC: coalesce };
 		const message = encode(userEvent, event, serfType.userEvent);
+
 		if (message.length > limit)
 			throw new DiscoError(
 				"EVENT_TOO_LARGE",
-				`user event exceeds sane limit of ${limit} bytes: it has ${message.length}`,
+				`user event exceeds sane limit of ${limit} bytes (got ${message.length})`,
 			);
+
 		this.eventClock.increment();
 		this.receiveEvent(event);
 		this.#deps.eventQueue.push(message);
 	}
 
-	/** Handles an event and returns whether it is new and must be passed on. */
+	/** Handles an event and returns whether it is new and must be rebroadcast. */
 	receiveEvent({ LTime, Name, Payload, CC }: UserEvent): boolean {
 		this.eventClock.witness(LTime);
 		const payload = (Payload ?? new Uint8Array()).slice();
@@ -95,13 +97,14 @@ export class Messenger {
 	}
 
 	/**
-	 * Sends a query to every member, or to those that the options select. Resolves at the end of the query's time with the answers.
-	 * Fails with `QUERY_TOO_LARGE` or `QUERIES_TOO_MANY`.
+	 * Sends a query to every member, or to those that the options select. Resolves with the responses when the query
+	 * times out. Fails with `QUERY_TOO_LARGE` or `QUERIES_TOO_MANY`.
 	 */
 	async ask(name: string, payload: Uint8Array, options: QueryOptions): Promise<QueryResult> {
 		const { settings, random, clock } = this.#deps;
 		const timeoutMs = options.timeoutMs ?? this.timeoutMs();
 		const self = this.#deps.self();
+
 		const asked: Query = {
 			LTime: this.queryClock.time,
 			ID: Math.floor(random.next() * 2 ** 32),
@@ -116,33 +119,38 @@ export class Messenger {
 			Payload: orNil(payload),
 		};
 		const message = encode(query, asked, serfType.query);
+
 		if (message.length > settings.querySizeBytesMax)
 			throw new DiscoError("QUERY_TOO_LARGE", `query exceeds limit of ${settings.querySizeBytesMax} bytes`);
 		if (this.#open.size >= openQueriesMax)
-			throw new DiscoError("QUERIES_TOO_MANY", `${openQueriesMax} queries are open`, { retryable: true });
+			throw new DiscoError("QUERIES_TOO_MANY", `too many open queries (limit: ${openQueriesMax})`, { retryable: true });
+
 		const open = new OpenQuery(asked.ID, options);
 		this.#open.set(asked.LTime, open);
 		this.receiveQuery(asked);
 		this.#deps.queryQueue.push(message);
+
 		await new Promise<void>((resolve) => void clock.after(timeoutMs, resolve));
 		this.#open.delete(asked.LTime);
 		return open.result();
 	}
 
-	/** Returns the default time for a query to all members. */
+	/** Returns the default timeout for a query to all members. */
 	timeoutMs(): number {
 		const { settings, gossipIntervalMs, members } = this.#deps;
 		return defaultQueryTimeoutMs(gossipIntervalMs, settings.queryTimeoutMult, members().length);
 	}
 
-	/** Handles a query and returns whether it must be passed on. */
+	/** Handles a query and returns whether it must be rebroadcast. */
 	receiveQuery(received: Query): boolean {
 		const { name, tags, matches, emit, onInternalQuery } = this.#deps;
 		this.queryClock.witness(received.LTime);
 		if (!this.queries.add(received.LTime, received.ID, this.queryClock.time)) return false;
+
 		const isPassedOn = (received.Flags & queryFlag.noBroadcast) === 0;
 		const host = hostOf(received.Addr);
 		if (host === undefined || !passesFilters(received.Filters, { name, tags: tags() }, matches)) return isPassedOn;
+
 		const asker = {
 			address: { host, port: received.Port },
 			name: received.SourceNode,
@@ -150,6 +158,7 @@ export class Messenger {
 		};
 		const reply = { LTime: received.LTime, ID: received.ID, From: name };
 		if ((received.Flags & queryFlag.ack) !== 0) this.#answer({ ...reply, Flags: queryFlag.ack, Payload: null }, asker);
+
 		const event = this.#received(received, (payload) => {
 			this.#answer({ ...reply, Flags: 0, Payload: orNil(payload) }, asker);
 		});
@@ -163,7 +172,7 @@ export class Messenger {
 		if (open?.id === response.ID) open.receive(response);
 	}
 
-	/** Forwards a message that another member wrapped for a third one. */
+	/** Forwards a wrapped message from another member to its final destination. */
 	relay(message: Uint8Array, bodyAt: number, to: { readonly IP: Uint8Array | null; readonly Port: number }): void {
 		const host = hostOf(to.IP);
 		if (host === undefined || to.Port <= 0 || to.Port > 65_535 || bodyAt >= message.length) return;
@@ -174,6 +183,7 @@ export class Messenger {
 		const { clock, settings } = this.#deps;
 		const deadlineMs = clock.monotonicMs() + received.Timeout / 1e6;
 		let answered = false;
+
 		return {
 			kind: "query",
 			name: received.Name,
@@ -185,17 +195,22 @@ export class Messenger {
 				const limit = settings.queryResponseSizeBytesMax;
 				if (payload.length > limit)
 					throw new DiscoError("QUERY_RESPONSE_TOO_LARGE", `response exceeds limit of ${limit} bytes`);
+
 				answered = true;
 				send(payload);
 			},
 		};
 	}
 
-	/** Sends the response to the asker, and copies through as many relays as it wants, because the direct way may be broken. */
+	/**
+	 * Sends the response to the query's sender, plus copies through as many relays as it requested, in case the direct
+	 * path is broken.
+	 */
 	#answer(response: QueryResponse, { address, name, relayFactor }: Asker): void {
 		const message = encode(queryResponse, response, serfType.queryResponse);
 		this.#deps.sendTo(address, message);
 		if (relayFactor === 0) return;
+
 		const header = { DestAddr: { IP: addressBytes(address.host), Port: address.port, Zone: "" }, DestName: name };
 		const wrapped = Uint8Array.of(...encode(relayHeader, header, serfType.relay), ...message);
 		for (const member of this.#relays(relayFactor)) this.#deps.sendTo(member.address, wrapped);
@@ -209,6 +224,8 @@ export class Messenger {
 					member.status === "alive" && member.name !== this.#deps.name && (member.versions[4] ?? 0) >= relayProtocolMin,
 			);
 		if (fit.length < count) return [];
+
+		// Partial Fisher-Yates shuffle: move `count` random candidates to the front.
 		for (let at = 0; at < count; at++) {
 			const other = at + Math.floor(this.#deps.random.next() * (fit.length - at));
 			[fit[at], fit[other]] = [fit[other] as Member, fit[at] as Member];

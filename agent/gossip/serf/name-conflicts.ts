@@ -5,8 +5,8 @@ const rememberedMs = 10 * 60_000;
 const namesMax = 16;
 
 /**
- * Names that two members claimed within the last ten minutes. They help an operator to find the agent that stopped because of the
- * conflict.
+ * Records names that two members both claimed within the last ten minutes. This helps an operator find the agent that
+ * stopped because of the conflict.
  */
 export class NameConflicts {
 	readonly #clock: Pick<Clock, "monotonicMs">;
@@ -20,7 +20,7 @@ export class NameConflicts {
 		this.#seen.set(name, { text: `${name} ${hostPort(known)} ${hostPort(other)}`, atMs: this.#clock.monotonicMs() });
 	}
 
-	/** Returns `NAME ADDRESS ADDRESS` for each name, the oldest first. */
+	/** Returns `NAME ADDRESS ADDRESS` for each name, oldest first. */
 	recent(): readonly string[] {
 		const sinceMs = this.#clock.monotonicMs() - rememberedMs;
 		return [...this.#seen.values()].filter(({ atMs }) => atMs > sinceMs).map(({ text }) => text);

@@ -9,13 +9,13 @@ export interface QueryReply {
 }
 
 export interface QueryOptions {
-	/** Names of the members that are asked (default: all). */
+	/** Names of the members to query (default: all). */
 	readonly nodes?: readonly string[];
-	/** Tag -> regular expression. Only members whose tags match are asked. */
+	/** Tag -> regular expression. Only members whose tags match are queried. */
 	readonly tags?: ReadonlyMap<string, string>;
 	/** Whether members acknowledge the query. */
 	readonly ack?: boolean;
-	/** Number of other members that relay a copy of every answer. */
+	/** Number of other members that relay a copy of every response. */
 	readonly relayFactor?: number;
 	/** Default: grows with the size of the pool. */
 	readonly timeoutMs?: number;
@@ -23,7 +23,7 @@ export interface QueryOptions {
 	readonly onResponse?: (reply: QueryReply) => void;
 }
 
-/** Returns the default time for a query. It grows with the pool, because the query spreads by gossip. */
+/** Returns the default timeout for a query. It grows with the pool, because the query spreads by gossip. */
 export function defaultQueryTimeoutMs(gossipIntervalMs: number, mult: number, memberCount: number): number {
 	return gossipIntervalMs * mult * Math.ceil(Math.log10(memberCount + 1));
 }
@@ -44,6 +44,7 @@ export function passesFilters(
 ): boolean {
 	return (filters ?? []).every((filter) => {
 		if (filter === null) return false;
+
 		try {
 			if (filter[0] === filterType.node) return (decode(nodeFilter, filter, 1) ?? []).includes(self.name);
 			if (filter[0] !== filterType.tag) return false;
@@ -55,7 +56,10 @@ export function passesFilters(
 	});
 }
 
-/** One of our queries that still accepts answers. Each member counts once, however many copies of its answer are relayed. */
+/**
+ * One of our queries that still accepts responses. Each member counts once, however many copies of its response are
+ * relayed.
+ */
 export class OpenQuery {
 	readonly id: number;
 	readonly #options: QueryOptions;

@@ -1,23 +1,23 @@
 import type { Member } from "./member.ts";
 import type { QueryOptions, QueryResult } from "./query.ts";
 
-/** A member, and the time after which it acknowledged our query. */
+/** A member, and how long it took to acknowledge our query. */
 export interface MemberReach {
 	readonly member: Member;
 	/** Milliseconds since the query; undefined if no ack arrived in time. */
 	readonly ackMs: number | undefined;
 }
 
-/** The members that received a query through gossip, and whose ack came back. */
+/** Reports which members received a query through gossip and acknowledged it. */
 export interface Reachability {
-	/** All known members. Failed members and those that left are included, although no answer is expected from them. */
+	/** All known members. Failed members and those that left are included, although no ack is expected from them. */
 	readonly members: readonly MemberReach[];
-	/** Names of nodes that answered and are not known as members. */
+	/** Names of nodes that acknowledged the query but are not known members. */
 	readonly unknown: readonly string[];
 }
 
 /**
- * Sends every member the query `_serf_ping`, which asks only for an ack. Resolves at the end of the query's time. Fails like
+ * Sends every member the `_serf_ping` query, which requests only an ack. Resolves when the query times out. Fails like
  * `Messenger.ask`.
  */
 export async function askReachability(
@@ -30,6 +30,7 @@ export async function askReachability(
 ): Promise<Reachability> {
 	const { monotonicMs, members, ask } = parts;
 	const acks = new Map<string, number>();
+
 	// Use the status from before the query, so that a member that fails during it is reported as alive without an ack.
 	const asked = members();
 	const askedMs = monotonicMs();
@@ -38,6 +39,7 @@ export async function askReachability(
 		ack: true,
 		onAck: (from) => void acks.set(from, monotonicMs() - askedMs),
 	});
+
 	const known = new Set([...asked, ...members()].map(({ name }) => name));
 	return {
 		members: asked.map((member) => ({ member, ackMs: acks.get(member.name) })),

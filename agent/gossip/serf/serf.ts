@@ -43,22 +43,28 @@ export interface SerfOptions {
 	/** Current version of the delegate protocol: 5 for a Serf agent, 4 for Consul. */
 	readonly protocol: 4 | 5;
 	readonly tags: ReadonlyMap<string, string>;
-	/** The clocks of the previous run (`PoolSnapshot.clocks`), so that events and queries from that time are not reported again. */
+	/**
+	 * The clocks of the previous run (`PoolSnapshot.clocks`), so that events and queries from that time are not reported
+	 * again.
+	 */
 	readonly clocks?: SnapshotClocks;
 	/** Returns whether an RE2 expression matches anywhere in the text. */
 	readonly matches: (expression: string, text: string) => boolean;
 	readonly onEvent: (event: SerfEvent) => void;
 	/** Stores the keys after a key query changed them. Fails if they cannot be stored. */
 	readonly saveKeys?: () => Promise<void>;
-	/** Returns the key with a reference (`keyReference`). Without it, keys cannot be installed by reference. */
+	/** Resolves a key reference (see `keyReference`) to its key. If omitted, keys cannot be installed by reference. */
 	readonly fetchKey?: ((reference: Uint8Array) => Promise<Uint8Array>) | undefined;
-	/** Called when most members know our name at another address. This node must then stop. */
+	/** Called when most members associate our name with another address. This node must then stop. */
 	readonly onNameConflict?: (() => void) | undefined;
-	/** Returns why a node may not be a member (for example another datacenter). Joining its pool fails with this text. */
+	/**
+	 * Returns the reason to reject a node, for example that it is in another datacenter. Joining its pool fails with this
+	 * message.
+	 */
 	readonly refuse?: (node: RemoteNode) => string | undefined;
 }
 
-/** A member of a Serf pool: members with tags and status, events, queries and coordinates. */
+/** A member of a Serf pool. Adds tags, statuses, events, queries and coordinates on top of `Swim`. */
 export class Serf {
 	readonly swim: Swim;
 	readonly clock = new LamportClock();
@@ -84,19 +90,22 @@ export class Serf {
 		const { directory = new NodeDirectory(), ...rest } = options.swim;
 		const swim = { ...rest, directory };
 		const { settings } = options;
+
 		this.#options = options;
 		this.#tags = options.tags;
 		this.#clock = swim.clock;
 		this.#logger = swim.logger;
-		const queue = () =>
+
+		const createQueue = () =>
 			new BroadcastQueue({
 				transmitLimit: () => retransmitLimit(swim.settings.retransmitMult, this.swim.members.list.size),
 				countMax: settings.queueMax,
 				onPush: () => this.swim.resumeGossip(),
 			});
-		this.#intents = queue();
-		this.#events = queue();
-		this.#queries = queue();
+		this.#intents = createQueue();
+		this.#events = createQueue();
+		this.#queries = createQueue();
+
 		this.#coordinates = new CoordinateClient(swim.random);
 		this.#table = new MemberTable({
 			self: swim.name,
@@ -107,8 +116,10 @@ export class Serf {
 			emit: (event) => this.#emit(event),
 			refuteLeave: () => this.#announceJoin(),
 		});
+
 		const versions = Uint8Array.of(1, 5, 2, 2, 5, options.protocol);
 		this.swim = new Swim({ ...swim, versions }, this.#delegate());
+
 		this.messenger = new Messenger({
 			name: swim.name,
 			settings,
@@ -123,8 +134,9 @@ export class Serf {
 			members: () => this.#table.all(),
 			matches: options.matches,
 			emit: (event) => this.#emit(event),
-			onInternalQuery: (received) => this.#internal.answer(received),
+			onInternalQuery: (received) => this.#internal.handle(received),
 		});
+
 		this.nameConflicts = new NameConflicts(swim.clock);
 		this.#internal = new InternalQueries({
 			name: swim.name,
@@ -175,8 +187,8 @@ export class Serf {
 	}
 
 	/**
-	 * Copies everything that another member with the same directory knows about the pool, as if both had been in it for a long
-	 * time. For simulations.
+	 * Copies another member's entire view of the pool, as if both had been in it for a long time. Both must share a node
+	 * directory. Used in simulations.
 	 */
 	adopt(other: Serf): void {
 		this.swim.members.list.adopt(other.swim.members.list);
@@ -188,7 +200,7 @@ export class Serf {
 		return this.#coordinates.coordinate;
 	}
 
-	/** Returns the coordinate of a member that answered one of our probes; undefined for other members. */
+	/** Returns the coordinate of a member that replied to one of our probes, or undefined for other members. */
 	coordinateOf(name: string): Coordinate | undefined {
 		return name === this.#options.swim.name ? this.coordinate : this.#memberCoordinates.peek(name);
 	}
@@ -215,13 +227,13 @@ export class Serf {
 		return this.messenger.ask(name, payload, options);
 	}
 
-	/** Changes or lists the keys of all members. Resolves when all members have answered, or at the end of the query's time. */
+	/** Changes or lists the keys of all members. Resolves when all members have responded or the query times out. */
 	keys(operation: KeyOperation, key: Uint8Array | undefined, options: KeyQueryOptions = {}): Promise<KeyReport> {
 		return this.#internal.keys(operation, key, options);
 	}
 
 	/**
-	 * Finds out which members receive our messages and can answer. Resolves at the end of the query's time. Fails like
+	 * Determines which members receive our messages and can reply. Resolves when the query times out. Fails like
 	 * `Messenger.ask`.
 	 */
 	reachability(options: Pick<QueryOptions, "timeoutMs"> = {}): Promise<Reachability> {
@@ -242,17 +254,18 @@ export class Serf {
 	}
 
 	/**
-	 * Marks a failed member as left. With `prune`, the member is also removed. Resolves when the other members were notified, or
-	 * after the broadcast timeout.
+	 * Marks a failed member as left. With `prune`, the member is also removed. Resolves when the other members have been
+	 * notified, or after the broadcast timeout.
 	 */
 	async forceLeave(name: string, prune: boolean): Promise<void> {
 		await this.#announceLeave(name, prune);
 	}
 
-	/** Announces that we leave, and waits until the announcement had time to reach the other members. */
+	/** Announces that we are leaving, and waits until the announcement has had time to reach the other members. */
 	async leave(): Promise<void> {
 		if (this.#state !== "alive") return;
 		this.#state = "leaving";
+
 		const { settings, swim } = this.#options;
 		await this.#announceLeave(swim.name, false);
 		await this.swim.leave(settings.broadcastTimeoutMs);
@@ -260,7 +273,7 @@ export class Serf {
 		this.#state = "left";
 	}
 
-	/** Stops without announcing it. The other members will detect a failure. */
+	/** Stops without an announcement, so the other members will detect a failure. */
 	async close(): Promise<void> {
 		this.#state = "closed";
 		for (const timer of this.#timers.values()) timer.cancel();
@@ -307,6 +320,7 @@ export class Serf {
 		const passOn = <T>(codec: Codec<T>, queue: BroadcastQueue, handle: (value: T) => boolean) => {
 			if (handle(decode(codec, message, 1))) queue.push(message.slice());
 		};
+
 		const type = message[0];
 		if (type === serfType.join) passOn(joinIntent, this.#intents, (value) => this.#table.joinIntent(value));
 		else if (type === serfType.leave)
@@ -320,7 +334,7 @@ export class Serf {
 		} else this.#logger.debug(`unknown serf message type ${type} from ${from.host}`);
 	}
 
-	/** Takes intents first, then queries, then events, like Serf. */
+	/** Takes queued messages for one packet: intents first, then queries, then events, like Serf. */
 	#broadcasts(limitBytes: number, overheadBytes: number): readonly Uint8Array[] {
 		const messages: Uint8Array[] = [];
 		let leftBytes = limitBytes;
@@ -354,9 +368,11 @@ export class Serf {
 		if (bytes[0] !== serfType.pushPull) return;
 		const { messenger } = this;
 		const state = decode(serfPushPull, bytes, 1);
+
 		if (state.LTime > 0) this.clock.witness(state.LTime - 1);
 		if (state.EventLTime > 0) messenger.eventClock.witness(state.EventLTime - 1);
 		if (state.QueryLTime > 0) messenger.queryClock.witness(state.QueryLTime - 1);
+
 		const times = state.StatusLTimes ?? new Map<string, number>();
 		const left = new Set(state.LeftMembers ?? []);
 		const isLeaving = this.#state !== "alive";
@@ -364,6 +380,7 @@ export class Serf {
 		for (const Node of left)
 			this.#table.leaveIntent({ LTime: (times.get(Node) ?? 0) + 1, Node, Prune: false }, isLeaving);
 		for (const [Node, LTime] of times) if (!left.has(Node)) this.#table.joinIntent({ LTime, Node });
+
 		if (join && this.#joinsIgnoringOld > 0)
 			messenger.events.minTime = Math.max(messenger.events.minTime, state.EventLTime);
 		for (const slot of state.Events ?? [])
@@ -373,23 +390,25 @@ export class Serf {
 
 	#onPing(node: PoolNode, roundTripMs: number, payload: Uint8Array): void {
 		if (payload[0] !== coordinateVersion) return;
+
 		try {
 			const other = decode(coordinatePayload, payload, 1);
 			const coordinate = { ...other, Vec: other.Vec ?? [] };
 			if (!this.#coordinates.update(node.name, coordinate, roundTripMs / 1000)) return;
 			this.#memberCoordinates.set(node.name, coordinate);
 		} catch (error) {
-			this.#logger.debug(`coordinate of ${node.name}: ${errorMessage(error)}`);
+			this.#logger.debug(`failed to read the coordinate of ${node.name}: ${errorMessage(error)}`);
 		}
 	}
 
 	#onConflict(known: PoolNode): void {
 		const { settings, swim, onNameConflict } = this.#options;
 		if (known.name !== swim.name || !settings.resolvesNameConflicts) return;
+
 		void this.#internal.isOurName().then((isOurs) => {
 			if (isOurs) return;
 			this.#logger.error(
-				`another agent has the name ${swim.name}, and most members know that one; this agent stops. Start it with another name (-node)`,
+				`another agent has the name ${swim.name} and is recognized by most members, so this agent is stopping; restart it with a different name (-node)`,
 			);
 			onNameConflict?.();
 		});
@@ -409,11 +428,12 @@ export class Serf {
 		this.#intents.push(encode(joinIntent, intent, serfType.join), { name: `join ${intent.Node}` });
 	}
 
-	/** Broadcasts a leave intent. Resolves when it was sent often enough, or after the broadcast timeout. */
+	/** Broadcasts a leave intent. Resolves when it has been sent often enough, or after the broadcast timeout. */
 	async #announceLeave(name: string, prune: boolean): Promise<void> {
 		const intent = { LTime: this.clock.time, Node: name, Prune: prune };
 		this.clock.increment();
 		this.#table.leaveIntent(intent, this.#state !== "alive");
+
 		if (!this.swim.members.hasOthers()) return;
 		const sent = new Promise<void>((resolve) => {
 			this.#intents.push(encode(leaveIntent, intent, serfType.leave), { onFinished: resolve });
@@ -421,13 +441,15 @@ export class Serf {
 		await Promise.race([sent, this.#pause(this.#options.settings.broadcastTimeoutMs)]);
 	}
 
-	/** Sometimes tries to join one failed member again. The probability grows with the share of failed members. */
+	/** Occasionally tries to rejoin one failed member. The probability grows with the share of failed members. */
 	#reconnect(): void {
 		const failed = this.#table.withStatus("failed");
 		if (failed.length === 0) return;
+
 		const others = Math.max(1, this.#table.count("alive") + this.#table.count("leaving"));
 		const { random } = this.#options.swim;
 		if (random.next() > failed.length / others) return;
+
 		const member = this.#table.get(failed[Math.floor(random.next() * failed.length)] ?? "");
 		if (member === undefined) return;
 		this.#logger.info(`attempting reconnect to ${member.name} ${member.address.host}:${member.address.port}`);

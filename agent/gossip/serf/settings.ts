@@ -1,10 +1,10 @@
-/** Timing and limits of Serf. Times are in milliseconds. */
+/** Serf's timeouts and limits. Times are in milliseconds. */
 export interface SerfSettings {
-	/** How long to wait until one of our broadcasts was sent. */
+	/** How long to wait for one of our broadcasts to be sent. */
 	readonly broadcastTimeoutMs: number;
-	/** Pause between the announcement that we leave and the end. */
+	/** How long to keep running after announcing a leave, so that the announcement can spread. */
 	readonly leavePropagateDelayMs: number;
-	/** Number of Lamport times for which events, and queries, are remembered to recognize duplicates. */
+	/** Number of Lamport times for which events and queries are remembered, to detect duplicates. */
 	readonly eventBuffer: number;
 	readonly reapIntervalMs: number;
 	readonly recentIntentTimeoutMs: number;
@@ -13,14 +13,17 @@ export interface SerfSettings {
 	readonly reconnectTimeoutMs: number;
 	/** Time after which a member that left is removed. */
 	readonly tombstoneTimeoutMs: number;
-	/** Maximum number of waiting broadcasts of one kind. */
+	/** Maximum number of queued broadcasts of each kind. */
 	readonly queueMax: number;
 	readonly queryTimeoutMult: number;
 	/** Maximum size of an encoded event. */
 	readonly userEventSizeBytesMax: number;
 	readonly querySizeBytesMax: number;
 	readonly queryResponseSizeBytesMax: number;
-	/** Whether a node whose name is in use at another address asks the members, and stops if most of them know the other node. */
+	/**
+	 * Whether a node whose name is in use at another address polls the members, and stops if most of them recognize the
+	 * other node.
+	 */
 	readonly resolvesNameConflicts: boolean;
 }
 

@@ -33,20 +33,20 @@ export interface SnapshotClocks {
 const flushIntervalMs = 500;
 const compactAboveBytes = 128 * 1024;
 const compactBytesPerMember = 256;
-/** Ignore larger files: we never write one that large. */
+/** Larger files are ignored, because we never write one that large. */
 const readSizeBytesMax = 64 * 1024 * 1024;
 
 /**
- * Stores the members and clocks in a file for the next start, in Serf's format. The pool works without the file, so a failed write
- * is logged, and the next one writes the whole file again.
+ * Stores the members and clocks in a file for the next start, in Serf's format. The pool works without the file, so a
+ * failed write is only logged, and the next write replaces the whole file.
  */
 export interface PoolSnapshot {
-	/** Members to join again. Empty if this node left the pool, unless `rejoinAfterLeave` is set. */
+	/** Members to rejoin. Empty if this node left the pool, unless `rejoinAfterLeave` is set. */
 	readonly members: readonly RememberedMember[];
 	readonly clocks: SnapshotClocks;
 	/** Must be called with every event. */
 	onEvent(event: SerfEvent): void;
-	/** Records that we left. The next start then joins no member, unless `rejoinAfterLeave` is set. */
+	/** Records that we left, so that the next start does not rejoin the pool unless `rejoinAfterLeave` is set. */
 	leave(): Promise<void>;
 	/** Writes the remaining lines and closes the file. Idempotent. */
 	close(): Promise<void>;
@@ -55,7 +55,7 @@ export interface PoolSnapshot {
 /** Reads the snapshot and opens it for writing. Fails with the system's error if the file cannot be read or opened. */
 export async function openSnapshot(parts: {
 	readonly disk: Disk;
-	/** The folder must exist. */
+	/** The file's directory must exist. */
 	readonly path: string;
 	readonly rejoinAfterLeave: boolean;
 	readonly clock: Clock;
@@ -65,6 +65,7 @@ export async function openSnapshot(parts: {
 	const { disk, path, clock, logger } = parts;
 	const before = parseSnapshot(await disk.read(path), parts.rejoinAfterLeave);
 	const alive = new Map(before.alive);
+
 	let file: AppendFile = await disk.openAppend(path);
 	let pending: string[] = [];
 	let written: SnapshotClocks = before;
@@ -72,17 +73,18 @@ export async function openSnapshot(parts: {
 	let timer: Timer | undefined;
 	let closed = false;
 	let hasLeft = false;
-	/** The end of the file is unknown after an error, so the whole file has to be written again. */
+	/** Set after a failed write. The end of the file is then in an unknown state, so the whole file must be rewritten. */
 	let isBroken = false;
-	const warn = (error: unknown) => logger.warn(`cannot write ${path}: ${errorMessage(error)}; the agent tries again`);
+	const warn = (error: unknown) => logger.warn(`cannot write ${path}: ${errorMessage(error)}; will retry`);
 
 	function clockLines(): readonly string[] {
 		const now = parts.clocks();
 		const lines: string[] = [];
-		// A clock shows the next free time, but the file stores the last time that was seen.
+		// A clock holds the next unused time, but the file stores the last time that was seen.
 		if (now.clock - 1 > written.clock) lines.push(`clock: ${now.clock - 1}`);
 		if (now.eventClock - 1 > written.eventClock) lines.push(`event-clock: ${now.eventClock - 1}`);
 		if (now.queryClock - 1 > written.queryClock) lines.push(`query-clock: ${now.queryClock - 1}`);
+
 		written = {
 			clock: Math.max(written.clock, now.clock - 1),
 			eventClock: Math.max(written.eventClock, now.eventClock - 1),
@@ -96,18 +98,21 @@ export async function openSnapshot(parts: {
 		pending = [];
 		if (isBroken) return rewrite();
 		if (lines.length === 0) return;
+
 		isBroken = true;
 		await file.append([encode(lines)]);
 		isBroken = false;
+
 		if (file.sizeBytes > Math.max(compactAboveBytes, compactBytesPerMember * alive.size)) await rewrite();
 	}
 
-	/** Replaces the file with one that has the current members and clocks. */
+	/** Replaces the file with one that contains only the current members and clocks. */
 	async function rewrite(): Promise<void> {
 		isBroken = true;
 		const members = [...alive].map(([name, address]) => aliveLine(name, address));
 		const { clock: time, eventClock, queryClock } = written;
 		const clocks = [`clock: ${time}`, `event-clock: ${eventClock}`, `query-clock: ${queryClock}`];
+
 		await file.close();
 		await disk.writeAtomic(path, encode([...members, ...clocks, ...(hasLeft ? ["leave"] : [])]), 0o600);
 		file = await disk.openAppend(path);
@@ -115,7 +120,7 @@ export async function openSnapshot(parts: {
 	}
 
 	function later(): void {
-		// An agent that is alone needs no wake-up of its own for this.
+		// An agent that is alone flushes less often, so that the flush shares a wake-up with its other periodic tasks.
 		const intervalMs = alive.size === 1 ? 2 * flushIntervalMs : flushIntervalMs;
 		timer = clock.after(untilBeatMs(intervalMs, clock), () => {
 			if (closed) return;
@@ -123,6 +128,7 @@ export async function openSnapshot(parts: {
 			void writing.then(later);
 		});
 	}
+
 	later();
 
 	return {
@@ -130,26 +136,31 @@ export async function openSnapshot(parts: {
 		clocks: { clock: before.clock, eventClock: before.eventClock, queryClock: before.queryClock },
 		onEvent(event) {
 			if (closed || !("member" in event)) return;
+
 			const { name, address } = event.member;
 			if (event.kind === "join" || event.kind === "update") {
 				alive.set(name, address);
 				pending.push(aliveLine(name, address));
 			} else if (alive.delete(name)) pending.push(`not-alive: ${name}`);
 		},
+
 		async leave() {
 			if (!parts.rejoinAfterLeave) alive.clear();
 			hasLeft = true;
 			pending.push("leave");
+
 			await writing;
-			// An agent must be able to leave and to stop with a full disk.
+			// Only warn, because an agent must be able to leave and stop when the disk is full.
 			await flush()
 				.then(() => file.sync())
 				.catch(warn);
 		},
+
 		async close() {
 			if (closed) return;
 			closed = true;
 			timer?.cancel();
+
 			await writing;
 			await flush().catch(warn);
 			await file.close().catch(warn);
@@ -162,6 +173,7 @@ function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolea
 	const alive = new Map<string, Address>();
 	const clocks = { clock: 0, eventClock: 0, queryClock: 0 };
 	const text = content === undefined || content.length > readSizeBytesMax ? "" : new TextDecoder().decode(content);
+
 	for (const line of text.split("\n")) {
 		const [, key = "", value = ""] = /^([a-z-]+)(?:: (.*))?$/.exec(line) ?? [];
 		if (key === "alive") {
@@ -176,6 +188,7 @@ function parseSnapshot(content: Uint8Array | undefined, rejoinAfterLeave: boolea
 			Object.assign(clocks, { clock: 0, eventClock: 0, queryClock: 0 });
 		}
 	}
+
 	return { alive, ...clocks };
 }
 

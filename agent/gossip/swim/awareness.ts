@@ -1,12 +1,12 @@
 /**
- * This member's estimate of its own health (Lifeguard): 0 is healthy. The higher the score, the more time it gives others to
- * answer.
+ * This member's estimate of its own health (Lifeguard), where 0 is healthy. The higher the score, the more time it
+ * gives other members to reply.
  */
 export class Awareness {
 	readonly #scoreMax: number;
 	#score = 0;
 
-	/** Scores are from 0 to `limit` - 1. */
+	/** Scores range from 0 to `limit` - 1. */
 	constructor(limit: number) {
 		this.#scoreMax = Math.max(0, limit - 1);
 	}

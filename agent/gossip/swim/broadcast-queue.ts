@@ -7,20 +7,20 @@ interface Broadcast {
 }
 
 /**
- * Messages that should reach every member. Each message is sent a number of times that grows with the pool. `take` prefers messages
- * that were sent least often, then the longest that still fits, then the newest.
+ * Queues messages that should reach every member. Each message is transmitted several times, more often in a larger
+ * pool. `take` prefers the messages that have been sent least often, then the longest that still fits, then the newest.
  */
 export class BroadcastQueue {
 	readonly #transmitLimit: () => number;
 	readonly #countMax: number;
 	readonly #onPush: (() => void) | undefined;
-	/** Indexed by `transmits`. Each list is in the order of `take`: the longest first, then the newest. */
+	/** Indexed by `transmits`. Each list is sorted in the order that `take` prefers: longest first, then newest. */
 	readonly #tiers: Broadcast[][] = [];
 	readonly #byName = new Map<string, Broadcast>();
 	#count = 0;
 	#made = 0;
 
-	/** When the queue has more than `countMax` messages, it drops one that was sent most often. */
+	/** When the queue exceeds `countMax` messages, it drops one of those that have been sent most often. */
 	constructor(options: {
 		readonly transmitLimit: () => number;
 		readonly countMax: number;
@@ -36,8 +36,8 @@ export class BroadcastQueue {
 	}
 
 	/**
-	 * Adds a message. A named message replaces the queued one with the same name. `onFinished` is called when the message was sent
-	 * often enough, was replaced, or was dropped.
+	 * Adds a message. A named message replaces the queued one with the same name. `onFinished` is called when the message
+	 * has been sent often enough, replaced or dropped.
 	 */
 	push(
 		message: Uint8Array,
@@ -48,16 +48,19 @@ export class BroadcastQueue {
 			const replaced = this.#byName.get(name);
 			if (replaced !== undefined) this.#drop(replaced);
 		}
+
 		const broadcast = { name, message, onFinished, order: this.#made++, transmits: 0 };
 		if (name !== undefined) this.#byName.set(name, broadcast);
 		this.#insert(broadcast);
+
 		if (this.#count > this.#countMax) this.#dropMostSent();
 		this.#onPush?.();
 	}
 
-	/** Returns messages that together take at most `limitBytes`, including `overheadBytes` for each. */
+	/** Returns messages whose total size is at most `limitBytes`, including `overheadBytes` for each. */
 	take(limitBytes: number, overheadBytes: number): readonly Uint8Array[] {
 		if (this.#count === 0) return [];
+
 		const taken: Broadcast[] = [];
 		let leftBytes = limitBytes;
 		for (const tier of this.#tiers) {
@@ -66,12 +69,14 @@ export class BroadcastQueue {
 				const at = firstIndex(tier, ({ message }) => message.length + overheadBytes <= leftBytes);
 				const broadcast = tier[at];
 				if (broadcast === undefined) break;
+
 				leftBytes -= broadcast.message.length + overheadBytes;
 				tier.splice(at, 1);
 				this.#count--;
 				taken.push(broadcast);
 			}
 		}
+
 		const limit = this.#transmitLimit();
 		for (const broadcast of taken) {
 			broadcast.transmits++;
@@ -123,7 +128,8 @@ function isBefore(a: Broadcast, b: Broadcast): boolean {
 }
 
 /**
- * Returns the first index where `fits` is true, or the length if there is none. Once `fits` is true in the list, it must stay true.
+ * Returns the first index at which `predicate` is true, or the list's length if there is none. This is a binary search,
+ * so `predicate` must also be true for all later items.
  */
 function firstIndex<T>(list: readonly T[], fits: (item: T) => boolean): number {
 	let low = 0;

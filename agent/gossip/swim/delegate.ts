@@ -3,7 +3,8 @@ import type { Announcement } from "./node-directory.ts";
 import type { PoolNode } from "./pool-node.ts";
 
 /**
- * The layer above membership, which is Serf. Its functions are called while membership is consistent, and may call back into it.
+ * The layer above membership, which is Serf. Its methods are only called while the membership state is consistent, so
+ * they may call back into the membership layer.
  */
 export interface SwimDelegate {
 	/** Returns our metadata, at most 512 bytes, which every member receives. */
@@ -11,8 +12,9 @@ export interface SwimDelegate {
 	/** Called with a message that another member sent or broadcast. `from` is the packet's source address. */
 	onMessage(message: Uint8Array, from: Address): void;
 	/**
-	 * Returns messages to broadcast, without the type byte. Together they take at most `limitBytes`, including `overheadBytes` for
-	 * each. After an empty result, call `Swim.resumeGossip` when there are new ones.
+	 * Returns messages to broadcast, without the type byte. Their total size is at most `limitBytes`, including
+	 * `overheadBytes` for each. After returning an empty list, the delegate must call `Swim.resumeGossip` when it has new
+	 * messages.
 	 */
 	broadcasts(limitBytes: number, overheadBytes: number): readonly Uint8Array[];
 	/** Returns the state that is sent with a push/pull. */
@@ -26,11 +28,14 @@ export interface SwimDelegate {
 	onConflict(known: PoolNode, other: { readonly name: string; readonly address: Address }): void;
 	/** Returns the payload of our acks. */
 	ackPayload(): Uint8Array;
-	/** Called when a member answered a probe. */
+	/** Called when a member replies to a probe. */
 	onPing(node: PoolNode, roundTripMs: number, payload: Uint8Array): void;
-	/** Returns why we do not join a pool (for example another datacenter). The push/pull is then not merged. */
+	/**
+	 * Returns the reason not to join a pool, for example that it is another datacenter's. The push/pull is then not
+	 * merged.
+	 */
 	refuseMerge?(nodes: readonly RemoteNode[]): string | undefined;
-	/** Returns why a node is not accepted as a member. */
+	/** Returns the reason to reject a node as a member, if there is one. */
 	refuseAlive?(node: RemoteNode): string | undefined;
 }
 

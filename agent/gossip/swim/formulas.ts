@@ -1,12 +1,16 @@
-/** Returns the shortest suspicion: `mult * log10(n) * probeInterval`, with the logarithm cut to three decimals. */
+/**
+ * Returns the minimum suspicion timeout: `mult * log10(n) * probeInterval`, with the logarithm truncated to three
+ * decimals.
+ */
 export function suspicionMinMs(mult: number, nodeCount: number, probeIntervalMs: number): number {
 	const scale = Math.max(1, Math.log10(Math.max(1, nodeCount)));
 	return (mult * Math.floor(scale * 1000) * probeIntervalMs) / 1000;
 }
 
 /**
- * Returns the remaining time of a suspicion (Lifeguard). The suspicion starts with `maxMs` and shrinks to `minMs` when `wanted`
- * members have confirmed it; each confirmation shortens it less than the one before. Zero or less means that the time is over.
+ * Returns the time until a suspicion expires (Lifeguard). The timeout starts at `maxMs` and shrinks to `minMs` once
+ * `wanted` members have confirmed the suspicion; each confirmation shortens it less than the one before. Zero or less
+ * means that it has expired.
  */
 export function suspicionRemainingMs(parts: {
 	readonly confirmations: number;
@@ -21,12 +25,12 @@ export function suspicionRemainingMs(parts: {
 	return Math.max(totalMs, minMs) - elapsedMs;
 }
 
-/** Returns how often a broadcast is sent. */
+/** Returns how many times a broadcast is sent. */
 export function retransmitLimit(mult: number, nodeCount: number): number {
 	return mult * Math.ceil(Math.log10(nodeCount + 1));
 }
 
-/** Returns the pause between two push/pulls. It is longer in larger pools, because each push/pull is larger. */
+/** Returns the interval between push/pulls. It is longer in larger pools, because each push/pull carries more data. */
 export function pushPullIntervalMs(intervalMs: number, nodeCount: number): number {
 	const calmUpTo = 32;
 	if (nodeCount <= calmUpTo) return intervalMs;

@@ -22,15 +22,16 @@ import { addressBytes, aliveMessage, hostOf, isGone, type PoolNode, statusOf } f
 import type { SwimSettings } from "./settings.ts";
 import { Suspicion } from "./suspicion.ts";
 
-/** Maximum number of waiting membership broadcasts. */
+/** Maximum number of queued membership broadcasts. */
 const broadcastsMax = 65_536;
-/** Maximum number of known nodes; further ones are not added. */
+/** Maximum number of known nodes. Additional nodes are ignored. */
 const nodesMax = 100_000;
 const nameSizeMax = 255;
 const metaSizeBytesMax = 512;
 
 /**
- * The pool's members, and the rules for alive, suspect and dead messages. Every change is broadcast and reported to the delegate.
+ * The pool's members, and the rules for alive, suspect and dead messages. Every change is broadcast and reported to the
+ * delegate.
  */
 export class Members {
 	readonly list: NodeList;
@@ -63,6 +64,7 @@ export class Members {
 		this.#awareness = parts.awareness;
 		this.#delegate = parts.delegate;
 		this.#logger = parts.logger;
+
 		this.list = new NodeList(parts.random, parts.directory);
 		this.broadcasts = new BroadcastQueue({
 			transmitLimit: () => retransmitLimit(this.#settings.retransmitMult, this.list.size),
@@ -71,7 +73,7 @@ export class Members {
 		});
 	}
 
-	/** How often we refuted another member's message about us. */
+	/** Number of times that we refuted another member's message about us. */
 	get refutations(): number {
 		return this.#refutations;
 	}
@@ -100,7 +102,7 @@ export class Members {
 		this.alive(message, { own: true });
 	}
 
-	/** Announces that we leave. Resolves when the message was sent often enough. */
+	/** Announces that we are leaving. Resolves when the message has been sent often enough. */
 	announceLeave(): Promise<void> {
 		this.#leaving = true;
 		const self = this.self;
@@ -116,19 +118,26 @@ export class Members {
 		this.#suspicions.clear();
 	}
 
-	/** Applies an alive message. `own`: the message is our own about ourselves, and does not come from another member. */
+	/**
+	 * Applies an alive message. `own` means that we created the message about ourselves, rather than receiving it from
+	 * another member.
+	 */
 	alive(message: Alive, { own } = { own: false }): void {
 		if (this.#leaving && message.Node === this.#name) return;
 		if (this.#isOld(message.Node, message)) return;
+
 		const told = remoteNode(message, "alive");
 		if (told === undefined || !areVersions(told.versions)) return;
+
 		const refusal = own ? undefined : this.#delegate.refuseAlive?.(told);
 		if (refusal !== undefined) {
 			this.#logger.warn(`ignoring an alive message for '${told.name}': ${refusal}`);
 			return;
 		}
+
 		const node = this.list.get(message.Node) ?? this.#add(told);
 		if (node === undefined) return;
+
 		const { announcement: before } = node;
 		const moved = !sameAddress(before.address, told.address);
 		if (moved && !this.#mayMove(node)) {
@@ -138,10 +147,12 @@ export class Members {
 			this.#delegate.onConflict(node, told);
 			return;
 		}
+
 		const isSelf = node.name === this.#name;
 		if (message.Incarnation < node.incarnation && isSelf) return;
 		if (message.Incarnation <= node.incarnation && !isSelf && !moved) return;
 		this.#endSuspicion(node.name);
+
 		if (isSelf && !own) {
 			const isEcho =
 				message.Incarnation === node.incarnation &&
@@ -150,11 +161,13 @@ export class Members {
 			if (!isEcho) this.#refute(node, message.Incarnation);
 			return;
 		}
+
 		this.#broadcast(node.name, encode(alive, message, messageType.alive));
 		const wasGone = isGone(node);
 		node.setIncarnation(message.Incarnation);
 		node.setAnnouncement(this.list.announcement(told));
 		this.#setStatus(node, "alive");
+
 		if (wasGone) this.#delegate.onJoin(node);
 		else if (!sameBytes(before.meta, told.meta)) this.#delegate.onUpdate(node);
 	}
@@ -162,17 +175,20 @@ export class Members {
 	suspect(message: Suspect): void {
 		const node = this.list.get(message.Node);
 		if (node === undefined || message.Incarnation < node.incarnation) return;
+
 		const running = this.#suspicions.get(node.name);
 		if (running !== undefined) {
 			if (running.confirm(message.From)) this.#broadcast(node.name, encode(suspect, message, messageType.suspect));
 			return;
 		}
+
 		if (node.status !== "alive") return;
 		if (node.name === this.#name) {
 			this.#logger.warn(`refuting a suspect message (from: ${message.From})`);
 			this.#refute(node, message.Incarnation);
 			return;
 		}
+
 		this.#broadcast(node.name, encode(suspect, message, messageType.suspect));
 		node.setIncarnation(message.Incarnation);
 		this.#setStatus(node, "suspect");
@@ -184,8 +200,8 @@ export class Members {
 	}
 
 	/**
-	 * Merges the node states of another member. Nodes that it considers dead or suspect only become suspect here, so that they have
-	 * time to refute.
+	 * Merges another member's node states. Nodes that it considers dead or suspect only become suspect here, so that they
+	 * have time to refute the claim.
 	 */
 	merge(states: readonly NodeState[]): void {
 		for (const state of states) {
@@ -198,22 +214,26 @@ export class Members {
 		}
 	}
 
-	/** Returns undefined if all members of a push/pull and ours speak compatible protocol versions, otherwise the reason. */
+	/**
+	 * Returns why the protocol versions of a push/pull's members are incompatible with those of our members, or undefined
+	 * if they are compatible.
+	 */
 	protocolRefusal(states: readonly NodeState[]): string | undefined {
 		const versions: Uint8Array[] = [];
 		// Nearly all members have the same versions, so comparing with the last one removes most duplicates.
-		const add = (one: Uint8Array) => {
+		const add = (next: Uint8Array) => {
 			const last = versions.at(-1);
-			if (last === undefined || !sameBytes(last, one)) versions.push(one);
+			if (last === undefined || !sameBytes(last, next)) versions.push(next);
 		};
+
 		for (const { State, Vsn } of states) if (State === 0) add(Vsn ?? new Uint8Array());
 		for (const node of this.list.all()) if (node.status === "alive") add(node.announcement.versions);
 		return versionRefusal(versions);
 	}
 
 	/**
-	 * Returns whether the entry says nothing new about another node: no newer incarnation and the same address. This is true of
-	 * most entries of a push/pull, so they are skipped early.
+	 * Returns whether the entry contains nothing new about another node: its incarnation is not newer and its address is
+	 * the same. This is true of most entries in a push/pull, so they are skipped early.
 	 */
 	#isOld(name: string, { Incarnation, Addr, Port }: Pick<Alive, "Incarnation" | "Addr" | "Port">): boolean {
 		const node = this.list.get(name);
@@ -240,12 +260,14 @@ export class Members {
 			onSent?.();
 			return;
 		}
+
 		this.#endSuspicion(node.name);
 		if (node.name === this.#name && !this.#leaving) {
 			this.#logger.warn(`refuting a dead message (from: ${message.From})`);
 			this.#refute(node, message.Incarnation);
 			return;
 		}
+
 		this.#broadcast(node.name, encode(dead, message, messageType.dead), onSent);
 		node.setIncarnation(message.Incarnation);
 		this.#setStatus(node, message.From === message.Node ? "left" : "dead");
@@ -253,8 +275,8 @@ export class Members {
 	}
 
 	/**
-	 * Refutes an accusation with a higher incarnation, which only the node itself may create and which overrides the others'
-	 * messages (SWIM §4.2).
+	 * Refutes an accusation by announcing a higher incarnation. Only the node itself may raise its incarnation, and a
+	 * higher one overrides the other members' messages (SWIM §4.2).
 	 */
 	#refute(self: MutableNode, accusedIncarnation: number): void {
 		this.#incarnation = Math.max(this.#incarnation, accusedIncarnation) + 1;
@@ -268,9 +290,10 @@ export class Members {
 		const { suspicionMult, suspicionMaxTimeoutMult, probeIntervalMs } = this.#settings;
 		const count = this.list.size;
 		const minMs = suspicionMinMs(suspicionMult, count, probeIntervalMs);
-		// In a small pool, not enough members exist to confirm the suspicion.
+		// A small pool does not have enough members to confirm the suspicion.
 		const wanted = count - 2 < suspicionMult - 2 ? 0 : suspicionMult - 2;
 		const { incarnation } = node;
+
 		return new Suspicion({
 			clock: this.#clock,
 			from,
@@ -305,11 +328,12 @@ function remoteNode(message: Alive, status: PoolNode["status"]): RemoteNode | un
 	const meta = message.Meta ?? new Uint8Array();
 	const isNamed = message.Node !== "" && message.Node.length <= nameSizeMax;
 	if (hostBytes === null || host === undefined || !isNamed || meta.length > metaSizeBytesMax) return undefined;
+
 	const address = { host, port: message.Port };
 	return { name: message.Node, address, hostBytes, meta, versions: message.Vsn ?? new Uint8Array(), status };
 }
 
-/** Returns the nodes of a push/pull without those that have invalid fields. */
+/** Returns the nodes of a push/pull, skipping those with invalid fields. */
 export function remoteNodes(states: readonly NodeState[]): readonly RemoteNode[] {
 	return states.flatMap((state) => remoteNode({ ...state, Node: state.Name }, statusOf(state.State) ?? "dead") ?? []);
 }
@@ -320,8 +344,8 @@ function areVersions(versions: Uint8Array): boolean {
 }
 
 /**
- * Returns why the members' versions are incompatible, or undefined. For memberlist's protocol (from byte 0) and the delegate's
- * (from byte 3), every member's current version must be in the range that all members support.
+ * Returns why the members' versions are incompatible, or undefined. For memberlist's protocol (from byte 0) and the
+ * delegate's (from byte 3), every member's current version must be in the range that all members support.
  */
 function versionRefusal(versions: readonly Uint8Array[]): string | undefined {
 	for (const layer of [0, 3]) {
@@ -331,10 +355,11 @@ function versionRefusal(versions: readonly Uint8Array[]): string | undefined {
 			lowest = Math.max(lowest, min);
 			highest = Math.min(highest, max);
 		}
+
 		for (const bytes of versions) {
 			const current = bytes[layer + 2] ?? 0;
 			if (current < lowest || current > highest)
-				return `a member speaks protocol version ${current}, all of us understand ${lowest} to ${highest}`;
+				return `a member speaks protocol version ${current}, but the range that all members support is ${lowest} to ${highest}`;
 		}
 	}
 	return undefined;

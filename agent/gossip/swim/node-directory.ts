@@ -1,14 +1,16 @@
 import type { Address } from "../../../lib/env/index.ts";
 import { sameBytes } from "../../util/same-bytes.ts";
 
-/** A node's description of itself. It never changes: a new description is a new object. */
+/** A node's description of itself. It is immutable: a changed description is a new object. */
 export interface Announcement {
 	readonly name: string;
 	readonly address: Address;
-	/** The host of `address` as on the wire: 4 or 16 bytes. */
+	/** The host of `address` in wire format: 4 or 16 bytes. */
 	readonly hostBytes: Uint8Array;
 	readonly meta: Uint8Array;
-	/** Lowest, highest and current version of memberlist's protocol, then the same of the delegate's. */
+	/**
+	 * The lowest, highest and current version of memberlist's protocol, followed by the same three for the delegate's.
+	 */
 	readonly versions: Uint8Array;
 }
 
@@ -16,18 +18,19 @@ interface Entry {
 	readonly name: string;
 	/** The newest announcement. Older ones live as long as a member refers to them. */
 	announcement: Announcement | undefined;
-	users: number;
+	refCount: number;
 }
 
 /**
- * Stores each node's name and announcement once, however many tables or members refer to it. Each name gets a small number, so that
- * a member can keep its view of the nodes in arrays. The tables of one pool share a directory, and in simulations many members do.
+ * Stores each node's name and announcement once, however many tables or members refer to it. Each name is assigned a
+ * small number, so that a member can keep its view of the nodes in arrays. The tables of one pool share a directory; in
+ * simulations, many members share one.
  */
 export class NodeDirectory {
 	readonly #numbers = new Map<string, number>();
 	readonly #entries: (Entry | undefined)[] = [];
 	readonly #free: number[] = [];
-	/** The last stored versions, shared because nearly all nodes have the same. */
+	/** The most recently stored versions, shared because they are identical for nearly all nodes. */
 	#versions = new Uint8Array();
 
 	numberOf(name: string): number | undefined {
@@ -35,40 +38,43 @@ export class NodeDirectory {
 	}
 
 	/**
-	 * Returns the name's number and counts a user. The number belongs to the name until `giveBack` was called as often as `take`.
+	 * Returns the name's number and increments its reference count. The number stays assigned to the name until `release`
+	 * has been called for every reference.
 	 */
 	take(name: string): number {
 		const known = this.#numbers.get(name);
 		const number = known ?? this.#free.pop() ?? this.#entries.length;
-		const entry = this.#entries[number] ?? { name, announcement: undefined, users: 0 };
-		entry.users++;
+		const entry = this.#entries[number] ?? { name, announcement: undefined, refCount: 0 };
+
+		entry.refCount++;
 		this.#entries[number] = entry;
 		if (known === undefined) this.#numbers.set(name, number);
 		return number;
 	}
 
-	/** Counts one more user of a number that is in use. */
+	/** Increments the reference count of a number that is in use. */
 	takeAgain(number: number): void {
 		const entry = this.#entries[number];
-		if (entry !== undefined) entry.users++;
+		if (entry !== undefined) entry.refCount++;
 	}
 
 	giveBack(number: number): void {
 		const entry = this.#entries[number];
-		if (entry === undefined || --entry.users > 0) return;
+		if (entry === undefined || --entry.refCount > 0) return;
 		this.#entries[number] = undefined;
 		this.#numbers.delete(entry.name);
 		this.#free.push(number);
 	}
 
 	/**
-	 * Returns the stored announcement with this content, so that all members share one object. Copies the bytes if the content is
-	 * new.
+	 * Returns the stored announcement with this content, so that all members share one object. Copies the bytes if the
+	 * content is new.
 	 */
 	announcement(number: number, told: Announcement): Announcement {
 		const entry = this.#entries[number];
 		const known = entry?.announcement;
 		if (known !== undefined && isSame(known, told)) return known;
+
 		if (!sameBytes(this.#versions, told.versions)) this.#versions = told.versions.slice();
 		const { name, address, hostBytes, meta } = told;
 		const kept = { name, address, hostBytes: hostBytes.slice(), meta: meta.slice(), versions: this.#versions };
@@ -88,7 +94,7 @@ function isSame(a: Announcement, b: Announcement): boolean {
 
 type Column = Uint8Array | Uint32Array | Float64Array;
 
-/** Returns the column if it has a place for `number`, otherwise a longer copy. */
+/** Returns the column if it is long enough for the index `number`, otherwise a longer copy. */
 export function withRoom<T extends Column>(column: T, number: number): T {
 	if (number < column.length) return column;
 	const longer = new (column.constructor as new (length: number) => T)(lengthFor(number));
@@ -103,7 +109,7 @@ export function makeRoom<T>(column: (T | undefined)[], number: number): void {
 	while (column.length < length) column.push(undefined);
 }
 
-/** Returns a quarter more than needed, so that growing one by one takes linear time. */
+/** Returns a quarter more than is needed, so that adding nodes one by one takes linear time overall. */
 function lengthFor(number: number): number {
 	return Math.ceil((number + 1) * 1.25) + 7;
 }

@@ -3,8 +3,9 @@ import { type Announcement, makeRoom, type NodeDirectory, withRoom } from "./nod
 import { isGone, type NodeStatus, type PoolNode, stateOf, statusOf } from "./pool-node.ts";
 
 /**
- * One member's view of the nodes, in columns indexed by node number: about 18 bytes for each node, and `goneSinceMs` only for nodes
- * that are dead or left. A state is stored one higher than on the wire, so that 0 is a node that this member does not know.
+ * One member's view of the nodes, in columns indexed by node number. It takes about 18 bytes per node, plus a
+ * `goneSinceMs` entry for nodes that are dead or have left. States are stored as the wire value plus 1, so that 0 means
+ * an unknown node.
  */
 class Columns {
 	announcements: (Announcement | undefined)[] = [];
@@ -14,8 +15,8 @@ class Columns {
 }
 
 /**
- * A view of a node in the list, which always shows its current state. Do not keep it while the node may be forgotten, because
- * another node may get the number.
+ * A live view of a node in the list. Do not keep it past the point where the node may be removed, because its number
+ * may be reassigned to another node.
  */
 class ListedNode implements PoolNode {
 	readonly #columns: Columns;
@@ -71,7 +72,7 @@ export class NodeList {
 	readonly directory: NodeDirectory;
 	readonly #random: Random;
 	readonly #columns = new Columns();
-	/** Node numbers in probe order. The first `#size` places are in use. */
+	/** Node numbers in probe order. The first `#size` entries are in use. */
 	#order = new Uint32Array();
 	#size = 0;
 	#probeAt = 0;
@@ -81,7 +82,7 @@ export class NodeList {
 		this.directory = directory;
 	}
 
-	/** Number of nodes, including those that are dead or left, until they are forgotten. */
+	/** Number of nodes, including those that are dead or have left but have not been removed yet. */
 	get size(): number {
 		return this.#size;
 	}
@@ -97,8 +98,8 @@ export class NodeList {
 	}
 
 	/**
-	 * Adds a node that is not in the list, with the status `dead`. It gets a random place in the probe order, so that the time
-	 * until its first probe is bounded (SWIM §4.3).
+	 * Adds a node that is not in the list, with the status `dead`. It is inserted at a random position in the probe
+	 * order, so that the time until its first probe is bounded (SWIM §4.3).
 	 */
 	add(told: Announcement, nowMs: number): MutableNode {
 		const number = this.directory.take(told.name);
@@ -106,10 +107,12 @@ export class NodeList {
 		makeRoom(columns.announcements, number);
 		columns.incarnations = withRoom(columns.incarnations, number);
 		columns.states = withRoom(columns.states, number);
+
 		columns.announcements[number] = this.directory.announcement(number, told);
 		columns.incarnations[number] = 0;
 		columns.states[number] = 1 + stateOf("dead");
 		columns.goneSinceMs.set(number, nowMs);
+
 		this.#order = withRoom(this.#order, this.#size);
 		const at = Math.floor(this.#random.next() * (this.#size + 1));
 		this.#order[this.#size] = this.#order[at] as number;
@@ -124,8 +127,8 @@ export class NodeList {
 	}
 
 	/**
-	 * Returns the next node to probe. After each round, the nodes for which `isForgotten` is true are removed and the order is
-	 * shuffled.
+	 * Returns the next node to probe. After each round, the nodes for which `shouldForget` is true are removed and the
+	 * order is shuffled.
 	 */
 	nextToProbe(isProbed: (node: PoolNode) => boolean, isForgotten: (node: PoolNode) => boolean): PoolNode | undefined {
 		for (let checked = 0; checked <= this.#size; checked++) {
@@ -134,6 +137,7 @@ export class NodeList {
 				this.#shuffle();
 				this.#probeAt = 0;
 			}
+
 			if (this.#size === 0) return undefined;
 			const node = this.#at(this.#order[this.#probeAt++] as number);
 			if (isProbed(node)) return node;
@@ -142,8 +146,8 @@ export class NodeList {
 	}
 
 	/**
-	 * Returns up to `count` different random nodes for which `fits` is true. Like memberlist, it stops after three tries for each
-	 * known node.
+	 * Returns up to `count` distinct random nodes for which `isEligible` is true. Like memberlist, it gives up after
+	 * three attempts per known node.
 	 */
 	sample(count: number, fits: (node: PoolNode) => boolean): readonly PoolNode[] {
 		const chosen: PoolNode[] = [];
@@ -155,17 +159,19 @@ export class NodeList {
 	}
 
 	/**
-	 * Replaces the list's content with that of another list with the same directory, in its own random probe order. For simulations
-	 * that begin with a pool that has existed for a long time.
+	 * Replaces this list's content with that of another list that shares its directory, then shuffles the probe order.
+	 * Used in simulations that start with a long-established pool.
 	 */
 	adopt(other: NodeList): void {
 		const columns = other.#columns;
 		for (let at = 0; at < other.#size; at++) this.directory.takeAgain(other.#order[at] as number);
 		for (let at = 0; at < this.#size; at++) this.directory.giveBack(this.#order[at] as number);
+
 		this.#columns.announcements = columns.announcements.slice();
 		this.#columns.incarnations = columns.incarnations.slice();
 		this.#columns.states = columns.states.slice();
 		this.#columns.goneSinceMs = new Map(columns.goneSinceMs);
+
 		this.#order = other.#order.slice();
 		this.#size = other.#size;
 		this.#shuffle();
@@ -194,9 +200,9 @@ export class NodeList {
 		const order = this.#order;
 		for (let last = this.#size - 1; last > 0; last--) {
 			const chosen = Math.floor(this.#random.next() * (last + 1));
-			const kept = order[last] as number;
+			const displaced = order[last] as number;
 			order[last] = order[chosen] as number;
-			order[chosen] = kept;
+			order[chosen] = displaced;
 		}
 	}
 }

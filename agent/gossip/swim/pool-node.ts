@@ -2,7 +2,10 @@ import { formatIpAddress, ipAddressOf, parseIpAddress } from "../../../lib/net/i
 import type { Alive, NodeState } from "../wire/messages.ts";
 import type { Announcement } from "./node-directory.ts";
 
-/** `suspect` members are still treated as alive, `dead` ones did not answer, and `left` ones announced that they leave. */
+/**
+ * `suspect` members are still treated as alive, `dead` ones stopped replying, and `left` ones announced that they were
+ * leaving.
+ */
 export type NodeStatus = "alive" | "suspect" | "dead" | "left";
 
 /** A member, as this node knows it. */
@@ -12,7 +15,7 @@ export interface PoolNode {
 	readonly announcement: Announcement;
 	readonly incarnation: number;
 	readonly status: NodeStatus;
-	/** Monotonic time at which it became dead or left; undefined for other members. */
+	/** Monotonic time at which it was declared dead or left the pool; undefined for other members. */
 	readonly goneSinceMs: number | undefined;
 }
 
@@ -26,12 +29,12 @@ export function stateOf(status: NodeStatus): number {
 	return states.indexOf(status);
 }
 
-/** Returns whether the node is dead or left. */
+/** Returns whether the node is dead or has left. */
 export function isGone({ status }: { readonly status: NodeStatus }): boolean {
 	return status === "dead" || status === "left";
 }
 
-/** Returns an IP address as on the wire, 4 or 16 bytes, or no bytes if `host` is not an IP address. */
+/** Returns an IP address in wire format (4 or 16 bytes), or an empty array if `host` is not an IP address. */
 export function addressBytes(host: string): Uint8Array {
 	return parseIpAddress(host)?.bytes ?? new Uint8Array();
 }
@@ -59,7 +62,7 @@ export function nodeStateOf(node: PoolNode): NodeState {
 	return { Name: node.name, Addr, Port, Meta, Incarnation, State: stateOf(node.status), Vsn };
 }
 
-/** Returns whether the member's highest protocol version has the feature. */
+/** Returns whether the member's highest protocol version supports the feature. */
 export function supports(node: Pick<Announcement, "versions">, feature: "streamPing" | "nack" | "crc"): boolean {
 	const needed = { streamPing: 3, nack: 4, crc: 5 }[feature];
 	return (node.versions[1] ?? 0) >= needed;

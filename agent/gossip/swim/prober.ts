@@ -19,7 +19,7 @@ import type { Announcement } from "./node-directory.ts";
 import { addressBytes, hostOf, isGone, type PoolNode, supports } from "./pool-node.ts";
 import type { SwimSettings } from "./settings.ts";
 
-/** Maximum number of unanswered pings on behalf of other members; further requests are dropped. */
+/** Maximum number of pending pings on behalf of other members. Additional requests are dropped. */
 const relayedMax = 4096;
 
 interface Waiting {
@@ -37,15 +37,15 @@ export interface ProberDependencies {
 	readonly delegate: SwimDelegate;
 	readonly logger: Logger;
 	readonly send: (to: Address, messages: readonly Uint8Array[], node?: Announcement) => void;
-	/** Sends the ping over a stream. Resolves with whether the right answer arrived. */
+	/** Sends the ping over a stream. Resolves to true if the matching ack arrived. */
 	readonly pingByStream: (to: Address, ping: Ping, timeoutMs: number) => Promise<boolean>;
 	/** Returns the address at which other members reach us. */
 	readonly self: () => Address;
 }
 
 /**
- * Detects members that do not answer. Each interval it probes one member: directly, then through other members and over a stream
- * (SWIM §3, Lifeguard §IV).
+ * Detects unresponsive members. It probes one member per interval: first directly, then through other members and over
+ * a stream (SWIM §3, Lifeguard §IV).
  */
 export class Prober {
 	readonly #deps: ProberDependencies;
@@ -55,20 +55,21 @@ export class Prober {
 	#isProbing = false;
 	/** Number of probes started. */
 	probes = 0;
-	/** Number of probes without any answer. */
+	/** Number of probes that received no reply. */
 	failedProbes = 0;
 
 	constructor(deps: ProberDependencies) {
 		this.#deps = deps;
 	}
 
-	/** Starts the next probe. Called each probe interval; does nothing while the last probe still runs. */
+	/** Starts the next probe. Called once per probe interval; does nothing while the previous probe is still running. */
 	tick(): void {
 		if (this.#isProbing) return;
 		const { members, settings, clock, name } = this.#deps;
+
 		const isForgotten = (node: PoolNode) =>
 			clock.monotonicMs() - (node.goneSinceMs ?? Number.POSITIVE_INFINITY) > settings.gossipToTheDeadMs;
-		const node = members.list.nextToProbe((one) => one.name !== name && !isGone(one), isForgotten);
+		const node = members.list.nextToProbe((other) => other.name !== name && !isGone(other), isForgotten);
 		if (node !== undefined) this.#probe(node);
 	}
 
@@ -81,16 +82,18 @@ export class Prober {
 		return { SeqNo: message.SeqNo, Payload: this.#deps.delegate.ackPayload() };
 	}
 
-	/** Pings a node on behalf of another member and reports the result to it. */
+	/** Pings a node on behalf of another member and reports the result to that member. */
 	onIndirectPing(message: IndirectPing, from: Address): void {
 		const host = hostOf(message.Target);
 		if (host === undefined || this.#relayed >= relayedMax) return;
+
 		const { send, clock, settings } = this.#deps;
 		const asker = sourceOf(message, from);
 		this.#relayed++;
 		const nackTimer = clock.after(settings.probeTimeoutMs, () => {
 			if (message.Nack) send(asker, [encode(nack, { SeqNo: message.SeqNo }, messageType.nack)]);
 		});
+
 		const sequence = this.#wait(settings.probeIntervalMs, {
 			onAck: () => {
 				nackTimer.cancel();
@@ -102,6 +105,7 @@ export class Prober {
 				this.#relayed--;
 			},
 		});
+
 		send({ host, port: message.Port }, [encode(ping, this.#pingOf(message.Node, sequence), messageType.ping)]);
 	}
 
@@ -131,8 +135,10 @@ export class Prober {
 		let nacks = 0;
 		let expectedNacks = 0;
 		let byStream: Promise<boolean> = Promise.resolve(false);
+
 		this.#isProbing = true;
 		this.probes++;
+
 		const sequence = this.#wait(intervalMs, {
 			onAck: (payload) => {
 				indirect.cancel();
@@ -149,19 +155,19 @@ export class Prober {
 					this.#isProbing = false;
 					if (answered) {
 						awareness.apply(-1);
-						this.#deps.logger.warn(
-							`${name} answered over a stream but not to datagrams: the network may be misconfigured`,
-						);
+						this.#deps.logger.warn(`${name} replied over TCP but not over UDP; the network may be misconfigured`);
 					} else this.#fail(name, expectedNacks === 0 ? 1 : Math.max(0, expectedNacks - nacks));
 				});
 			},
 		});
+
 		const message = this.#pingOf(name, sequence);
 		const messages = [encode(ping, message, messageType.ping)];
-		// Buddy system (Lifeguard §IV-C): the member that probes a suspect tells it about the suspicion, so that it can refute
-		// early.
+		// Buddy system (Lifeguard §IV-C): when probing a suspect member, include the suspicion so that it can be refuted
+		// sooner.
 		if (node.status === "suspect") messages.push(this.#suspectMessage(node));
 		send(announcement.address, messages, announcement);
+
 		const indirect = clock.after(Math.min(settings.probeTimeoutMs, intervalMs), () => {
 			expectedNacks = this.#askOthers(announcement, message);
 			if (!settings.streamPings || !supports(announcement, "streamPing")) return;
@@ -170,13 +176,14 @@ export class Prober {
 		});
 	}
 
-	/** Asks other members to ping the node. Returns how many of them send a nack if they get no answer either. */
+	/** Asks other members to ping the node. Returns how many of them will send a nack if they get no reply either. */
 	#askOthers(node: Announcement, message: Ping): number {
 		const { members, settings, send, name } = this.#deps;
 		const helpers = members.list.sample(
 			settings.indirectChecks,
-			(one) => one.status === "alive" && one.name !== name && one.name !== node.name,
+			(other) => other.status === "alive" && other.name !== name && other.name !== node.name,
 		);
+
 		let expectedNacks = 0;
 		for (const { announcement: helper } of helpers) {
 			const isNacking = supports(helper, "nack");
@@ -220,6 +227,7 @@ export class Prober {
 		};
 	}
 
+	/** Registers the handlers for a new ping and returns its sequence number. */
 	#wait(timeoutMs: number, handlers: Pick<Waiting, "onAck" | "onNack"> & { readonly onTimeout: () => void }): number {
 		this.#sequence = (this.#sequence + 1) >>> 0;
 		const sequence = this.#sequence;
@@ -232,7 +240,7 @@ export class Prober {
 	}
 }
 
-/** Returns the address for the answer: the one in the message if it has one, otherwise the packet's source. */
+/** Returns the address to reply to: the one in the message if present, otherwise the packet's source. */
 function sourceOf(message: Pick<Ping, "SourceAddr" | "SourcePort">, from: Address): Address {
 	const host = hostOf(message.SourceAddr);
 	return host === undefined || message.SourcePort === 0 ? from : { host, port: message.SourcePort };

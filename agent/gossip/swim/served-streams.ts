@@ -7,15 +7,18 @@ const bytesMax = 40 * 1024 * 1024;
 type Stream = Pick<Connection, "remote" | "close">;
 
 /**
- * Limits the incoming streams. A message proves its key only when it is complete, so a stranger must neither fill the memory nor take the places of
- * members.
+ * Limits the number and total size of incoming streams. A message can only be authenticated once it is complete, so
+ * these limits keep an outsider from exhausting memory or crowding out members.
  */
 export class ServedStreams {
-	/** The received bytes of each stream, oldest first. */
+	/** The number of bytes received on each stream, oldest stream first. */
 	readonly #sizes = new Map<Stream, number>();
 	#bytes = 0;
 
-	/** Returns whether the stream may be served. If no place is free, it gets one of the address that has the most. */
+	/**
+	 * Returns whether the stream may be served. If all slots are taken, it may evict a stream from the address that holds
+	 * the most.
+	 */
 	admit(stream: Stream): boolean {
 		if (this.#sizes.size >= streamsMax) {
 			const counts = new Map<string, number>();
@@ -25,11 +28,12 @@ export class ServedStreams {
 			if (countOf(busiest) <= countOf(stream) + 1) return false;
 			this.#close(busiest);
 		}
+
 		this.#sizes.set(stream, 0);
 		return true;
 	}
 
-	/** Counts a chunk, and closes the largest stream if all together are too large. */
+	/** Counts a received chunk, and closes the largest stream if the total exceeds the limit. */
 	received(stream: Stream, bytes: number): void {
 		const size = this.#sizes.get(stream);
 		if (size === undefined) return;

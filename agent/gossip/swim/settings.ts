@@ -1,26 +1,26 @@
-/** Timing and limits of one pool. Times are in milliseconds. */
+/** The timeouts and limits of one pool. Times are in milliseconds. */
 export interface SwimSettings {
 	/** Time limit for one exchange over a stream. */
 	readonly streamTimeoutMs: number;
-	/** Number of members that are asked to ping a silent member for us. */
+	/** Number of members that are asked to ping an unresponsive member for us. */
 	readonly indirectChecks: number;
-	/** A broadcast is sent this many times the log10 of the pool's size, rounded up. */
+	/** Multiplied by the log10 of the pool size (rounded up) to give the number of times that a broadcast is sent. */
 	readonly retransmitMult: number;
 	readonly suspicionMult: number;
-	/** Longest suspicion as a multiple of the shortest (Lifeguard). With 1, confirmations have no effect. */
+	/** The maximum suspicion timeout as a multiple of the minimum (Lifeguard). With 1, confirmations have no effect. */
 	readonly suspicionMaxTimeoutMult: number;
 	readonly pushPullIntervalMs: number;
 	readonly probeIntervalMs: number;
 	readonly probeTimeoutMs: number;
 	readonly gossipNodes: number;
 	readonly gossipIntervalMs: number;
-	/** How long dead members still receive gossip, so that a wrongly accused one can refute. */
+	/** How long dead members still receive gossip, so that one that was wrongly declared dead can refute it. */
 	readonly gossipToTheDeadMs: number;
 	/** Upper limit (exclusive) of the health score (Lifeguard); 1 turns the score off. */
 	readonly awarenessMax: number;
-	/** How long a dead member's name is reserved for its address; 0: forever. */
+	/** How long a dead member's name stays reserved for its address; 0 means forever. */
 	readonly deadNodeReclaimMs: number;
-	/** Whether a member that does not answer datagrams is also pinged over a stream. */
+	/** Whether a member that does not reply to datagrams is also pinged over a stream. */
 	readonly streamPings: boolean;
 	/** Maximum size of a packet. */
 	readonly packetSizeBytesMax: number;
@@ -71,5 +71,5 @@ const localSettings: SwimSettings = {
 	gossipToTheDeadMs: 15_000,
 };
 
-/** Settings by the network between the members. */
+/** Preset settings for each kind of network between the members. */
 export const swimPresets = { lan: lanSettings, wan: wanSettings, local: localSettings } as const;

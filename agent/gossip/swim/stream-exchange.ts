@@ -21,7 +21,9 @@ export interface StreamExchangeDependencies {
 	readonly ackOf: (ping: Ping) => Ack;
 }
 
-/** Exchanges over streams, each with one request and at most one answer: push/pulls, pings and messages. */
+/**
+ * Exchanges push/pulls, pings and user messages over streams. Each stream carries one request and at most one reply.
+ */
 export class StreamExchange {
 	readonly #deps: StreamExchangeDependencies;
 	readonly #served = new ServedStreams();
@@ -31,26 +33,27 @@ export class StreamExchange {
 	}
 
 	/**
-	 * Sends our state to another member and merges its state. Fails and merges nothing if the answer is missing, an error, or
-	 * refused by us.
+	 * Sends our state to another member and merges its state. Fails without merging if the reply is missing, is an error,
+	 * or is rejected by us.
 	 */
 	async pushPull(to: Address, join: boolean): Promise<void> {
 		const reply = await this.#ask(to, this.#localState(join), this.#deps.settings.streamTimeoutMs);
 		if (reply.kind === "error") throw new DiscoError("PUSH_PULL_REFUSED", `remote error: ${reply.text}`);
-		if (reply.kind !== "pushPull") throw new DiscoError("PUSH_PULL_REFUSED", "the answer is not a push/pull");
+		if (reply.kind !== "pushPull") throw new DiscoError("PUSH_PULL_REFUSED", "the reply is not a push/pull");
 		this.#merge({ ...reply, join });
 	}
 
-	/** Returns whether the member answers with the right sequence number. */
+	/** Returns whether the member replies with the matching sequence number. */
 	async ping(to: Address, ping: Ping, timeoutMs: number): Promise<boolean> {
 		const reply = await this.#ask(to, { kind: "ping", ping }, timeoutMs);
 		return reply.kind === "ack" && reply.ack.SeqNo === ping.SeqNo;
 	}
 
-	/** Answers one request and closes the connection. Never fails. */
+	/** Handles one request and closes the connection. Never fails. */
 	async serve(connection: Connection): Promise<void> {
 		const { framing, logger, settings, clock, delegate } = this.#deps;
 		if (!this.#served.admit(connection)) return connection.close();
+
 		const timeout = clock.after(settings.streamTimeoutMs, () => void connection.close());
 		try {
 			const message = await this.#read(connection);
@@ -76,13 +79,14 @@ export class StreamExchange {
 		const { network, clock, framing } = this.#deps;
 		const startedMs = clock.monotonicMs();
 		const connection = await network.connect(to, { timeoutMs });
+
 		const leftMs = Math.max(0, timeoutMs - (clock.monotonicMs() - startedMs));
 		let timedOut: () => void = () => undefined;
 		const late = new Promise<never>((_, reject) => {
-			timedOut = () =>
-				reject(new DiscoError("STREAM_TIMEOUT", `no answer within ${timeoutMs} ms`, { retryable: true }));
+			timedOut = () => reject(new DiscoError("STREAM_TIMEOUT", `no reply within ${timeoutMs} ms`, { retryable: true }));
 		});
 		const timeout = clock.after(leftMs, timedOut);
+
 		try {
 			return await Promise.race([this.#exchange(connection, encodeStream(question, framing)), late]);
 		} finally {
@@ -98,14 +102,15 @@ export class StreamExchange {
 
 	async #read(connection: Connection): Promise<StreamMessage> {
 		const reader = new StreamReader(this.#deps.framing);
-		// Call the iterator directly: leaving a `for await` loop early would close the connection, and we still have to write the
-		// answer.
+		// Call the iterator directly: leaving a `for await` loop early would close the connection, and we still have to
+		// write the reply.
 		const chunks = connection.incoming[Symbol.asyncIterator]();
 		for (let next = await chunks.next(); next.done !== true; next = await chunks.next()) {
 			this.#served.received(connection, next.value.length);
 			const message = reader.push(next.value);
 			if (message !== undefined) return message;
 		}
+
 		throw new DiscoError("STREAM_ENDED", "the connection was closed before the whole message arrived", {
 			retryable: true,
 		});
@@ -120,6 +125,7 @@ export class StreamExchange {
 		const { members, delegate } = this.#deps;
 		const refusal = members.protocolRefusal(nodes) ?? (join ? delegate.refuseMerge?.(remoteNodes(nodes)) : undefined);
 		if (refusal !== undefined) throw new DiscoError("PUSH_PULL_REFUSED", refusal);
+
 		members.merge(nodes);
 		if (userState.length > 0) delegate.mergeRemoteState(userState, join);
 	}

@@ -1,7 +1,7 @@
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { suspicionRemainingMs } from "./formulas.ts";
 
-/** The time in which a suspect member can refute. Each further accuser shortens it. */
+/** Times the period in which a suspect member can refute the suspicion. Each additional accuser shortens it. */
 export class Suspicion {
 	readonly #clock: Clock;
 	readonly #wanted: number;
@@ -27,15 +27,17 @@ export class Suspicion {
 		this.#minMs = minMs;
 		this.#maxMs = maxMs;
 		this.#onTimeout = onTimeout;
+
 		this.#accusers = new Set([from]);
 		this.#startedMs = clock.monotonicMs();
 		this.#timer = clock.after(wanted < 1 ? minMs : maxMs, onTimeout);
 	}
 
-	/** Counts a confirmation. Returns whether it is new and must be passed on. */
+	/** Counts a confirmation. Returns whether it is new and must be rebroadcast. */
 	confirm(from: string): boolean {
 		if (this.#accusers.size > this.#wanted || this.#accusers.has(from)) return false;
 		this.#accusers.add(from);
+
 		this.#timer.cancel();
 		const remainingMs = suspicionRemainingMs({
 			confirmations: this.#accusers.size - 1,

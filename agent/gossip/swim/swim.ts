@@ -15,19 +15,19 @@ import { Prober } from "./prober.ts";
 import type { SwimSettings } from "./settings.ts";
 import { StreamExchange } from "./stream-exchange.ts";
 
-/** Size of a compound's header, and what the compound adds for each message. */
+/** The size of a compound message's header, and its overhead for each contained message. */
 const compoundHeaderBytes = 2;
 const compoundMessageBytes = 2;
 
 export interface SwimOptions {
 	readonly name: string;
-	/** Shared with other members in this process, as in simulations. Default: a new one. */
+	/** Can be shared with other members in this process, as in simulations. Defaults to a new directory. */
 	readonly directory?: NodeDirectory;
 	/** Address to listen on; port 0 selects a free port. */
 	readonly bind: Address;
-	/** IP address at which other members reach us (default: `bind`). Port 0 stands for the port that we listen on. */
+	/** IP address at which other members reach us (default: `bind`). Port 0 means the port that we listen on. */
 	readonly advertise?: Address;
-	/** Lowest, highest and current protocol version of memberlist, then the same of Serf. */
+	/** The lowest, highest and current protocol version of memberlist, followed by the same three for Serf. */
 	readonly versions: Uint8Array;
 	readonly settings: SwimSettings;
 	readonly framing: Framing;
@@ -38,8 +38,8 @@ export interface SwimOptions {
 }
 
 /**
- * Membership by gossip (SWIM with Lifeguard), compatible with memberlist: finds the members, detects failures, and spreads messages
- * to every member. It is only active between `start` and `close`.
+ * Membership by gossip (SWIM with Lifeguard), compatible with memberlist: finds the members, detects failures, and
+ * spreads messages to every member. It is only active between `start` and `close`.
  */
 export class Swim {
 	readonly members: Members;
@@ -54,7 +54,7 @@ export class Swim {
 	#advertise: Address;
 	#closed = false;
 	#latenessMaxMs = 0;
-	/** The time of the last round of gossip, while the rounds are suspended. */
+	/** The time of the last gossip round. Only set while gossip is suspended. */
 	#suspendedMs: number | undefined;
 
 	constructor(options: SwimOptions, delegate: SwimDelegate) {
@@ -62,17 +62,20 @@ export class Swim {
 		this.#options = options;
 		this.#delegate = delegate;
 		this.#advertise = options.advertise ?? options.bind;
+
 		this.awareness = new Awareness(settings.awarenessMax);
 		const { directory = new NodeDirectory() } = options;
 		const { awareness } = this;
 		const onBroadcast = () => this.resumeGossip();
 		this.members = new Members({ name, directory, settings, clock, random, awareness, delegate, logger, onBroadcast });
+
 		this.#streams = new StreamExchange({
 			...options,
 			members: this.members,
 			delegate,
 			ackOf: (message) => this.prober.ackOf(message),
 		});
+
 		this.prober = new Prober({
 			name,
 			settings,
@@ -93,7 +96,8 @@ export class Swim {
 	}
 
 	/**
-	 * Returns the largest delay with which a periodic task started since the last call, as a measure of how busy the process is.
+	 * Returns the longest delay in starting a periodic task since the previous call, as a measure of how busy the process
+	 * is.
 	 */
 	takeLatenessMaxMs(): number {
 		const latenessMs = this.#latenessMaxMs;
@@ -112,8 +116,10 @@ export class Swim {
 			await this.#listener.close();
 			throw error;
 		}
+
 		this.#advertise = { host: this.#advertise.host, port: this.#advertise.port || bound.port };
 		this.members.announceSelf(this.#advertise, versions);
+
 		this.#every(
 			"probe",
 			() => settings.probeIntervalMs,
@@ -128,8 +134,8 @@ export class Swim {
 	}
 
 	/**
-	 * Exchanges the full state with the member at each address. Resolves with the number of successful exchanges. Fails with
-	 * `JOIN_FAILED` if none succeeded.
+	 * Exchanges the full state with the member at each address. Resolves with the number of successful exchanges. Fails
+	 * with `JOIN_FAILED` if none succeeded.
 	 */
 	async join(addresses: readonly Address[]): Promise<number> {
 		const failures: string[] = [];
@@ -142,11 +148,12 @@ export class Swim {
 				failures.push(`failed to join ${text(address)}: ${errorMessage(error)}`);
 			}
 		}
+
 		if (joined > 0 || addresses.length === 0) return joined;
 		throw new DiscoError("JOIN_FAILED", failures.join("; "), { retryable: true });
 	}
 
-	/** Announces that we leave, and waits at most `timeoutMs` until the message was sent often enough. */
+	/** Announces that we are leaving, and waits up to `timeoutMs` for the message to be sent often enough. */
 	async leave(timeoutMs: number): Promise<void> {
 		const others = this.members.hasOthers();
 		const sent = this.members.announceLeave();
@@ -159,7 +166,10 @@ export class Swim {
 		this.members.announceSelf(this.#advertise, this.#options.versions);
 	}
 
-	/** Call this when the delegate has a new broadcast. The next round is at the time that it would have had without a suspension. */
+	/**
+	 * Resumes suspended gossip; call it when the delegate has a new broadcast. The next round runs when it would have run
+	 * without the suspension.
+	 */
 	resumeGossip(): void {
 		if (this.#suspendedMs === undefined || this.#closed) return;
 		const { clock, settings } = this.#options;
@@ -188,8 +198,8 @@ export class Swim {
 		try {
 			for (const message of decodePacket(packet, this.#options.framing)) this.#handle(message, from);
 		} catch (error) {
-			// If one message is malformed, those before it were already handled, and the rest of the packet is dropped.
-			this.#options.logger.debug(`a packet from ${text(from)} was dropped: ${errorMessage(error)}`);
+			// A malformed message drops the rest of the packet. The messages before it have already been handled.
+			this.#options.logger.debug(`dropped a packet from ${text(from)}: ${errorMessage(error)}`);
 		}
 	}
 
@@ -225,19 +235,22 @@ export class Swim {
 			if (node.name === name || node.status === "left") return false;
 			return clock.monotonicMs() - (node.goneSinceMs ?? Number.POSITIVE_INFINITY) <= settings.gossipToTheDeadMs;
 		};
+
 		for (const { announcement } of members.list.sample(settings.gossipNodes, isReached)) {
 			const messages = this.#broadcasts(0);
 			if (messages.length === 0) return false;
 			this.#sendPacket(announcement.address, messages, announcement);
 		}
-		// The first other member causes a broadcast when it joins.
+
+		// A node that is alone can suspend gossip, because the first member to join triggers a broadcast, which resumes it.
 		return members.list.size > 1;
 	}
 
-	/** Returns broadcasts that fit into a packet together with messages of `usedBytes`. */
+	/** Takes the broadcasts that fit into a packet in which `usedBytes` are already occupied. */
 	#broadcasts(usedBytes: number): readonly Uint8Array[] {
 		const { settings, framing } = this.#options;
 		const freeBytes = settings.packetSizeBytesMax - usedBytes - compoundHeaderBytes - overheadBytes(framing);
+
 		const own = this.members.broadcasts.take(freeBytes, compoundMessageBytes);
 		const ownBytes = own.reduce((sum, message) => sum + compoundMessageBytes + message.length, 0);
 		const others = this.#delegate.broadcasts(freeBytes - ownBytes, compoundMessageBytes + 1);
@@ -253,13 +266,13 @@ export class Swim {
 	#sendPacket(to: Address, messages: readonly Uint8Array[], node?: Announcement): void {
 		if (this.#closed) return;
 		const crc = node !== undefined && supports(node, "crc");
-		// A compound has at most 255 messages.
+		// A compound message holds at most 255 messages.
 		for (let at = 0; at < messages.length; at += 255)
 			this.#socket?.send(encodePacket(messages.slice(at, at + 255), this.#options.framing, { crc }), to);
 	}
 
 	async #pushPullWithAnyone(): Promise<void> {
-		const [node] = this.members.list.sample(1, (one) => one.status === "alive" && one.name !== this.#options.name);
+		const [node] = this.members.list.sample(1, ({ status, name }) => status === "alive" && name !== this.#options.name);
 		if (node === undefined) return;
 		try {
 			await this.#streams.pushPull(node.announcement.address, false);
@@ -273,8 +286,8 @@ export class Swim {
 	}
 
 	/**
-	 * Runs a task periodically. By default, the first run is after a random part of the interval, so that members do not act at the same
-	 * moment.
+	 * Runs a task periodically. By default, the first run comes after a random fraction of the interval, so that members
+	 * do not all act at the same time.
 	 */
 	#every(what: string, intervalMs: () => number, act: () => void, firstMs?: number): void {
 		const { clock, random } = this.#options;
@@ -288,6 +301,7 @@ export class Swim {
 			});
 			this.#timers.set(what, timer);
 		};
+
 		arm(firstMs ?? random.next() * intervalMs());
 	}
 }

@@ -2,16 +2,17 @@ import { openAesGcm, sealAesGcm } from "../../../lib/crypto/index.ts";
 import type { Random } from "../../../lib/env/index.ts";
 import type { Keyring } from "./keyring.ts";
 
-/** An encrypted message has a version byte, the nonce, the ciphertext and the tag. */
+/** An encrypted message consists of a version byte, the nonce, the ciphertext and the tag. */
 const nonceSizeBytes = 12;
 const tagSizeBytes = 16;
 /** Number of bytes that version 1 adds to a message. */
 export const encryptionOverheadBytes = 1 + nonceSizeBytes + tagSizeBytes;
 
-/** Encrypts with the primary key, in version 1, which has no padding. */
+/** Encrypts with the primary key, using format version 1, which has no padding. */
 export function encrypt(plain: Uint8Array, keyring: Keyring, additionalData: Uint8Array, random: Random): Uint8Array {
 	const nonce = random.bytes(nonceSizeBytes);
 	const sealed = sealAesGcm(plain, { key: keyring.primary, nonce, additionalData });
+
 	const encrypted = new Uint8Array(1 + nonceSizeBytes + sealed.length);
 	encrypted[0] = 1;
 	encrypted.set(nonce, 1);
@@ -19,10 +20,11 @@ export function encrypt(plain: Uint8Array, keyring: Keyring, additionalData: Uin
 	return encrypted;
 }
 
-/** Decrypts version 0 or 1 with the first key that fits. Returns undefined if no key fits. */
+/** Decrypts format version 0 or 1, trying each key in turn. Returns undefined if no key works. */
 export function decrypt(encrypted: Uint8Array, keyring: Keyring, additionalData: Uint8Array): Uint8Array | undefined {
 	const version = encrypted[0];
 	if ((version !== 0 && version !== 1) || encrypted.length < encryptionOverheadBytes) return undefined;
+
 	const nonce = encrypted.subarray(1, 1 + nonceSizeBytes);
 	const sealed = encrypted.subarray(1 + nonceSizeBytes);
 	for (const key of keyring.keys) {

@@ -8,8 +8,8 @@ import { compress, decompress } from "./lzw.ts";
 import { compressed, messageType } from "./messages.ts";
 
 /**
- * How a pool wraps its packets and streams. All members must have the same label and share a key. Callers must not
- * store the keys and settings, because they may change while the pool is open.
+ * Describes how a pool wraps its packets and streams. All members must have the same label and share a key. Callers
+ * must not cache the keys and settings, because they may change while the pool is open.
  */
 export interface Framing {
 	readonly random: Random;
@@ -26,19 +26,26 @@ export interface Framing {
 
 const labelEncoder = new TextEncoder();
 
-/** Returns the unencrypted header with the label: the byte `f4`, the label's length, the label. Empty if there is no label. */
+/**
+ * Returns the unencrypted header with the label: the byte `f4`, the label's length, the label. Empty if there is no
+ * label.
+ */
 export function labelHeader(label: string): Uint8Array {
 	if (label === "") return new Uint8Array();
 	const encoded = labelEncoder.encode(label);
 	return Uint8Array.of(messageType.hasLabel, encoded.length, ...encoded);
 }
 
-/** Returns the offset behind the label. Fails with `GOSSIP_LABEL` if the label is not ours. */
+/** Returns the offset just past the label. Fails with `GOSSIP_LABEL` if the label is not ours. */
 export function skipLabel(wrapped: Uint8Array, label: string): number {
 	const header = labelHeader(label);
 	const isLabelled = wrapped[0] === messageType.hasLabel;
-	if (isLabelled !== header.length > 0 || header.some((byte, at) => wrapped[at] !== byte))
-		throw new DiscoError("GOSSIP_LABEL", `a packet of another pool: its label is not ${JSON.stringify(label)}`);
+	const expectsLabel = header.length > 0;
+	if (isLabelled !== expectsLabel || header.some((byte, at) => wrapped[at] !== byte))
+		throw new DiscoError(
+			"GOSSIP_LABEL",
+			`the packet belongs to another pool: its label is not ${JSON.stringify(label)}`,
+		);
 	return header.length;
 }
 
@@ -46,27 +53,27 @@ export function additionalData(label: string): Uint8Array {
 	return labelEncoder.encode(label);
 }
 
-/** Returns the maximum number of bytes that label and encryption add to a packet. */
+/** Returns the maximum number of bytes that the label and encryption add to a packet. */
 export function overheadBytes({ label, keyring, verifyOutgoing }: Framing): number {
 	return labelHeader(label).length + (keyring !== undefined && verifyOutgoing ? encryptionOverheadBytes : 0);
 }
 
-/** Wraps a message in a compress message. */
+/** Compresses a message and wraps it in a `compress` message. */
 export function compressMessage(message: Uint8Array): Uint8Array {
 	return encode(compressed, { Algo: 0, Buf: compress(message) }, messageType.compress);
 }
 
 /**
- * Returns the message in a compress message, from the body after its type byte. Fails with `LZW_INVALID`, `MSGPACK_*` or
+ * Unwraps a `compress` message, given its body without the type byte. Fails with `LZW_INVALID`, `MSGPACK_*` or
  * `GOSSIP_PACKET`.
  */
 export function decompressMessage(body: Uint8Array, sizeBytesMax: number): Uint8Array {
 	const { Algo, Buf } = decode(compressed, body);
-	if (Algo !== 0) throw malformed(`unknown compression ${Algo}`);
+	if (Algo !== 0) throw malformed(`unknown compression algorithm ${Algo}`);
 	return decompress(Buf ?? new Uint8Array(), sizeBytesMax);
 }
 
-/** Puts the type byte and the checksum before a message. */
+/** Prefixes a message with the `hasCrc` type byte and its checksum. */
 export function withCrc(message: Uint8Array): Uint8Array {
 	const wrapped = new Uint8Array(5 + message.length);
 	wrapped[0] = messageType.hasCrc;
@@ -75,12 +82,15 @@ export function withCrc(message: Uint8Array): Uint8Array {
 	return wrapped;
 }
 
-/** Returns the message behind the checksum, from the body after its type byte. Fails with `GOSSIP_PACKET`. */
+/**
+ * Verifies the checksum and returns the message that follows it. `body` excludes the type byte. Fails with
+ * `GOSSIP_PACKET`.
+ */
 export function checkCrc(body: Uint8Array): Uint8Array {
-	if (body.length < 4) throw malformed("a checksum ends early");
+	if (body.length < 4) throw malformed("truncated checksum");
 	const wanted = new DataView(body.buffer, body.byteOffset).getUint32(0);
 	const message = body.subarray(4);
-	if (crc32(message) !== wanted) throw malformed("the checksum is wrong");
+	if (crc32(message) !== wanted) throw malformed("checksum mismatch");
 	return message;
 }
 
@@ -91,6 +101,7 @@ export function makeCompound(messages: readonly Uint8Array[]): Uint8Array {
 	const view = new DataView(compound.buffer);
 	compound[0] = messageType.compound;
 	compound[1] = messages.length;
+
 	let lengthAt = 2;
 	let messageAt = 2 + 2 * messages.length;
 	for (const message of messages) {
@@ -103,12 +114,13 @@ export function makeCompound(messages: readonly Uint8Array[]): Uint8Array {
 }
 
 /**
- * Returns the messages of a compound, from the body after its type byte. Like memberlist, it leaves out messages that are cut off.
- * Fails with `GOSSIP_PACKET`.
+ * Splits a compound message, given its body without the type byte. Like memberlist, it omits truncated messages. Fails
+ * with `GOSSIP_PACKET`.
  */
 export function splitCompound(body: Uint8Array): readonly Uint8Array[] {
 	const count = body[0];
-	if (count === undefined || body.length < 1 + 2 * count) throw malformed("a compound ends early");
+	if (count === undefined || body.length < 1 + 2 * count) throw malformed("truncated compound message");
+
 	const view = new DataView(body.buffer, body.byteOffset);
 	const messages: Uint8Array[] = [];
 	let at = 1 + 2 * count;
@@ -118,6 +130,7 @@ export function splitCompound(body: Uint8Array): readonly Uint8Array[] {
 		messages.push(body.subarray(at, at + size));
 		at += size;
 	}
+
 	return messages;
 }
 

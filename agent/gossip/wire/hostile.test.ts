@@ -58,7 +58,7 @@ describe("packets", () => {
 	it("a packet of packets of packets is refused", () => {
 		let nested: Uint8Array = Uint8Array.of(messageType.nack, 0x80);
 		for (let depth = 0; depth < 5; depth++) nested = makeCompound([nested]);
-		expect(() => decodePacket(nested, framing)).toThrow("wrappers in each other");
+		expect(() => decodePacket(nested, framing)).toThrow("wrappers are nested too deeply");
 	});
 
 	it("a compound of compounds is refused when it has too many messages", () => {
@@ -96,9 +96,9 @@ describe("streams", () => {
 	it("announced sizes have limits", () => {
 		const reader = () => new StreamReader(framing);
 		const nodes = encode(pushPullHeader, { Nodes: 2 ** 40, UserStateLen: 0, Join: false }, messageType.pushPull);
-		expect(() => reader().push(nodes)).toThrow("a push/pull of");
+		expect(() => reader().push(nodes)).toThrow("invalid node count in push/pull");
 		const user = encode(pushPullHeader, { Nodes: 0, UserStateLen: 2 ** 40, Join: false }, messageType.pushPull);
-		expect(() => reader().push(user)).toThrow("bytes of user state");
+		expect(() => reader().push(user)).toThrow("invalid user state length");
 		const keyed = new StreamReader({ ...framing, keyring: new Keyring(key) });
 		expect(() => keyed.push(Uint8Array.of(messageType.encrypt, 0xff, 0xff, 0xff, 0xff))).toThrow("encrypted frame");
 	});

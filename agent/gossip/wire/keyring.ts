@@ -2,10 +2,13 @@ import { keyReference } from "../../../lib/crypto/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { sameBytes } from "../../util/same-bytes.ts";
 
-/** The keys of a pool. The first, primary key encrypts, and all are tried to decrypt. Error messages never contain keys. */
+/**
+ * The keys of a pool. The first (primary) key encrypts, and every key is tried for decryption. Error messages never
+ * contain keys.
+ */
 export class Keyring {
 	#keys: readonly Uint8Array[];
-	/** The keys that lists must not reveal yet. */
+	/** The keys that must not be revealed in key listings yet. */
 	#secret: readonly Uint8Array[] = [];
 
 	constructor(primary: Uint8Array, others: readonly Uint8Array[] = []) {
@@ -27,19 +30,19 @@ export class Keyring {
 	}
 
 	/**
-	 * Returns the keys for a list that other members can read. A key that some of them must not get is replaced by its reference until it is
-	 * the primary one, because from then on only members that have it can decrypt the list.
+	 * The keys as they appear in a listing that other members can read. A secret key is replaced by its reference until
+	 * it becomes the primary key; from then on, only members that already have it can decrypt the listing.
 	 */
 	get shown(): readonly Uint8Array[] {
 		return this.#keys.map((key) => (this.#isSecret(key) ? keyReference(key) : key));
 	}
 
-	/** Returns the key with a reference. */
+	/** Returns the key that the reference identifies, if it is installed. */
 	withReference(reference: Uint8Array): Uint8Array | undefined {
 		return this.#keys.find((key) => sameBytes(keyReference(key), reference));
 	}
 
-	/** Like `install`, for a key that some members must not get. */
+	/** Like `install`, for a key that must be kept secret from some members. */
 	installSecret(key: Uint8Array): void {
 		if (this.has(key)) return;
 		this.install(key);

@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
- * LZW as in GIF and memberlist: least significant bit first, literals of 8 bits. Code 256 clears the table, and 257 ends the data.
- * Codes grow from 9 to 12 bits.
+ * LZW as used by GIF and memberlist: least significant bit first, with 8-bit literals. Code 256 clears the table, and
+ * 257 ends the data. Codes grow from 9 to 12 bits.
  */
 const clearCode = 256;
 const endCode = 257;
@@ -10,12 +10,12 @@ const codeBitsMax = 12;
 const codeMax = (1 << codeBitsMax) - 1;
 
 /**
- * Hash table of the pairs (code, next byte) seen so far: the pair in the upper 20 bits, its code in the lower 12. Shared by all
- * calls, because `compress` is synchronous.
+ * Hash table of the pairs (code, next byte) seen so far: the pair in the upper 20 bits, its code in the lower 12.
+ * Shared by all calls, because `compress` is synchronous.
  */
 const pairs = new Uint32Array(1 << 14);
 const pairMask = pairs.length - 1;
-/** The decoder's table: each code is the text of another code (`prefixes`) and one more byte (`suffixes`). */
+/** The decoder's table: each code expands to the bytes of another code (`prefixes`) plus one more byte (`suffixes`). */
 const prefixes = new Uint16Array(1 << codeBitsMax);
 const suffixes = new Uint8Array(1 << codeBitsMax);
 const expansion = new Uint8Array(1 << codeBitsMax);
@@ -25,10 +25,12 @@ export function compress(plain: Uint8Array): Uint8Array {
 	let width = 9;
 	let highest = endCode;
 	let overflow = 512;
+
 	output.write(clearCode, width);
 	pairs.fill(0);
 	let code = plain[0] ?? -1;
-	/** Counts one more code. Returns false if the table was full and was cleared instead. */
+
+	/** Allocates the next code. Returns false if the table was full and was cleared instead. */
 	const grow = (): boolean => {
 		highest++;
 		if (highest === overflow) {
@@ -36,6 +38,7 @@ export function compress(plain: Uint8Array): Uint8Array {
 			overflow <<= 1;
 		}
 		if (highest !== codeMax) return true;
+
 		output.write(clearCode, width);
 		width = 9;
 		highest = endCode;
@@ -43,6 +46,7 @@ export function compress(plain: Uint8Array): Uint8Array {
 		pairs.fill(0);
 		return false;
 	};
+
 	for (let at = 1; at < plain.length; at++) {
 		const literal = plain[at] as number;
 		const key = (code << 8) | literal;
@@ -52,10 +56,12 @@ export function compress(plain: Uint8Array): Uint8Array {
 			code = found & codeMax;
 			continue;
 		}
+
 		output.write(code, width);
 		code = literal;
 		if (grow()) pairs[slot] = (key << codeBitsMax) | highest;
 	}
+
 	if (code >= 0) {
 		output.write(code, width);
 		grow();
@@ -75,8 +81,8 @@ function findPair(key: number): number {
 }
 
 /**
- * Decompresses. Fails with `LZW_INVALID` if the data is malformed, ends early, or decompresses to more than `sizeBytesMax` bytes;
- * never allocates more than that.
+ * Decompresses LZW data. Fails with `LZW_INVALID` if the data is malformed, is truncated, or decompresses to more than
+ * `sizeBytesMax` bytes. Never allocates more than that.
  */
 export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8Array {
 	let output = new Uint8Array(Math.min(sizeBytesMax, Math.max(256, compressed.length * 4)));
@@ -87,23 +93,27 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 	let width = 9;
 	let highest = endCode;
 	let last = -1;
+
 	const reserve = (count: number): void => {
 		if (size + count > sizeBytesMax) throw invalid(`decompresses to more than ${sizeBytesMax} bytes`);
 		if (size + count <= output.length) return;
+
 		const grown = new Uint8Array(Math.min(sizeBytesMax, Math.max(size + count, output.length * 2)));
 		grown.set(output.subarray(0, size));
 		output = grown;
 	};
+
 	for (;;) {
 		while (bitCount < width) {
 			const byte = compressed[at++];
-			if (byte === undefined) throw invalid("ends without its end code");
+			if (byte === undefined) throw invalid("missing end code");
 			bits |= byte << bitCount;
 			bitCount += 8;
 		}
 		const code = bits & ((1 << width) - 1);
 		bits >>>= width;
 		bitCount -= width;
+
 		if (code === endCode) return output.subarray(0, size);
 		if (code === clearCode) {
 			width = 9;
@@ -111,15 +121,17 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 			last = -1;
 			continue;
 		}
+
 		let first: number;
 		if (code < clearCode) {
 			reserve(1);
 			output[size++] = code;
 			first = code;
 		} else {
-			// The code that is being defined stands for the last code's text and its own first byte.
+			// The code that is currently being defined expands to the previous code's bytes, followed by their first byte.
 			const isNew = code === highest && last >= 0;
-			if (code > highest || (code === highest && !isNew)) throw invalid(`code ${code} was not defined`);
+			if (code > highest || (code === highest && !isNew)) throw invalid(`undefined code ${code}`);
+
 			let end = expansion.length;
 			let rest = isNew ? last : code;
 			if (isNew) end--;
@@ -130,14 +142,17 @@ export function decompress(compressed: Uint8Array, sizeBytesMax: number): Uint8A
 			expansion[--end] = rest;
 			first = rest;
 			if (isNew) expansion[expansion.length - 1] = first;
+
 			reserve(expansion.length - end);
 			output.set(expansion.subarray(end), size);
 			size += expansion.length - end;
 		}
+
 		if (last >= 0) {
 			suffixes[highest] = first;
 			prefixes[highest] = last;
 		}
+
 		last = code;
 		highest++;
 		if (highest >= 1 << width) {

@@ -31,7 +31,7 @@ export const messageType = {
 	hasLabel: 244,
 } as const;
 
-/** The sender's address and name, for the answer. Older members leave these fields out. */
+/** The sender's address and name, for the reply. Older members omit these fields. */
 const source = { SourceAddr: omitEmpty(bytes), SourcePort: omitEmpty(u16), SourceNode: omitEmpty(string) };
 
 export const ping = struct({ SeqNo: u32, Node: string, ...source });
@@ -43,7 +43,7 @@ export const suspect = struct({ Incarnation: u32, Node: string, From: string });
 /** The node left if `From` is the same as `Node`, otherwise it failed. */
 export const dead = struct({ Incarnation: u32, Node: string, From: string });
 export const alive = struct({ Incarnation: u32, Node: string, Addr: bytes, Port: u16, Meta: bytes, Vsn: bytes });
-/** `Buf` is a compressed message with its type byte; `Algo` 0 is LZW, the only one. */
+/** `Buf` is a compressed message, including its type byte. `Algo` 0 is LZW, the only algorithm. */
 export const compressed = struct({ Algo: u8, Buf: bytes });
 export const pushPullHeader = struct({ Nodes: i64, UserStateLen: i64, Join: bool });
 export const nodeState = struct({

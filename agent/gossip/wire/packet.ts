@@ -14,7 +14,9 @@ import {
 } from "./framing.ts";
 import { messageType } from "./messages.ts";
 
-/** Maximum size of a packet's decompressed content. A UDP packet cannot have had more before compression. */
+/**
+ * Maximum size of a packet's decompressed content. A UDP packet cannot have been larger than this before compression.
+ */
 const unpackedSizeBytesMax = 65_536;
 /** Maximum depth of nested wrappers: checksum, compression, compound, and one spare. */
 const nestingMax = 4;
@@ -32,9 +34,11 @@ export function encodePacket(
 		const smaller = compressMessage(packet);
 		if (smaller.length < packet.length) packet = smaller;
 	}
+
 	if (options.crc) packet = withCrc(packet);
 	if (framing.keyring !== undefined && framing.verifyOutgoing)
 		packet = encrypt(packet, framing.keyring, additionalData(framing.label), framing.random);
+
 	if (framing.label === "") return packet;
 	const label = labelHeader(framing.label);
 	const labelled = new Uint8Array(label.length + packet.length);
@@ -44,8 +48,8 @@ export function encodePacket(
 }
 
 /**
- * Returns the unwrapped messages of a packet. Fails (`GOSSIP_LABEL`, `GOSSIP_PACKET`, `LZW_INVALID`, `MSGPACK_*`) if the packet is
- * malformed, belongs to another pool or exceeds the limits above. The caller then drops the whole packet.
+ * Returns the unwrapped messages of a packet. Fails (`GOSSIP_LABEL`, `GOSSIP_PACKET`, `LZW_INVALID`, `MSGPACK_*`) if
+ * the packet is malformed, belongs to another pool or exceeds the limits above. The caller then drops the whole packet.
  */
 export function decodePacket(packet: Uint8Array, framing: Framing): readonly Uint8Array[] {
 	const unlabelled = packet.subarray(skipLabel(packet, framing.label));
@@ -58,20 +62,22 @@ function open(packet: Uint8Array, { keyring, label, verifyIncoming }: Framing): 
 	if (keyring === undefined) return packet;
 	const plain = decrypt(packet, keyring, additionalData(label));
 	if (plain !== undefined) return plain;
-	if (verifyIncoming) throw malformed("a packet that none of our keys opens");
+	if (verifyIncoming) throw malformed("none of our keys can decrypt the packet");
 	return packet;
 }
 
 function unwrap(message: Uint8Array, messages: Uint8Array[], nestingLeft: number, budget: { leftBytes: number }): void {
 	const type = message[0];
-	if (type === undefined) throw malformed("an empty message");
+	if (type === undefined) throw malformed("empty message");
+
 	const isWrapper = type === messageType.hasCrc || type === messageType.compress || type === messageType.compound;
 	if (!isWrapper) {
 		if (messages.length >= messagesMax) throw malformed(`more than ${messagesMax} messages in a packet`);
 		messages.push(message);
 		return;
 	}
-	if (nestingLeft === 0) throw malformed("too many wrappers in each other");
+
+	if (nestingLeft === 0) throw malformed("wrappers are nested too deeply");
 	const body = message.subarray(1);
 	if (type === messageType.hasCrc) unwrap(checkCrc(body), messages, nestingLeft - 1, budget);
 	else if (type === messageType.compound)

@@ -31,7 +31,7 @@ export const serfType = {
 	relay: 9,
 } as const;
 
-/** Maximum length of lists in messages. No real member's buffers hold more, so a longer list is malformed. */
+/** Maximum length of the lists in a message. No real member's buffers hold more, so a longer list is malformed. */
 const eventsMax = 16_384;
 
 export const leaveIntent = struct({ LTime: u64, Node: string, Prune: bool });
@@ -51,6 +51,7 @@ export const query = struct({
 	Payload: bytes,
 });
 export const queryResponse = struct({ LTime: u64, ID: u32, From: string, Flags: u32, Payload: bytes });
+
 const tagMap = mapOf(string);
 export const conflictResponse = struct({
 	Name: string,
@@ -65,9 +66,11 @@ export const conflictResponse = struct({
 	DelegateMax: u8,
 	DelegateCur: u8,
 });
+
 export const keyRequest = struct({ Key: bytes });
 export const keyResponse = struct({ Result: bool, Message: string, Keys: list(string, eventsMax), PrimaryKey: string });
 export const relayHeader = struct({ DestAddr: struct({ IP: bytes, Port: i64, Zone: string }), DestName: string });
+
 const eventsOfTime = struct({ LTime: u64, Events: list(struct({ Name: string, Payload: bytes }), eventsMax) });
 export const serfPushPull = struct({
 	LTime: u64,
@@ -77,16 +80,18 @@ export const serfPushPull = struct({
 	Events: list(nullable(eventsOfTime), eventsMax),
 	QueryLTime: u64,
 });
+
 export const nodeFilter = list(string, eventsMax);
 export const tagFilter = struct({ Tag: string, Expr: string });
 export const filterType = { node: 0, tag: 1 } as const;
+
 export const coordinatePayload = struct({
 	Vec: list(float64, 64),
 	Error: float64,
 	Adjustment: float64,
 	Height: float64,
 });
-/** First byte of an ack's payload, which is a coordinate. */
+/** First byte of an ack's payload. The rest of the payload is a coordinate. */
 export const coordinateVersion = 1;
 
 export const queryFlag = { ack: 1, noBroadcast: 2 } as const;
@@ -108,12 +113,13 @@ export function encodeTags(tags: ReadonlyMap<string, string>): Uint8Array {
 }
 
 /**
- * Decodes tags from a node's metadata. The oldest protocol has no tags: its metadata is returned as the tag `role`. Malformed tags
- * are ignored.
+ * Decodes tags from a node's metadata. The oldest protocol version has no tags, so its metadata is returned as the
+ * `role` tag. Malformed tags are ignored.
  */
 export function decodeTags(meta: Uint8Array | null): ReadonlyMap<string, string> {
 	if (meta === null || meta.length === 0) return new Map();
 	if (meta[0] !== tagsMagic) return new Map([["role", new TextDecoder().decode(meta)]]);
+
 	try {
 		return decode(tagMap, meta, 1) ?? new Map();
 	} catch {

@@ -78,8 +78,8 @@ function encodeMessage(message: StreamMessage): Uint8Array {
 }
 
 /**
- * Encrypts a message into a frame: the byte 10, the length, and the encrypted message. These five bytes and the label are the
- * additional data.
+ * Encrypts a message into a frame: the type byte (10), the length, and the encrypted message. The five header bytes and
+ * the label are authenticated as additional data.
  */
 function frame(body: Uint8Array, keyring: Keyring, { label, random }: Framing): Uint8Array {
 	const header = new Uint8Array(5);
@@ -89,8 +89,8 @@ function frame(body: Uint8Array, keyring: Keyring, { label, random }: Framing): 
 }
 
 /**
- * Joins the chunks of a stream until its message is complete. Each byte is processed a bounded number of times, however small the
- * chunks are.
+ * Collects the chunks of a stream until its message is complete. Each byte is processed a bounded number of times,
+ * however small the chunks are.
  */
 export class StreamReader {
 	readonly #framing: Framing;
@@ -102,38 +102,46 @@ export class StreamReader {
 		this.#framing = framing;
 	}
 
-	/** Adds a chunk and returns the message if it is complete. Fails like `decodePacket`; the stream must then be closed. */
+	/**
+	 * Adds a chunk and returns the message if it is complete. Fails like `decodePacket`; the stream must then be closed.
+	 */
 	push(chunk: Uint8Array): StreamMessage | undefined {
 		this.#append(chunk);
 		const received = this.#buffer.subarray(0, this.#size);
 		const label = labelHeader(this.#framing.label);
 		if (received.length === 0 || (received.length < label.length && received[0] === messageType.hasLabel))
 			return undefined;
+
 		const start = skipLabel(received, this.#framing.label);
 		const first = received[start];
 		if (first === undefined) return undefined;
+
 		const { keyring, verifyIncoming } = this.#framing;
 		if (first === messageType.encrypt) {
 			if (keyring === undefined) throw malformed("Remote state is encrypted and encryption is not configured");
 			const body = this.#decryptFrame(received.subarray(start));
 			return body === undefined ? undefined : complete(body);
 		}
+
 		if (keyring !== undefined && verifyIncoming)
 			throw malformed("Encryption is configured but remote state is not encrypted");
 		if (first === messageType.compress) return ifComplete(() => complete(received.subarray(start)));
+
 		this.#plain ??= new PlainParser(start);
 		return this.#plain.parse(received);
 	}
 
 	#append(chunk: Uint8Array): void {
 		const wanted = this.#size + chunk.length;
-		if (wanted > streamSizeBytesMax + 512) throw malformed(`a stream of more than ${streamSizeBytesMax} bytes`);
+		if (wanted > streamSizeBytesMax + 512) throw malformed(`the stream exceeds ${streamSizeBytesMax} bytes`);
+
 		if (this.#size === 0) {
-			// Most messages arrive in one chunk, which is used without a copy.
+			// Most messages arrive in one chunk, which is used without copying.
 			this.#buffer = chunk;
 			this.#size = wanted;
 			return;
 		}
+
 		if (wanted > this.#buffer.length) {
 			const grown = new Uint8Array(Math.max(wanted, this.#buffer.length * 2));
 			grown.set(this.#buffer.subarray(0, this.#size));
@@ -147,27 +155,29 @@ export class StreamReader {
 	#decryptFrame(framed: Uint8Array): Uint8Array | undefined {
 		const { keyring, label } = this.#framing;
 		if (keyring === undefined || framed.length < 5) return undefined;
+
 		const size = new DataView(framed.buffer, framed.byteOffset).getUint32(1);
-		if (size > streamSizeBytesMax) throw malformed(`an encrypted frame of ${size} bytes`);
+		if (size > streamSizeBytesMax) throw malformed(`encrypted frame is too large (${size} bytes)`);
 		if (framed.length < 5 + size) return undefined;
+
 		const additional = concat([framed.subarray(0, 5), additionalData(label)]);
 		const plain = decrypt(framed.subarray(5, 5 + size), keyring, additional);
-		if (plain === undefined) throw malformed("a stream that none of our keys opens");
+		if (plain === undefined) throw malformed("none of our keys opens the stream");
 		return plain;
 	}
 }
 
-/** Returns the message of a complete body. */
+/** Parses a body that has arrived in full, decompressing it if necessary. */
 function complete(body: Uint8Array): StreamMessage {
 	const plain = body[0] === messageType.compress ? decompressMessage(body.subarray(1), streamSizeBytesMax) : body;
 	const message = new PlainParser(0).parse(plain);
-	if (message === undefined) throw malformed("a stream's message ends early");
+	if (message === undefined) throw malformed("truncated message on a stream");
 	return message;
 }
 
 /**
- * Reads a message that is neither encrypted nor compressed. Remembers the nodes of a push/pull that it has read, so that the next
- * chunk continues there.
+ * Parses a message that is neither encrypted nor compressed. It remembers the nodes of a push/pull that it has already
+ * read, so that parsing resumes there when the next chunk arrives.
  */
 class PlainParser {
 	readonly #start: number;
@@ -182,6 +192,7 @@ class PlainParser {
 	parse(received: Uint8Array): StreamMessage | undefined {
 		const type = received[this.#start];
 		if (type === undefined) return undefined;
+
 		const body = received.subarray(this.#start + 1);
 		return ifComplete(() => {
 			switch (type) {
@@ -207,13 +218,16 @@ class PlainParser {
 			this.#header = pushPullHeader.read(reader);
 			this.#at = reader.offset;
 			const { Nodes, UserStateLen } = this.#header;
-			if (Nodes < 0 || Nodes > nodesMax) throw malformed(`a push/pull of ${Nodes} nodes`);
-			if (UserStateLen < 0 || UserStateLen > streamSizeBytesMax) throw malformed(`${UserStateLen} bytes of user state`);
+			if (Nodes < 0 || Nodes > nodesMax) throw malformed(`invalid node count in push/pull: ${Nodes}`);
+			if (UserStateLen < 0 || UserStateLen > streamSizeBytesMax)
+				throw malformed(`invalid user state length: ${UserStateLen}`);
 		}
+
 		while (this.#nodes.length < this.#header.Nodes) {
 			this.#nodes.push(nodeState.read(reader));
 			this.#at = reader.offset;
 		}
+
 		const end = this.#at + this.#header.UserStateLen;
 		if (body.length < end) return undefined;
 		return { kind: "pushPull", join: this.#header.Join, nodes: this.#nodes, userState: body.subarray(this.#at, end) };
@@ -223,7 +237,8 @@ class PlainParser {
 function userMessage(body: Uint8Array): StreamMessage | undefined {
 	const reader = new Reader(body);
 	const { UserMsgLen } = userMessageHeader.read(reader);
-	if (UserMsgLen < 0 || UserMsgLen > streamSizeBytesMax) throw malformed(`a user message of ${UserMsgLen} bytes`);
+	if (UserMsgLen < 0 || UserMsgLen > streamSizeBytesMax) throw malformed(`invalid user message length: ${UserMsgLen}`);
+
 	const end = reader.offset + UserMsgLen;
 	return body.length < end ? undefined : { kind: "user", message: body.subarray(reader.offset, end) };
 }

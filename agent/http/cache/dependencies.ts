@@ -4,15 +4,21 @@ import type { QuickRequest } from "../quick/quick-request.ts";
 import type { Exchange } from "../wire/exchange.ts";
 import type { Versions } from "./versions.ts";
 
-/** Answers a request without the cache, or returns false if it belongs to node:http. Calls `destroy` if the request fails without an answer. */
+/**
+ * Handles a request without the cache, or returns false if node:http must handle it. Calls `destroy` if the request
+ * fails without a response.
+ */
 export type Take = (request: QuickRequest, exchange: Exchange, destroy: () => void) => boolean;
 
 export interface CacheDependencies {
 	readonly take: Take;
 	readonly versions: Versions;
-	/** Returns whether a client may get an answer that was made for another request. */
+	/** Returns whether a client may receive a response that was produced for another request. */
 	readonly mayShare: () => boolean;
-	/** Returns the function that records the duration of a request to its route, or undefined if quick connections do not answer it. */
+	/**
+	 * Returns the function that records request durations for the request's route, or undefined if quick connections do
+	 * not handle the request.
+	 */
 	readonly timerOf: (request: QuickRequest) => ((elapsedMs: number) => void) | undefined;
 	readonly waits: Pick<ReadLimits, "waitDefaultMs" | "waitMaxMs">;
 	readonly clock: Clock;

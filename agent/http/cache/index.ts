@@ -12,11 +12,15 @@ export interface ReadCache extends Pick<QuickDependencies, "take" | "repeat"> {
 	close(): void;
 }
 
-/** Creates the cache that answers the reads of quick connections: with an earlier answer, together with other clients, or through `parts.take`. */
+/**
+ * Creates the cache that serves reads on quick connections. A read is served from a cached response, from a query or
+ * stream shared with other clients, or through `deps.take`.
+ */
 export function createReadCache(deps: CacheDependencies): ReadCache {
 	const responses = new Responses(deps);
 	const polls = new Polls(deps);
 	const streams = new Streams(deps);
+
 	return {
 		repeat: responses.repeat,
 		take(request, exchange, destroy) {
@@ -24,10 +28,12 @@ export function createReadCache(deps: CacheDependencies): ReadCache {
 				streams.add(request, exchange);
 				return true;
 			}
+
 			if (request.method === "GET") {
 				if (polls.join(request, exchange)) return true;
 				responses.watch(request, exchange);
 			}
+
 			return deps.take(request, exchange, destroy);
 		},
 		close: () => responses.close(),

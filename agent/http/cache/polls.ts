@@ -9,26 +9,26 @@ import type { EncodedBody } from "../wire/encode-body.ts";
 import type { CacheDependencies } from "./dependencies.ts";
 import { isRepeatable, minIndexOf, notesFor, waitMsOf, withWait } from "./questions.ts";
 
-/** Up to a sixteenth of the wait is added at random, as in all blocking queries. */
+/** Up to a sixteenth of the wait time is added as random jitter, as in all blocking queries. */
 const jitterPart = 16;
-/** A shared query waits as long as it may, because this file watches the time of each client. */
+/** A shared query waits for as long as is allowed, because `SharedPolls` tracks each client's deadline itself. */
 const longest = "24h";
-/** A wait that is over immediately. */
+/** A wait time that expires immediately. */
 const shortest = "1ns";
-/** Number of clients that get their answer before other tasks get a turn. Each needs about 10 us. */
+/** Number of responses to send before yielding to the event loop. Each takes about 10 µs. */
 const answersPerTurn = 256;
 
 interface PollResponse {
 	readonly head: string;
 	readonly body: EncodedBody | undefined;
-	/** The answer contains at least this many changes (`Versions.changesNow`). */
+	/** The response reflects at least this many changes (see `Versions.changesNow`). */
 	readonly changes: number;
 }
 
-/** Gets undefined if the query failed. */
+/** Called with undefined if the query failed. */
 type OnResponse = (response: PollResponse | undefined) => void;
 
-/** A blocking query that is made in the name of a client, and does not end when that client disconnects. */
+/** A blocking query that runs on behalf of a client, but keeps running if that client disconnects. */
 class Query extends ParsedExchange {
 	readonly remoteAddress: string;
 	readonly remotePort: number;
@@ -66,10 +66,10 @@ class Query extends ParsedExchange {
 	}
 }
 
-/** The clients that wait with the same question. */
+/** A group of clients that are waiting on the same request. */
 interface Poll {
 	readonly name: string;
-	/** The result of `Versions.rulesNow` when the question was asked. */
+	/** The result of `Versions.rulesNow` when the query started. */
 	readonly rules: number;
 	readonly startMs: number;
 	readonly members: Set<Member>;
@@ -81,9 +81,9 @@ class Member implements Waiting {
 	readonly poll: Poll;
 	readonly request: QuickRequest;
 	readonly exchange: QuickExchange;
-	/** The changes that the client may have seen before it asked. Its answer must contain them. */
+	/** The number of changes that the client may have seen before it sent the request. Its response must reflect them. */
 	readonly changes: number;
-	/** When the wait ends, without the random part. */
+	/** When the wait ends, not counting the jitter. */
 	readonly endMs: number;
 	readonly onDue: () => void;
 	timer: Timer | undefined;
@@ -99,39 +99,47 @@ class Member implements Waiting {
 }
 
 /**
- * Lets clients that wait with the same question share one blocking query, so that a change needs one read for thousands of them. The first client
- * waits alone, because most questions have only one.
+ * Lets clients that are waiting on the same request share one blocking query, so that a change costs one read even for
+ * thousands of them. The first client waits alone, because most requests have only one waiting client.
  */
 export class Polls {
 	readonly #deps: CacheDependencies;
 	readonly #deadlines: Deadlines;
-	/** The questions with a client that waits alone. */
+	/** The raw requests for which a client is waiting alone. */
 	readonly #alone = new Set<string>();
 	readonly #polls = new Map<string, Poll>();
-	#due: { readonly exchange: QuickExchange; readonly answer: PollResponse | undefined }[] = [];
+	#due: { readonly exchange: QuickExchange; readonly response: PollResponse | undefined }[] = [];
 
 	constructor(deps: CacheDependencies) {
 		this.#deps = deps;
 		this.#deadlines = createDeadlines(deps.clock);
 	}
 
-	/** Answers a blocking query later, together with others. Returns false if the request does not wait, or has to wait alone. */
+	/**
+	 * Adds a blocking query to a shared poll, which responds later. Returns false if the request is not blocking or has
+	 * to wait alone.
+	 */
 	join(request: QuickRequest, exchange: QuickExchange): boolean {
-		const { question } = exchange;
+		const { rawRequest: question } = exchange;
 		const { search } = request;
 		if (question === undefined || minIndexOf(search) === 0) return false;
+
 		const { versions, mayShare, timerOf, waits, random, clock } = this.#deps;
 		const record = timerOf(request);
 		if (record === undefined) return false;
+
 		if (!this.#alone.has(question)) {
 			this.#alone.add(question);
 			exchange.onEnd = () => this.#alone.delete(question);
 			return false;
 		}
+
 		const waitMs = isRepeatable(search) ? waitMsOf(search, waits) : undefined;
 		if (waitMs === undefined || !mayShare()) return false;
+
 		const startMs = clock.monotonicMs();
 		exchange.onEnd = () => record(clock.monotonicMs() - startMs);
+
 		const changes = versions.changesNow();
 		const poll = this.#pollOf(request, exchange);
 		const member = new Member({ poll, request, exchange, changes, endMs: startMs + waitMs }, (due) => {
@@ -147,10 +155,11 @@ export class Polls {
 	#pollOf(request: QuickRequest, exchange: QuickExchange): Poll {
 		const { versions, clock } = this.#deps;
 		const rules = versions.rulesNow();
-		// The agent lists the programs that wait, by their address and some of their headers.
+		// The address and headers are part of the key, because the agent uses them to list the programs that are waiting.
 		const name = `${exchange.remoteAddress}\n${rules}\n${request.url}\n${request.head.lines}`;
 		const open = this.#polls.get(name);
 		if (open !== undefined) return open;
+
 		const poll: Poll = {
 			name,
 			rules,
@@ -162,22 +171,27 @@ export class Polls {
 		return poll;
 	}
 
-	/** Starts a query with another time to wait. `onResponse` is never called before this returns. */
-	#ask(given: QuickRequest, client: QuickExchange, wait: string, onResponse: OnResponse): Query {
+	/** Starts a query with a different wait time. `onResponse` is never called before this returns. */
+	#ask(original: QuickRequest, client: QuickExchange, wait: string, onResponse: OnResponse): Query {
 		const { versions, take } = this.#deps;
 		// `dispatch` records the duration of this client's request.
 		client.onEnd = undefined;
-		const request = { ...given, search: withWait(given.search, wait) };
+
+		const request = { ...original, search: withWait(original.search, wait) };
 		const query = new Query(request, client, versions.changesNow(), onResponse);
 		const isTaken = take(request, query, () => query.end(undefined));
-		assert(isTaken, "`join` was called for a quick route");
+		assert(isTaken, "`join` must only be called for quick routes");
 		return query;
 	}
 
-	/** Answers the clients, except those that may have seen a newer state or can wait longer than the query. They ask alone. */
+	/**
+	 * Sends the response to the poll's clients. Those that may have seen a newer state, or that can wait longer than the
+	 * query did, get a query of their own instead.
+	 */
 	#answer(poll: Poll, response: PollResponse | undefined): void {
 		const { versions, clock, waits } = this.#deps;
 		this.#polls.delete(poll.name);
+
 		const isForAll = versions.rulesNow() === poll.rules && clock.monotonicMs() - poll.startMs < waits.waitMaxMs;
 		for (const member of poll.members) {
 			this.#remove(member);
@@ -187,7 +201,7 @@ export class Polls {
 		}
 	}
 
-	/** Starts a query of the client's own for the rest of its time. */
+	/** Starts a separate query for the client, for the rest of its wait time. */
 	#askAlone({ request, exchange, endMs }: Member): void {
 		const leftMs = Math.ceil(endMs - this.#deps.clock.monotonicMs());
 		const wait = leftMs > 0 ? `${leftMs}ms` : shortest;
@@ -199,13 +213,14 @@ export class Polls {
 		const { poll, timer } = member;
 		timer?.cancel();
 		poll.members.delete(member);
+
 		if (poll.members.size > 0 || this.#polls.get(poll.name) !== poll) return;
 		this.#polls.delete(poll.name);
 		poll.query.cancel();
 	}
 
-	#deliver(exchange: QuickExchange, answer: PollResponse | undefined): void {
-		this.#due.push({ exchange, answer });
+	#deliver(exchange: QuickExchange, response: PollResponse | undefined): void {
+		this.#due.push({ exchange, response });
 		if (this.#due.length === 1) this.#deps.clock.after(0, this.#write);
 	}
 
@@ -213,10 +228,11 @@ export class Polls {
 		const now = this.#due.slice(0, answersPerTurn);
 		this.#due = this.#due.slice(answersPerTurn);
 		if (this.#due.length > 0) this.#deps.clock.after(0, this.#write);
-		for (const { exchange, answer } of now) {
+
+		for (const { exchange, response } of now) {
 			if (exchange.isGone) continue;
-			if (answer === undefined) exchange.connection.destroy();
-			else exchange.send(answer.head, answer.body);
+			if (response === undefined) exchange.connection.destroy();
+			else exchange.send(response.head, response.body);
 		}
 	};
 }

@@ -1,8 +1,10 @@
 import { hashOf } from "./versions.ts";
 
-/** Number of groups of hashes: a power of 2. */
+/** Number of hash buckets; must be a power of 2. */
 const groupCount = 4_096;
-/** With one hash in a group, two URLs that are requested in turns would always replace each other. */
+/**
+ * Number of hashes per bucket. With only one, two URLs that are requested alternately would keep evicting each other.
+ */
 const groupSize = 4;
 
 /** Remembers the hashes of about 16,000 URLs. */
@@ -15,6 +17,7 @@ export class RecentUrls {
 		const hash = hashOf(url);
 		const first = ((hash ^ (hash >>> 16)) & (groupCount - 1)) * groupSize;
 		for (let at = first; at < first + groupSize; at++) if (hashes[at] === hash) return true;
+
 		for (let at = first + groupSize - 1; at > first; at--) hashes[at] = hashes[at - 1] as number;
 		hashes[first] = hash;
 		return false;

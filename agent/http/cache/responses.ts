@@ -10,9 +10,9 @@ import type { Stamp } from "./versions.ts";
 
 const answersMax = 10_000;
 const bytesMax = 32 * 1024 * 1024;
-/** The approximate size of an answer without its question and its body: its headers and the objects. */
+/** The approximate size of a cache entry apart from its request and body, that is, its headers and objects. */
 const overheadBytes = 1024;
-/** Answers that were not used for this long are evicted, so that an idle agent needs no memory for them. */
+/** Responses that have not been used for this long are evicted, so that an idle agent does not hold memory for them. */
 const unusedMs = 10_000;
 
 interface CachedResponse {
@@ -20,13 +20,14 @@ interface CachedResponse {
 	readonly head: string;
 	readonly body: EncodedBody | undefined;
 	readonly record: (elapsedMs: number) => void;
-	/** Whether it was sent since the last search for unused answers. */
+	/** Whether it has been sent since the last sweep for unused responses. */
 	isUsed: boolean;
 }
 
 /**
- * Caches answers by the bytes of their request, and repeats them while nothing has changed that they depend on. An answer is cached when its URL is
- * requested for the second time, because most are requested only once.
+ * Caches responses by the raw bytes of their request, and replays them for as long as nothing that they depend on has
+ * changed. A response is only cached when its URL is requested for the second time, because most URLs are requested
+ * just once.
  */
 export class Responses {
 	readonly #deps: CacheDependencies;
@@ -38,11 +39,12 @@ export class Responses {
 		this.#deps = deps;
 	}
 
-	/** Answers a request, given as it was received. Returns false if no current answer is cached. */
+	/** Replays the cached response to a raw request. Returns false if no up-to-date response is cached. */
 	readonly repeat = (question: string, connection: QuickConnection): boolean => {
 		const response = this.#cached.peek(question);
 		const { versions, mayShare, clock } = this.#deps;
 		if (response === undefined || !versions.isCurrent(response.stamp) || !mayShare()) return false;
+
 		response.isUsed = true;
 		const startMs = clock.monotonicMs();
 		connection.write(response.head, response.body);
@@ -50,24 +52,27 @@ export class Responses {
 		return true;
 	};
 
-	/** Caches the answer to a request that is about to be answered, if it can be repeated. */
+	/** Arranges for the response to this request to be cached once it is ready, if it is cacheable. */
 	watch(request: QuickRequest, exchange: QuickExchange): void {
-		const { question } = exchange;
-		// Blocking queries wait, also for the same answer.
+		const { rawRequest: question } = exchange;
+		// Blocking queries must wait, even if the response would be the same.
 		if (question === undefined || minIndexOf(request.search) > 0 || !this.#asked.add(request.url)) return;
+
 		const { mayShare, versions, timerOf, clock } = this.#deps;
 		if (!mayShare()) return;
 		const notes = notesFor(request);
 		const record = timerOf(request);
 		if (notes === undefined || record === undefined) return;
+
 		const rulesBefore = versions.rulesNow();
-		exchange.repeating = {
+		exchange.pendingCacheEntry = {
 			notes,
-			keep: (head, body) => {
-				const stamp = versions.stampOf(notes, rulesBefore);
+			store: (head, body) => {
+				const stamp = versions.createStamp(notes, rulesBefore);
 				if (stamp === undefined) return;
+
 				const sent = { head: "", end: "", bytes: undefined };
-				// The body is counted twice, because it is kept once more together with its head.
+				// The body counts twice, because a second copy is stored joined with its head.
 				const sizeBytes = overheadBytes + question.length + 2 * (body?.byteLength ?? 0);
 				this.#cached.set(question, { stamp, head, body: body && { sent, ...body }, record, isUsed: true }, sizeBytes);
 				this.#timer ??= clock.after(unusedMs, this.#evictUnused);

@@ -7,24 +7,24 @@ import { errorEvent } from "../wire/event-frames.ts";
 import type { CacheDependencies } from "./dependencies.ts";
 import { chunkOf, partsOf, type StreamPart } from "./stream-dependencies.ts";
 
-/** Number of bytes that are written before other tasks get a turn. */
+/** Number of bytes to write before yielding to the event loop. */
 const bytesPerTurn = 1024 * 1024;
-/** The system call of a write takes as long as copying this many bytes. */
+/** The fixed cost of a write: its system call takes as long as copying this many bytes. */
 const bytesPerWrite = 4 * 1024;
 
 interface SourceListener {
 	part(part: StreamPart, isShareable: boolean): void;
-	/** Called when the stream is over. `finish` ends the answer of one client. */
+	/** Called when the stream is over. `finish` ends the response to one client. */
 	end(finish: (member: Member) => void): void;
 }
 
-/** A request for a stream that is made in the name of a client, and does not end when that client disconnects. */
+/** A stream request that runs on behalf of a client, but keeps running if that client disconnects. */
 class Source extends ParsedExchange {
 	readonly remoteAddress: string;
 	readonly remotePort: number;
-	/** Undefined after the end. */
+	/** Undefined once the stream has ended. */
 	#listener: SourceListener | undefined;
-	/** Whether clients with the same address and question may get the events. */
+	/** Whether other clients with the same address and request may receive the events. */
 	#isShareable = true;
 	#onMore: (() => void) | undefined;
 
@@ -39,7 +39,7 @@ class Source extends ParsedExchange {
 		this.#isShareable = false;
 	}
 
-	/** Called if the stream is refused. */
+	/** Called if the stream request is rejected. */
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		const head = headOf(status, headers);
 		this.#end((member) => refuse(member, head, body));
@@ -60,8 +60,8 @@ class Source extends ParsedExchange {
 		this.#end(({ connection }) => connection.endStream());
 	}
 
-	/** Lets the stream make its next part. */
-	more(): void {
+	/** Lets the stream produce its next part. */
+	resume(): void {
 		this.#onMore?.();
 	}
 
@@ -73,7 +73,7 @@ class Source extends ParsedExchange {
 		if (this.#listener === undefined) return;
 		this.#listener = undefined;
 		this.gone();
-		this.more();
+		this.resume();
 	}
 
 	#end(finish: (member: Member) => void): void {
@@ -83,18 +83,19 @@ class Source extends ParsedExchange {
 	}
 }
 
-/** One stream, and the clients that get its events. */
+/** One stream, and the clients that receive its events. */
 interface Feed {
 	readonly source: Source;
-	/** The question, which is the same for all clients that may share a feed. */
+	/** Identifies the request. It is the same for all clients that may share a feed. */
 	readonly name: string;
 	readonly members: Set<Member>;
-	/** The result of `Versions.rulesNow` before the next event is made, and before the last one with an ID was made. */
+	/** The result of `Versions.rulesNow` before the next event is produced. */
 	rules: number;
+	/** The value of `rules` for the last event that had an ID. */
 	rulesOfId: number;
-	/** Its key in `Streams.#joinable`, while it is there. */
+	/** The feed's key in `SharedStreams.#joinable`, while it is listed there. */
 	position: string | undefined;
-	/** Whether it asks for the next part only when one of its clients has read the last one. */
+	/** Whether the feed is waiting for one of its clients to read the last part before it requests the next. */
 	isPaused: boolean;
 }
 
@@ -104,21 +105,22 @@ interface Member {
 	/** The header lines without `Last-Event-ID`. */
 	readonly lines: string;
 	readonly connection: QuickConnection;
-	/** Undefined while the client is too slow for the others. */
+	/** Undefined while the client is too slow to keep up with the others. */
 	feed: Feed | undefined;
 	lastId: string;
 	hasHead: boolean;
-	/** Whether the client has only the beginning of an event. */
+	/** Whether the client has received only the beginning of an event. */
 	isInEvent: boolean;
 }
 
 /**
- * The event streams of quick connections. Each client begins with a feed of its own, which checks its rights and makes its first event. Clients with
- * the same question that have reached the same index then share one feed, so that a change needs one read for thousands of them.
+ * Serves the event streams of quick connections. Each client starts with its own feed, which checks its permissions and
+ * produces its first event. Clients with the same request that have reached the same index then share one feed, so that
+ * a change costs one read even for thousands of them.
  */
 export class Streams {
 	readonly #deps: CacheDependencies;
-	/** The feeds that are between two events. */
+	/** The feeds that are between two events, which other clients can join. */
 	readonly #joinable = new Map<string, Feed>();
 	/** The parts that are being written. Each step writes to one client and yields the number of bytes. */
 	readonly #deliveries = new Set<Iterator<number, void>>();
@@ -127,7 +129,7 @@ export class Streams {
 		this.#deps = deps;
 	}
 
-	/** Answers a request for a stream. */
+	/** Starts serving a stream request. */
 	add(request: QuickRequest, exchange: QuickExchange): void {
 		const { connection } = exchange;
 		const { lines, headers } = request.head;
@@ -143,6 +145,7 @@ export class Streams {
 			hasHead: false,
 			isInEvent: false,
 		};
+
 		exchange.onGone(() => this.#remove(member));
 		this.#open(member, request);
 	}
@@ -150,6 +153,7 @@ export class Streams {
 	#open(member: Member, request: QuickRequest): void {
 		const { versions, take } = this.#deps;
 		const { connection } = member;
+
 		const rules = versions.rulesNow();
 		const source = new Source(request, connection, {
 			part: (part, isShareable) => this.#schedule(feed, this.#deliver(feed, part, isShareable)),
@@ -157,7 +161,7 @@ export class Streams {
 		});
 		const feed: Feed = {
 			source,
-			// The agent lists the programs that wait, by their address and some of their headers.
+			// The address and headers are part of the key, because the agent uses them to list the programs that are waiting.
 			name: `${connection.remoteAddress}\n${request.url}\n${member.lines}`,
 			members: new Set([member]),
 			rules,
@@ -165,6 +169,7 @@ export class Streams {
 			position: undefined,
 			isPaused: false,
 		};
+
 		member.feed = feed;
 		if (!take(request, source, () => source.fail())) source.fail();
 	}
@@ -186,7 +191,7 @@ export class Streams {
 			for (let step = delivery.next(); step.done !== true; step = delivery.next()) {
 				bytes += bytesPerWrite + step.value;
 				if (bytes < bytesPerTurn) continue;
-				// The other feeds come first in the next turn.
+				// Move this delivery to the back, so that the other feeds go first in the next turn.
 				this.#deliveries.delete(delivery);
 				this.#deliveries.add(delivery);
 				setImmediate(this.#write);
@@ -201,14 +206,16 @@ export class Streams {
 			this.#send(member, part);
 			yield part.chunk.length;
 		}
+
 		const [first] = feed.members;
 		if (first === undefined) return;
-		// The first part does not say whether the client has the present state.
+		// Skip the first part, which does not show whether the client has the current state.
 		if (isShareable && part.endsEvent && part.head === undefined) {
 			if (part.id !== undefined) feed.rulesOfId = feed.rules;
 			feed.rules = this.#deps.versions.rulesNow();
 			if (this.#joinOther(feed, first.lastId)) return;
 		}
+
 		this.#askForMore(feed);
 	}
 
@@ -219,19 +226,25 @@ export class Streams {
 			member.hasHead = true;
 			connection.beginStream(head, () => this.#onDrain(member));
 		} else if (connection.needsDrain && !member.isInEvent) {
-			// It gets a feed of its own when it has read everything, so that it delays no other client, and nothing accumulates.
+			// Detach the slow client, so that it delays no other client and no data piles up. It gets its own feed once it
+			// has read everything.
 			this.#remove(member);
 			return;
 		}
+
 		connection.writeChunk(chunk);
 		member.isInEvent = !endsEvent;
 		member.lastId = id ?? member.lastId;
 	}
 
-	/** Moves the clients to a feed with the same question and index. Returns false if none exists; then later ones may join this one. */
+	/**
+	 * Moves the clients to another feed with the same request and index. If there is none, makes this feed joinable and
+	 * returns false.
+	 */
 	#joinOther(feed: Feed, id: string): boolean {
-		// With other rights, the same index can stand for another answer.
+		// After a change of permissions, the same index can correspond to a different response.
 		if (feed.rulesOfId !== feed.rules || !this.#deps.mayShare()) return false;
+
 		const position = `${feed.rules}\n${id}\n${feed.name}`;
 		const other = this.#joinable.get(position);
 		if (other === undefined) {
@@ -239,11 +252,13 @@ export class Streams {
 			this.#joinable.set(position, feed);
 			return false;
 		}
+
 		for (const member of feed.members) {
 			this.#remove(member);
 			member.feed = other;
 			other.members.add(member);
 		}
+
 		if (other.isPaused) this.#askForMore(other);
 		return true;
 	}
@@ -253,7 +268,7 @@ export class Streams {
 		for (const { connection } of feed.members) {
 			if (connection.needsDrain) continue;
 			feed.isPaused = false;
-			feed.source.more();
+			feed.source.resume();
 			return;
 		}
 	}
@@ -266,6 +281,7 @@ export class Streams {
 	#remove(member: Member): void {
 		const { feed } = member;
 		if (feed === undefined) return;
+
 		member.feed = undefined;
 		feed.members.delete(member);
 		if (feed.members.size > 0) return;
@@ -277,7 +293,7 @@ export class Streams {
 /** Returns the request for the events that the client does not have yet. */
 function requestForRest({ request, lines, lastId }: Member): QuickRequest {
 	const head = parseHead(lastId === "" ? lines : `${lines}\r\nLast-Event-ID: ${lastId}`);
-	assert(head !== undefined, "the ID of an event is a valid header");
+	assert(head !== undefined, "an event ID must be a valid header value");
 	return { ...request, head };
 }
 
@@ -288,13 +304,14 @@ function* finishAll({ members }: Feed, finish: (member: Member) => void): Iterat
 	}
 }
 
-/** Sends the answer that refuses a stream. A client whose stream has begun gets it as an event. */
+/** Sends the response that rejects a stream. A client whose stream has already begun receives it as an error event. */
 function refuse({ connection, hasHead }: Member, head: string, body: EncodedBody | undefined): void {
 	if (!hasHead) {
 		connection.write(head, body);
 		return;
 	}
+
 	const text = body?.content;
-	connection.writeChunk(chunkOf([errorEvent(typeof text === "string" ? text : "the stream was refused")]));
+	connection.writeChunk(chunkOf([errorEvent(typeof text === "string" ? text : "the stream request was rejected")]));
 	connection.endStream();
 }

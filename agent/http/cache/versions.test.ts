@@ -30,7 +30,7 @@ describe("versions", () => {
 	const stampOf = (read: (notes: WatchSet) => unknown): Stamp => {
 		const notes = new WatchSet();
 		read(notes);
-		const stamp = versions.stampOf(notes, versions.rulesNow());
+		const stamp = versions.createStamp(notes, versions.rulesNow());
 		if (stamp === undefined) throw new Error("something has changed");
 		return stamp;
 	};
@@ -155,10 +155,10 @@ describe("versions", () => {
 	it("belong to no answer if something changed while it was made, or nothing was read", () => {
 		set("a");
 		const notes = new WatchSet();
-		expect(versions.stampOf(notes, versions.rulesNow())).toBeUndefined();
+		expect(versions.createStamp(notes, versions.rulesNow())).toBeUndefined();
 		store.kvGet("a", notes);
 		set("b");
-		expect(versions.stampOf(notes, versions.rulesNow())).toBeUndefined();
+		expect(versions.createStamp(notes, versions.rulesNow())).toBeUndefined();
 	});
 
 	it("end all answers when rights change", () => {

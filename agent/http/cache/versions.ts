@@ -1,26 +1,26 @@
 import type { ChangeListener, WatchSet } from "../../endpoints/index.ts";
 import type { CacheOptions } from "../handler/options.ts";
 
-/** The position of the counter for all changes of the state. The counters of topics follow it. */
+/** The position of the counter for all state changes. The topic counters follow it. */
 const everything = 0;
-/** Several topics can share a counter. This only causes cache misses. */
+/** Several topics can share a counter, which only causes extra cache misses. */
 const topicCount = 16_384;
 
-/** The versions that an answer depends on. */
+/** The versions that a response depends on. */
 export interface Stamp {
 	readonly rules: number;
-	/** Pairs of a counter's position and its value. */
+	/** A flat list of pairs: a counter's position, then its value. */
 	readonly topics: readonly number[];
 }
 
 /**
- * Counts the changes of the state by topic. The store reports each change before any client can see its result, so a cached answer is exact while
- * the counters that it depends on are the same.
+ * Counts state changes by topic. The store reports each change before any client can see it, so a cached response is up
+ * to date as long as the counters that it depends on are unchanged.
  */
 export class Versions {
 	readonly #store: CacheOptions["store"];
 	readonly #counters = new Int32Array(1 + topicCount);
-	/** Counts changes that concern every answer: of rights, of the leader, and of the agent's own settings. */
+	/** Counts changes that affect every response: to permissions, the leader, or the agent's own settings. */
 	#rules = 0;
 	#isListening = false;
 
@@ -34,7 +34,7 @@ export class Versions {
 		if (kind === "all" || (kind === "table" && name.startsWith("acl"))) this.rulesChanged();
 	};
 
-	/** Invalidates all answers. */
+	/** Invalidates all cached responses. */
 	rulesChanged(): void {
 		this.#rules++;
 	}
@@ -44,7 +44,10 @@ export class Versions {
 		return this.#store.changes;
 	}
 
-	/** Returns the version of the rules. Counting begins with the first call, because it makes each write a little slower. */
+	/**
+	 * Returns the version of the rules. Counting only starts with the first call, because it makes each write a little
+	 * slower.
+	 */
 	rulesNow(): number {
 		if (!this.#isListening) this.#store.listen(this.changed);
 		this.#isListening = true;
@@ -52,16 +55,16 @@ export class Versions {
 	}
 
 	/**
-	 * Returns the versions of an answer, or undefined if something has changed since it was read. `rulesBefore` is the result of `rulesNow` at the
-	 * beginning of the request.
+	 * Returns the versions that a response depends on, or undefined if something has changed since it was read.
+	 * `rulesBefore` is the result of `rulesNow` at the start of the request.
 	 */
-	stampOf(notes: WatchSet, rulesBefore: number): Stamp | undefined {
+	createStamp(notes: WatchSet, rulesBefore: number): Stamp | undefined {
 		if (!notes.isCurrent || rulesBefore !== this.#rules) return undefined;
 		const positions = notes.movesWithAll ? [everything] : notes.topics.map(positionOf);
 		return { rules: rulesBefore, topics: positions.flatMap((at) => [at, this.#counters[at] as number]) };
 	}
 
-	/** Returns whether nothing has changed that the answer depends on. */
+	/** Returns whether everything that the response depends on is unchanged. */
 	isCurrent({ rules, topics }: Stamp): boolean {
 		if (rules !== this.#rules) return false;
 		for (let at = 0; at < topics.length; at += 2) {
@@ -84,7 +87,7 @@ function positionOf(topic: string): number {
 	return 1 + ((hashOf(topic) >>> 0) % topicCount);
 }
 
-/** Returns the FNV-1a hash of a text, in 32 bits. */
+/** Returns the 32-bit FNV-1a hash of a string. */
 export function hashOf(text: string): number {
 	let hash = 0x811c9dc5;
 	for (let at = 0; at < text.length; at++) hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);

@@ -16,8 +16,8 @@ interface Limits {
 }
 
 /**
- * Compiles an expression for records with these fields. Fails with `FILTER_INVALID` for an unknown selector, for an operator that the
- * field does not support, and for a value that does not have the field's type.
+ * Compiles an expression for records with these fields. Fails with `FILTER_INVALID` for an unknown selector, an
+ * operator that the field does not support, or a value that does not match the field's type.
  */
 export function compileFilter(expression: Expression, fields: Selectors): Predicate {
 	const work = new FilterWork();
@@ -46,32 +46,35 @@ function compile(expression: Expression, fields: Selectors, limits: Limits): Pre
 	}
 }
 
-/** The work of finding a field, in the units of `FilterWork`. */
+/** The cost of looking up a field, in the units of `FilterWork`. */
 const testWork = 16;
 
-/** The work of starting to match a regular expression. */
+/** The fixed cost of starting a regular expression match. */
 const startWork = 32;
 
 interface Selection {
 	readonly match: Match;
-	/** Gets the field that the selector leads to. */
+	/** Called with the field that the selector resolves to. */
 	readonly test: FieldTest;
 	readonly work: FilterWork;
 }
 
 /**
- * Returns a test that follows the selector from position `at`. A list passes if one of its elements does, also for `!=`. A key that a map
- * does not have counts as different from every value and as empty, and it passes every regular expression (measured).
+ * Returns a test that follows the selector from position `at`. A list passes if any of its elements does, even for
+ * `!=`. A missing map key counts as empty and as different from every value, and matches every regular expression (as
+ * observed in Consul).
  */
 function follow(type: SelectorType, at: number, selection: Selection): FieldTest {
 	const { match, test, work } = selection;
 	const name = match.selector[at];
+
 	if (name === undefined || typeof type !== "object") {
 		return (value) => {
 			work.spend(testWork * (at + 1));
 			return test(value);
 		};
 	}
+
 	if ("list" in type) {
 		const passes = follow(type.list, at, selection);
 		return (value) => {
@@ -79,10 +82,12 @@ function follow(type: SelectorType, at: number, selection: Selection): FieldTest
 			return Array.isArray(value) && value.some(passes);
 		};
 	}
+
 	if ("fields" in type) {
 		const passes = follow(type.fields[name] ?? "string", at + 1, selection);
 		return (value) => passes(memberOf(value, name));
 	}
+
 	const passes = follow(type.map, at + 1, selection);
 	const whenAbsent = match.operator === "matches" || (match.operator === "empty") !== match.negated;
 	return (value) => {
@@ -96,7 +101,7 @@ function memberOf(value: Encodable | undefined, name: string): Encodable | undef
 	return (value as Readonly<Record<string, Encodable | undefined>>)[name];
 }
 
-/** Tests a field's value, which is undefined if the answer omits an empty field. */
+/** Tests a field's value, which is undefined if the response omits an empty field. */
 type FieldTest = (field: Encodable | undefined) => boolean;
 
 function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits): FieldTest {
@@ -108,6 +113,7 @@ function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits
 			return test(field) !== negated;
 		};
 	}
+
 	if (type !== "string") throw wrongOperator(match);
 	const pattern = regularExpression(value, budget);
 	return (field) => {
@@ -116,7 +122,7 @@ function compileMatch(match: Match, type: SelectorType, { budget, work }: Limits
 	};
 }
 
-/** Returns the work of looking for a value in a text or a list. */
+/** Returns the cost of searching for a value in a string or a list. */
 function searchWork(field: Encodable | undefined): number {
 	return typeof field === "string" || Array.isArray(field) ? field.length / 4 : 0;
 }
@@ -142,15 +148,16 @@ function comparison(match: Match, operator: Exclude<Match["operator"], "matches"
 function equalTest(match: Match, type: SelectorType, value: string): FieldTest {
 	const notCoerced = (what: string) =>
 		invalid(
-			`Failed to coerce value ${JSON.stringify(value)} for selector "${match.selector.join(".")}": it is ${what}`,
+			`Failed to coerce value ${JSON.stringify(value)} for selector "${match.selector.join(".")}": expected ${what}`,
 		);
+
 	switch (type) {
 		case "string":
 			return (field) => textOf(field) === value;
 		case "int": {
 			const wanted = wholeNumber(value);
 			if (wanted === undefined) throw notCoerced("a whole number");
-			// Some answers omit a port of 0.
+			// Some responses omit a port of 0.
 			return (field) => Number(field ?? 0) === wanted;
 		}
 		case "bool": {
@@ -176,23 +183,28 @@ function typeAt(type: SelectorType, selector: readonly string[], at = 0): Select
 	if (name === undefined) return type;
 	if (typeof type !== "object") return undefined;
 	if ("list" in type) return type.list === "string" ? undefined : typeAt(type.list, selector, at);
-	const next = "map" in type ? type.map : Object.hasOwn(type.fields, name) ? type.fields[name] : undefined;
+
+	if ("map" in type) return typeAt(type.map, selector, at + 1);
+
+	const next = Object.hasOwn(type.fields, name) ? type.fields[name] : undefined;
 	return next === undefined ? undefined : typeAt(next, selector, at + 1);
 }
 
-/** Returns a field's text. Answers may omit an empty one. */
+/** Returns a field's string value. Responses may omit empty strings. */
 function textOf(field: Encodable | undefined): string {
 	return typeof field === "string" ? field : "";
 }
 
 /**
- * Parses a whole number like Go, which accepts several bases. Returns undefined for other texts and for numbers that need more than 64
- * bits, and NaN for those that no field can be equal to, because a `number` cannot hold them.
+ * Parses an integer like Go, which accepts several bases. Returns undefined for invalid input and for numbers that need
+ * more than 64 bits. Returns NaN, which equals no field, for those that a `number` cannot represent exactly.
  */
 function wholeNumber(text: string): number | undefined {
 	if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
+
 	const [, sign = "", digits = ""] = /^([+-]?)(0[xX][0-9a-fA-F]+|0[bB][01]+|0[oO]?[0-7]+|0|[1-9]\d*)$/.exec(text) ?? [];
 	if (digits === "") return undefined;
+
 	const value = BigInt(digits.replace(/^0[oO]?(?=[0-7])/, "0o"));
 	const signed = sign === "-" ? -value : value;
 	if (BigInt.asIntN(64, signed) !== signed) return undefined;

@@ -84,7 +84,7 @@ describe("filter", () => {
 		["ServiceID", '1:10 (9): no match found, expected: "!=", "=="'],
 		["ServiceID = s1", '1:11 (10): no match found, expected: "!=", "=="'],
 		["(ServiceID == s1", '1:17 (16): no match found, expected: ")"'],
-		['ServiceID == "s1', "1:14 (13): unterminated text"],
+		['ServiceID == "s1', "1:14 (13): unterminated string"],
 		["Node == _x", "1:9 (8): no match found, expected: a value"],
 		["Node == n1 AND ServicePort == 80", '1:12 (11): no match found, expected: "and", "or"'],
 		["constructor == x", 'Selector "constructor" is not valid'],

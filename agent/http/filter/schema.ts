@@ -22,7 +22,7 @@ const member: Selectors = {
 	DelegateCur: "int",
 };
 
-/** The fields that a filter can select, for each kind of answer. */
+/** The fields that a filter can select, for each kind of response. */
 export const schemas = {
 	node: nodeSelectors,
 	"node-info": nodeInfoSelectors,

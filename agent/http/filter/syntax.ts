@@ -1,7 +1,7 @@
 import { DiscoError } from "../../../lib/errors.ts";
 import { controlEscapes } from "../../../lib/text/escapes.ts";
 
-/** The syntax tree of a filter expression. `and` binds tighter than `or`. Keywords are in lower case only. */
+/** The syntax tree of a filter expression. `and` binds tighter than `or`. Keywords must be lowercase. */
 export type Expression =
 	| { readonly kind: "and" | "or"; readonly left: Expression; readonly right: Expression }
 	| { readonly kind: "not"; readonly operand: Expression }
@@ -23,13 +23,16 @@ export type MatchOperator = "equal" | "in" | "empty" | "matches";
 const lengthMax = 16_384;
 const depthMax = 100;
 
-/** Parses an expression. Fails with `FILTER_INVALID`, naming the position (line:column) and what is expected there. */
+/**
+ * Parses an expression. Fails with `FILTER_INVALID`, reporting the position (line:column) and what was expected there.
+ */
 export function parseFilter(text: string): Expression {
 	if (text.length > lengthMax) throw new DiscoError("FILTER_INVALID", `filter is longer than ${lengthMax} characters`);
+
 	const parser: Parser = { text, at: 0, depth: 0 };
 	const expression = readOr(parser);
 	skipSpace(parser);
-	if (parser.at < text.length) throw expected(parser, '"and", "or" or the end');
+	if (parser.at < text.length) throw expected(parser, '"and", "or" or the end of the expression');
 	return expression;
 }
 
@@ -52,7 +55,8 @@ function readAnd(parser: Parser): Expression {
 }
 
 function readNot(parser: Parser): Expression {
-	if (++parser.depth > depthMax) throw new DiscoError("FILTER_INVALID", `filter nests deeper than ${depthMax}`);
+	if (++parser.depth > depthMax) throw new DiscoError("FILTER_INVALID", `filter nests deeper than ${depthMax} levels`);
+
 	try {
 		if (takeWord(parser, "not")) return { kind: "not", operand: readNot(parser) };
 		if (!takeText(parser, "(")) return readMatch(parser);
@@ -70,6 +74,7 @@ function readMatch(parser: Parser): Match {
 	const value = readValue(parser);
 	const negated = takeWord(parser, "not");
 	if (takeWord(parser, "in")) return { kind: "match", operator: "in", negated, selector: readSelector(parser), value };
+
 	parser.at = start;
 	return readOperation(parser, readSelector(parser));
 }
@@ -78,6 +83,7 @@ function readOperation(parser: Parser, selector: readonly string[]): Match {
 	const match = (operator: MatchOperator, negated: boolean): Match => {
 		return { kind: "match", operator, negated, selector, value: readValue(parser) };
 	};
+
 	if (takeText(parser, "==")) return match("equal", false);
 	if (takeText(parser, "!=")) return match("equal", true);
 	if (takeWord(parser, "is")) {
@@ -85,6 +91,7 @@ function readOperation(parser: Parser, selector: readonly string[]): Match {
 		if (!takeText(parser, "empty", /(?![a-zA-Z0-9_/.])/y)) throw expected(parser, '"empty" or "not empty"');
 		return { kind: "match", operator: "empty", negated, selector };
 	}
+
 	const negated = takeWord(parser, "not");
 	if (takeWord(parser, "contains")) return match("in", negated);
 	if (takeWord(parser, "matches")) return match("matches", negated);
@@ -94,7 +101,8 @@ function readOperation(parser: Parser, selector: readonly string[]): Match {
 function readSelector(parser: Parser): readonly string[] {
 	skipSpace(parser);
 	const first = takeHere(parser, /[a-zA-Z][a-zA-Z0-9_/]*/y);
-	if (first === undefined) throw expected(parser, "a field's name");
+	if (first === undefined) throw expected(parser, "a field name");
+
 	const selector = [first];
 	for (;;) {
 		const next =
@@ -109,25 +117,28 @@ function readSelector(parser: Parser): readonly string[] {
 	}
 }
 
-/** Reads a value: a bare word, a number, or text in `"` or backticks. */
+/** Reads a value: a bare word, a number, or a string in double quotes or backticks. */
 function readValue(parser: Parser): string {
 	skipSpace(parser);
 	const quote = parser.text[parser.at];
 	if (quote === '"' || quote === "`") return readQuoted(parser, quote);
+
 	const bare = takeHere(parser, /[a-zA-Z][a-zA-Z0-9_/]*(?:\.[a-zA-Z0-9][a-zA-Z0-9_/]*)*|-?\d+(?:\.\d+)?(?=[\s)]|$)/y);
-	if (bare === undefined) throw expected(parser, "a value: a word, a number, or text in quotes");
+	if (bare === undefined) throw expected(parser, "a value (a word, a number or a quoted string)");
 	return bare;
 }
 
 function readQuoted(parser: Parser, quote: string): string {
-	// A double quote ends the text even after a backslash, and the escape is then invalid (measured). Text with double quotes has to be in
-	// backticks.
+	// As observed in Consul, a double quote ends the string even after a backslash, which leaves an invalid escape. A
+	// string that contains double quotes must be written in backticks.
 	const start = parser.at;
 	const end = parser.text.indexOf(quote, start + 1);
-	if (end < 0) throw new DiscoError("FILTER_INVALID", `${position(parser)}: unterminated text, expected ${quote}`);
+	if (end < 0) throw new DiscoError("FILTER_INVALID", `${position(parser)}: unterminated string, expected ${quote}`);
+
 	const inner = parser.text.slice(start + 1, end);
 	parser.at = end + 1;
 	if (quote === "`") return inner;
+
 	const text = unescaped(inner);
 	if (text !== undefined) return text;
 	parser.at = start;
@@ -140,10 +151,11 @@ const controls: Readonly<Record<string, string>> = {
 	"\\": "\\",
 };
 
-/** Decodes escapes as Go writes them. Returns undefined if one does not exist. */
+/** Decodes Go's escape sequences. Returns undefined if one of them is invalid. */
 function unescaped(text: string): string | undefined {
 	if (/[\n\r]/.test(text)) return undefined;
 	if (!text.includes("\\")) return text;
+
 	let good = true;
 	const plain = text.replaceAll(
 		escapeForm,
@@ -156,15 +168,16 @@ function unescaped(text: string): string | undefined {
 			return "";
 		},
 	);
+
 	return good ? plain : undefined;
 }
 
-/** White space must follow a keyword, even before a parenthesis (measured). */
+/** Consumes a keyword. Whitespace must follow it, even before a parenthesis (as observed in Consul). */
 function takeWord(parser: Parser, word: string): boolean {
 	return takeText(parser, word, /[ \t\r\n]/y);
 }
 
-/** Skips white space and takes the text, if it is there and `follows` matches after it. */
+/** Skips whitespace and consumes `wanted`, provided that it comes next and `follows` matches after it. */
 function takeText(parser: Parser, wanted: string, follows?: RegExp): boolean {
 	const start = afterSpace(parser);
 	if (!parser.text.startsWith(wanted, start)) return false;
@@ -174,7 +187,7 @@ function takeText(parser: Parser, wanted: string, follows?: RegExp): boolean {
 	return true;
 }
 
-/** Takes the text that a sticky pattern matches. */
+/** Consumes and returns the text that a sticky pattern matches at the current position. */
 function takeHere(parser: Parser, pattern: RegExp): string | undefined {
 	const { text, at } = parser;
 	if (!matchesAt(text, at, pattern)) return undefined;

@@ -2,12 +2,12 @@ import { withTimeLimit, workMsMax } from "../../../lib/async/time-limit.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { quickWorkMax } from "../../../lib/text/re2.ts";
 
-/** Ends the first attempt for an entry. */
+/** Thrown to abort the first, untimed attempt for an entry. */
 const notQuick = new Error("the entry needs a time limit");
 
 /**
- * Limits the time of a filter for one entry. It counts the most comparisons that the tests can need. Real texts need far fewer, so an entry with
- * a high count is not refused, but tested again with a time limit.
+ * Limits the time that a filter spends on one entry. It counts the worst-case number of comparisons that the tests
+ * need. Real data needs far fewer, so an entry with a high count is not rejected, but tested again under a time limit.
  */
 export class FilterWork {
 	#left = 0;
@@ -18,7 +18,7 @@ export class FilterWork {
 		if (this.#left < 0) throw notQuick;
 	}
 
-	/** Tests one entry. Fails with `FILTER_INVALID` above the time limit. */
+	/** Tests one entry. Fails with `FILTER_INVALID` if the time limit is exceeded. */
 	run<Entry>(test: (entry: Entry) => boolean, entry: Entry): boolean {
 		this.#left = quickWorkMax;
 		try {
@@ -26,12 +26,13 @@ export class FilterWork {
 		} catch (error) {
 			if (error !== notQuick) throw error;
 		}
+
 		this.#left = Number.POSITIVE_INFINITY;
 		try {
 			return withTimeLimit(() => test(entry));
 		} catch (error) {
 			if (errorCode(error) !== "WORK_TOO_LONG") throw error;
-			const text = `the filter needs more than ${workMsMax} ms for one entry; simplify the expression`;
+			const text = `the filter took more than ${workMsMax} ms for one entry; simplify the expression`;
 			throw new DiscoError("FILTER_INVALID", text);
 		}
 	}

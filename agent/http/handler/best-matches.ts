@@ -1,6 +1,6 @@
 /**
- * Returns the items that match a text, best first: equal to it, then beginning with it, then containing all its words. Case is ignored, and
- * items that match equally well keep their order.
+ * Returns the items that match `text`, best first: exact matches, then prefix matches, then items that contain all of
+ * its words. Case is ignored, and items that match equally well keep their order.
  */
 export function bestMatches<Item>(
 	items: readonly Item[],
@@ -10,6 +10,7 @@ export function bestMatches<Item>(
 ): readonly Item[] {
 	const wanted = text.toLowerCase();
 	const words = wanted.split(/\s+/);
+
 	const groups: Item[][] = [[], [], []];
 	for (const item of items) {
 		const texts = textsOf(item).map((each) => each.toLowerCase());
@@ -17,5 +18,6 @@ export function bestMatches<Item>(
 		else if (texts.some((each) => each.startsWith(wanted))) groups[1]?.push(item);
 		else if (words.every((word) => texts.some((each) => each.includes(word)))) groups[2]?.push(item);
 	}
+
 	return groups.flat().slice(0, countMax);
 }

@@ -4,19 +4,22 @@ import { type Decoder, decodeBody, type JsonBody, textOfBody } from "../../../li
 import { decodeText, utf16Order } from "../../../lib/text/index.ts";
 import type { ApiRequest } from "./route.ts";
 
-/** Number of bytes that are converted to text between two pauses. If they are not UTF-8, this takes a few milliseconds. */
+/** Number of bytes to decode between two pauses. If they are not valid UTF-8, this takes a few milliseconds. */
 const stepBytes = 64 * 1024;
 
 /**
- * Converts a body to text. It may also come from a file that was saved in UTF-16. Bytes that are not UTF-8 become U+FFFD, as in Consul.
+ * Decodes a body as text, pausing between steps. UTF-16 is also accepted, because the body may come from a file that
+ * was saved that way. Invalid UTF-8 becomes U+FFFD, as in Consul.
  */
 export function* textInSteps(body: Uint8Array): Steps<string> {
 	if (utf16Order(body) !== undefined) {
 		if (body.length > stepBytes) yield;
 		return decodeText(body, "the body");
 	}
+
 	const decoder = new TextDecoder();
 	if (body.length <= stepBytes) return decoder.decode(body);
+
 	const pieces: string[] = [];
 	for (let at = 0; at < body.length; at += stepBytes) {
 		yield;
@@ -25,17 +28,17 @@ export function* textInSteps(body: Uint8Array): Steps<string> {
 	return pieces.join("");
 }
 
-/** Returns the body for `decodeBody`. */
+/** Returns the body in the form that `decodeBody` accepts. */
 export function jsonBody({ body, parsedBody }: ApiRequest): JsonBody {
 	return parsedBody ?? withoutPause(textInSteps(body));
 }
 
-/** Returns whether a body has nothing but whitespace. */
+/** Returns whether a body contains only whitespace. */
 export function isBlank(body: JsonBody): boolean {
 	return !/\S/.test(textOfBody(body));
 }
 
-/** Works like `decodeBody`, for the few endpoints whose errors begin with a different text (400). */
+/** Like `decodeBody`, for the few endpoints whose 400 errors begin with a different prefix. */
 export function decodeBodyOr<Value>(prefix: string, body: JsonBody, decode: Decoder<Value>): Value {
 	try {
 		return decodeBody(body, decode);

@@ -3,8 +3,8 @@ import { referenceText } from "../../endpoints/index.ts";
 import { plainText, type Reply } from "./reply.ts";
 
 /**
- * Maps error codes to status codes. Consul answers 400 for errors that its HTTP layer finds, and 500 for nearly all others. Clients
- * compare some of these answers, so this file alone decides their status and text.
+ * Maps error codes to status codes. Consul returns 400 for errors that its HTTP layer detects, and 500 for nearly all
+ * others. Clients depend on some of these responses, so their status and text are decided in this file only.
  */
 const statusByCode: Readonly<Record<string, number>> = {
 	HTTP_BAD_REQUEST: 400,
@@ -56,13 +56,14 @@ const statusByCode: Readonly<Record<string, number>> = {
 	STATE_FULL: 507,
 };
 
-/** Creates an error that is answered with status 400. */
+/** Creates an error that results in status 400. */
 export function badRequest(message: string): DiscoError {
 	return new DiscoError("HTTP_BAD_REQUEST", message);
 }
 
 /**
- * Returns the status and text for an error that a handler threw. `unexpected` means that the error is a bug in disco and has to be logged.
+ * Returns the status and text for an error that a handler threw. `unexpected` means that the error is a bug in disco
+ * and has to be logged.
  */
 export function failureReply(thrown: unknown): { readonly reply: Reply; readonly unexpected: boolean } {
 	if (!(thrown instanceof DiscoError)) return { reply: plainText(500, errorMessage(thrown)), unexpected: true };
@@ -71,7 +72,7 @@ export function failureReply(thrown: unknown): { readonly reply: Reply; readonly
 	return { reply: plainText(status, wireText(thrown), headers), unexpected: false };
 }
 
-/** Returns whether the same request would succeed after a while. */
+/** Returns whether the same request is likely to succeed later. */
 function isOverload(status: number, { retryable }: DiscoError): boolean {
 	return retryable && (status === 429 || status === 503);
 }

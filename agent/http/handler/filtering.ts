@@ -5,7 +5,10 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { compileFilter, type Predicate, parseFilter, type SchemaName, schemas } from "../filter/index.ts";
 import type { ApiRequest } from "./route.ts";
 
-/** Compiles the request's `filter`. Returns undefined if it has none. Fails with `FILTER_INVALID` (500, as in Consul). */
+/**
+ * Compiles the request's `filter` parameter, or returns undefined if it is absent. Fails with `FILTER_INVALID` (500, as
+ * in Consul).
+ */
 export function filterOf(request: ApiRequest, schema: SchemaName): Predicate | undefined {
 	const text = request.query.first("filter");
 	if (text === undefined || text === "") return undefined;
@@ -13,12 +16,13 @@ export function filterOf(request: ApiRequest, schema: SchemaName): Predicate | u
 }
 
 /**
- * Works like `filterOf`, for the agent's own checks: an unknown selector is an error only if there is an entry to test, but a syntax error
- * always is (recorded behaviour).
+ * Like `compileFilterParam`, for the agent's own checks. As recorded from Consul, a syntax error always fails, but an
+ * unknown selector only fails if there is an entry to test.
  */
 export function lazyFilterOf(request: ApiRequest, schema: SchemaName): Predicate | undefined {
 	const text = request.query.first("filter");
 	if (text === undefined || text === "") return undefined;
+
 	const expression = parseFilter(text);
 	let predicate: Predicate | undefined;
 	return (value) => {
@@ -27,7 +31,10 @@ export function lazyFilterOf(request: ApiRequest, schema: SchemaName): Predicate
 	};
 }
 
-/** Returns the items that pass the filter, or the same array without a filter. The filter sees the items as the API shows them. */
+/**
+ * Returns the items that pass the filter, or the same array if there is no filter. The filter sees the items as the API
+ * presents them.
+ */
 export function applyFilter<Item>(
 	filter: Predicate | undefined,
 	items: readonly Item[],

@@ -1,14 +1,14 @@
 import type { ApiRequest, Context } from "./route.ts";
 
-/** Returns whether the question is for another datacenter. The distances to its nodes are not known. */
+/** Returns whether the request is for another datacenter, in which case the distances to its nodes are unknown. */
 export function isElsewhere({ query }: ApiRequest, { datacenter }: Context["config"]): boolean {
 	const wanted = query.first("dc") ?? "";
 	return wanted !== "" && wanted !== datacenter;
 }
 
 /**
- * Sorts items by their distance from `near=NODE` (or `_agent`), nearest first. Returns the same array without `near`, or if distances are
- * not known.
+ * Sorts items by their distance from `near=NODE` (or `_agent`), nearest first. Returns the same array if `near` is
+ * absent or the distances are unknown.
  */
 export function nearestFirst<Item>(
 	request: ApiRequest,

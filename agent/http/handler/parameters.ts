@@ -6,6 +6,7 @@ import type { ApiRequest } from "./route.ts";
 export function nodeMetaOf(request: ApiRequest): { readonly nodeMeta?: StringMap } {
 	const pairs = request.query.all("node-meta");
 	if (pairs.length === 0) return {};
+
 	const nodeMeta = Object.fromEntries(
 		pairs.map((pair) => {
 			const colon = pair.indexOf(":");
@@ -26,17 +27,20 @@ export function parseBoolean(text: string): boolean | undefined {
 export function enableOf(request: ApiRequest): boolean {
 	const text = request.query.first("enable");
 	if (text === undefined || text === "")
-		throw badRequest("Missing value for enable; give ?enable=true or ?enable=false");
+		throw badRequest("Missing value for enable; use ?enable=true or ?enable=false");
+
 	const enable = parseBoolean(text);
-	if (enable === undefined) throw badRequest(`Invalid value for enable: ${JSON.stringify(text)}; it is true or false`);
+	if (enable === undefined)
+		throw badRequest(`Invalid value for enable: ${JSON.stringify(text)}; expected true or false`);
 	return enable;
 }
 
-/** Reads `passing`, which is true without a value and otherwise a boolean. */
+/** Reads `passing`, which is a boolean that defaults to true if it is present without a value. */
 export function passingOf({ query }: ApiRequest): boolean {
 	const text = query.first("passing");
 	if (text === undefined) return false;
 	if (text === "") return true;
+
 	const passing = parseBoolean(text);
 	if (passing === undefined) throw badRequest("Invalid value for ?passing");
 	return passing;

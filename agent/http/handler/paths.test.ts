@@ -18,7 +18,7 @@ describe("judgePath", () => {
 		["/v1/kv/a%0Ab", { kind: "refused", why: "" }],
 		["/v1/kv/%C2%A0", { kind: "refused", why: "" }],
 		["/v1/kv/%zz", { kind: "refused", why: "400 Bad Request" }],
-		["/v1/kv/%ff", { kind: "refused", why: "The path is not UTF-8 text.\n" }],
+		["/v1/kv/%ff", { kind: "refused", why: "The path is not valid UTF-8.\n" }],
 	])("%s", (path, verdict) => {
 		expect(judgePath(path)).toEqual(verdict);
 	});

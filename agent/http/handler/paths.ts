@@ -2,12 +2,13 @@ import { isPrintable } from "./printable.ts";
 import { decodePercent } from "./query-string.ts";
 
 /**
- * The result of checking a path before its route is looked up. The rules are those of Go's ServeMux and of Consul's own check.
+ * The result of checking a path before its route is looked up. The rules are those of Go's ServeMux, plus Consul's own
+ * check.
  *
- * `refused`: the path has unprintable characters or invalid escapes. `why` is the text of the answer, which is empty for unprintable
- * characters, as in Consul.
+ * `refused`: the path contains unprintable characters or invalid escapes. `why` is the response body, which is empty
+ * for unprintable characters, as in Consul.
  *
- * `moved`: the path contains `//`, `/./` or `/../`, and redirects to the clean path.
+ * `moved`: the path contains `//`, `/./` or `/../`, and is redirected to the clean path.
  *
  * `good`: `path` is the decoded path.
  */
@@ -16,7 +17,7 @@ type PathVerdict =
 	| { readonly kind: "moved"; readonly location: string }
 	| { readonly kind: "good"; readonly path: string };
 
-/** Most paths consist only of these characters and need no further check. */
+/** Most paths consist only of these characters and need no more checks. */
 const plain = /^(?:\/[\w:~!$&'()*+,;=@-][\w.:~!$&'()*+,;=@-]*)+\/?$/;
 
 /** Returns whether a path needs neither decoding nor a redirect. */
@@ -24,23 +25,28 @@ export function isPlainPath(rawPath: string): boolean {
 	return plain.test(rawPath);
 }
 
-/** Checks and decodes a path. `allowUnprintable` is `disable_http_unprintable_char_filter`. Invalid escapes are refused in any case. */
+/**
+ * Checks and decodes a path. `allowUnprintable` is the `disable_http_unprintable_char_filter` setting. Invalid escapes
+ * are always rejected.
+ */
 export function judgePath(rawPath: string, allowUnprintable = false): PathVerdict {
 	if (isPlainPath(rawPath)) return { kind: "good", path: rawPath };
+
 	const path = decodePercent(rawPath);
 	if (path === undefined) {
 		const isMalformed = /%(?![0-9a-f]{2})/i.test(rawPath);
-		return { kind: "refused", why: isMalformed ? "400 Bad Request" : "The path is not UTF-8 text.\n" };
+		return { kind: "refused", why: isMalformed ? "400 Bad Request" : "The path is not valid UTF-8.\n" };
 	}
 	if (!allowUnprintable && !isPrintable(path)) return { kind: "refused", why: "" };
+
 	// The path is cleaned before it is decoded, because a key may contain two slashes in a row if they are escaped.
 	const clean = cleanPath(rawPath);
 	return clean === rawPath ? { kind: "good", path } : { kind: "moved", location: clean };
 }
 
 /**
- * Returns the path by which a route is found. Escaped slashes stay escaped in it, because they are a part of a name: as in Consul,
- * `/v1/kv%2Fa` is not below `/v1/kv/`. `path` is the decoded path of `url`.
+ * Returns the path that is used to look up a route. Escaped slashes stay escaped, because they are part of a name: as
+ * in Consul, `/v1/kv%2Fa` is not below `/v1/kv/`. `path` is the decoded path of `url`.
  */
 export function routedPath(url: string, path: string): string {
 	if (!/%2f/i.test(url)) return path;
@@ -48,7 +54,7 @@ export function routedPath(url: string, path: string): string {
 	return decodePercent(rawPath.replaceAll(/%2f/gi, "%252F")) ?? path;
 }
 
-/** Resolves `.` and `..`, and removes empty elements. A slash at the end stays. */
+/** Resolves `.` and `..`, and removes empty segments. A trailing slash is preserved. */
 export function cleanPath(path: string): string {
 	const kept: string[] = [];
 	for (const element of path.split("/")) {
@@ -56,12 +62,14 @@ export function cleanPath(path: string): string {
 		if (element === "..") kept.pop();
 		else kept.push(element);
 	}
+
 	const clean = `/${kept.join("/")}`;
 	return path.endsWith("/") && clean !== "/" ? `${clean}/` : clean;
 }
 
 /**
- * Returns the path and query of a request target. Clients that are configured to use a proxy send the whole URL (RFC 9112 section 3.2.2).
+ * Returns the path and query of a request target. Clients that are configured to use a proxy send the whole URL (RFC
+ * 9112 section 3.2.2).
  */
 export function withoutOrigin(target: string): string {
 	const [origin] = /^https?:\/\/[^/?]*/i.exec(target) ?? [];

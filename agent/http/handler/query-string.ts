@@ -1,36 +1,43 @@
-/** The longer name of `dc`, which exists since Consul 1.16. Ignoring it would write to the wrong datacenter. */
+/** The long name for `dc`, available since Consul 1.16. Ignoring it would send writes to the wrong datacenter. */
 const longDatacenter = "datacenter";
 
-/** The parameters after the `?`. If one is repeated, its first value counts, except in `all`. */
+/** The parameters after the `?`. If a parameter is repeated, its first value is used, except by `all`. */
 export interface Query {
 	/** Returns the first value, or undefined if the parameter is absent. */
 	first(name: string): string | undefined;
 	all(name: string): readonly string[];
-	/** Returns whether a parameter is present. For flags, only this matters: `stale=false` is stale. */
+	/**
+	 * Returns whether a parameter is present. For flags, only presence matters: `stale=false` still requests a stale
+	 * read.
+	 */
 	has(name: string): boolean;
 	/** Whether there are no parameters. */
 	readonly isEmpty: boolean;
 }
 
 /**
- * Parses a query string like Go's `url.ParseQuery`: `+` is a space, and `;` and invalid percent escapes are errors. Returns undefined for
- * an error, which Consul answers with 500 and an empty body.
+ * Parses a query string like Go's `url.ParseQuery`: `+` is a space, and `;` and invalid percent escapes are errors.
+ * Returns undefined on an error, for which Consul returns 500 with an empty body.
  */
 export function parseQueryString(text: string): Query | undefined {
 	if (text === "") return noParameters;
+
 	const values = new Map<string, string[]>();
 	for (const pair of text.split("&")) {
 		if (pair === "") continue;
 		if (pair.includes(";")) return undefined;
+
 		const equals = pair.indexOf("=");
 		const given = resolved(equals < 0 ? pair : pair.slice(0, equals));
 		const value = equals < 0 ? "" : resolved(pair.slice(equals + 1));
 		if (given === undefined || value === undefined) return undefined;
+
 		const name = given === longDatacenter ? "dc" : given;
 		const known = values.get(name);
 		if (known === undefined) values.set(name, [value]);
 		else known.push(value);
 	}
+
 	return queryOf(values);
 }
 
@@ -49,15 +56,18 @@ export const noParameters = queryOf(new Map());
 const percent = 0x25;
 
 /**
- * Decodes a name or value. Returns undefined for an invalid escape. Bytes that are not UTF-8, for example in a note from a Latin-1 terminal, become U+FFFD, as in Go's
- * JSON. `decodeURIComponent` would throw for them, which takes too long if there are thousands of parameters.
+ * Decodes a name or value. Returns undefined for an invalid escape. Invalid UTF-8, such as in a note from a Latin-1
+ * terminal, becomes U+FFFD, as in Go's JSON. `decodeURIComponent` would throw in that case, which is too slow if there
+ * are thousands of parameters.
  */
 function resolved(text: string): string | undefined {
 	const spaced = text.includes("+") ? text.replaceAll("+", " ") : text;
 	if (!spaced.includes("%")) return spaced;
+
 	// Escapes of ASCII characters are always valid.
 	if (!/%(?![0-7][0-9a-f])/i.test(spaced)) return decodeURIComponent(spaced);
 	if (/%(?![0-9a-f]{2})/i.test(spaced)) return undefined;
+
 	const bytes = Buffer.from(spaced);
 	let length = 0;
 	for (let at = 0; at < bytes.length; at++) {
@@ -67,7 +77,7 @@ function resolved(text: string): string | undefined {
 	return bytes.toString("utf8", 0, length);
 }
 
-/** Returns the value of the character code of a hexadecimal digit. */
+/** Returns the value of a hexadecimal digit, given its character code. */
 function hexDigit(code = 0): number {
 	return (code & 0x0f) + (code > 0x39 ? 9 : 0);
 }

@@ -4,7 +4,7 @@ import { badRequest } from "./failures.ts";
 import type { HttpConfig } from "./options.ts";
 import type { ApiRequest, ReadLimits } from "./route.ts";
 
-/** Default and maximum of the time that a blocking query waits, unless configured. */
+/** The default and maximum wait time of a blocking query, unless configured otherwise. */
 const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;
 
@@ -17,16 +17,16 @@ export function readLimitsOf(config: HttpConfig): ReadLimits {
 	};
 }
 
-/** The options of a read, and what the headers of the answer need to know about them. */
+/** The options of a read, plus the details that the response headers need. */
 export interface ReadRequest extends ReadOptions {
-	/** Value of the header `X-Consul-Effective-Consistency`. */
+	/** Value of the `X-Consul-Effective-Consistency` header. */
 	readonly effective: "leader" | "consistent" | "stale";
 	readonly cached: boolean;
 }
 
 /**
- * Reads `dc`, `index`, `wait`, `stale`, `consistent`, `leader`, `max_stale`, `cached` and `Cache-Control`. Fails with 400 for invalid
- * values and for modes that exclude each other.
+ * Reads `dc`, `index`, `wait`, `stale`, `consistent`, `leader`, `max_stale`, `cached` and `Cache-Control`. Fails with
+ * 400 for invalid values and for mutually exclusive modes.
  */
 export function readOptions(request: ApiRequest): ReadRequest {
 	const { query, token, notes } = request;
@@ -34,7 +34,9 @@ export function readOptions(request: ApiRequest): ReadRequest {
 	const minIndex = isPlain ? 0 : parseIndex(query.first("index"));
 	const maxWaitMs = isPlain ? waitDefaultMs : parseWait(query.first("wait"), request.readLimits);
 	const { consistency, effective, maxStaleMs, cached } = isPlain ? defaultConsistency : consistencyOf(request);
-	// All requests get the same fields in one literal, because spreading objects into it takes ten times as long.
+
+	// Build the result as a single literal with the same fields for every request, because spreading objects into it
+	// takes ten times as long.
 	return {
 		datacenter: query.first("dc") ?? "",
 		token,
@@ -59,16 +61,19 @@ const defaultConsistency: Consistency = {
 	cached: false,
 };
 
-/** Reads the part of `readOptions` that says how current the answer has to be. Fails like `readOptions`. */
+/** Reads the part of `readOptions` that determines how fresh the response must be. Fails like `readOptions`. */
 export function consistencyOf(request: ApiRequest): Consistency {
 	const { query } = request;
 	checkCacheControl(request.headers["cache-control"]);
+
 	const maxStaleMs = parseMaxStale(query.first("max_stale"));
 	const stale = query.has("stale") || maxStaleMs !== undefined;
 	const consistent = query.has("consistent");
 	const cached = request.readLimits.useCache && query.has("cached");
+
 	if (stale && consistent) throw badRequest("Cannot specify ?stale with ?consistent, conflicting semantics.");
 	if (cached && consistent) throw badRequest("Cannot specify ?cached with ?consistent, conflicting semantics.");
+
 	return {
 		consistency: stale ? "stale" : consistent ? "consistent" : "default",
 		effective: stale ? "stale" : consistent ? "consistent" : "leader",
@@ -77,7 +82,10 @@ export function consistencyOf(request: ApiRequest): Consistency {
 	};
 }
 
-/** Reads only `wait`, for an answer from the agent's own state. Like Consul, it also fails with 400 for an invalid `index`. */
+/**
+ * Reads only `wait`, for a response from the agent's own state. Like Consul, it also fails with 400 for an invalid
+ * `index`.
+ */
 export function waitMsOf({ query, readLimits }: ApiRequest): number {
 	const waitMs = parseWait(query.first("wait"), readLimits);
 	parseIndex(query.first("index"));
@@ -108,7 +116,7 @@ function parseMaxStale(text: string | undefined): number | undefined {
 	return maxStaleMs;
 }
 
-/** Refuses invalid numbers, although the header has a meaning only together with `?cached`. */
+/** Rejects invalid numbers, even though the header only has an effect together with `?cached`. */
 function checkCacheControl(header: string | undefined): void {
 	if (header === undefined) return;
 	for (const part of header.split(",")) {

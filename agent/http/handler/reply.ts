@@ -1,6 +1,6 @@
 import type { Encodable } from "../../../lib/json/index.ts";
 
-/** The answer of a route. `send.ts` turns it into bytes. */
+/** The response of a route. `send.ts` turns it into bytes. */
 export interface Reply {
 	readonly status: number;
 	readonly headers: Readonly<Record<string, string>>;
@@ -16,25 +16,34 @@ export type ReplyBody =
 			readonly kind: "bytes";
 			readonly bytes: Uint8Array;
 			readonly contentType: string;
-			/** Whether the bytes are already compressed: with gzip, unless the header `Content-Encoding` names another coding. */
+			/**
+			 * Whether the bytes are already compressed. The encoding is gzip, unless the `Content-Encoding` header specifies
+			 * another.
+			 */
 			readonly isCompressed?: true;
 	  }
 	| { readonly kind: "stream"; readonly pieces: AsyncIterable<Uint8Array | string>; readonly contentType: string };
 
 /**
- * A JSON list or object that may be large. It is encoded piece by piece, so that it does not block the event loop, and only once for all
- * readers of the same `source`.
+ * A JSON list or object that may be large. It is encoded piece by piece, so that it does not block the event loop, and
+ * only once for all readers of the same `source`.
  */
 export interface JsonPieces {
 	readonly open: "[" | "{";
 	readonly items: readonly unknown[];
 	/** Encodes an element of a list, or a member of an object with its name, at indentation level 1. */
 	readonly encode: (item: unknown, pretty: boolean) => string;
-	/** Returns the key that identifies an element of a list in `?stream&delta`. The elements must be in the byte order of their keys. */
+	/**
+	 * Returns the key that identifies a list element in `?stream&delta`. The elements must be sorted by key, in byte
+	 * order.
+	 */
 	readonly keyOf?: ((item: unknown) => string) | undefined;
-	/** The object that the pieces were made from, and a name for how. Absent if the answer is for this reader only. */
+	/**
+	 * The object that the pieces were built from, and a name for this view of it. Absent if the response is for this
+	 * reader only.
+	 */
 	readonly shared?: { readonly source: object; readonly view: string } | undefined;
-	/** Whether the items were selected or sorted for this reader from records that other answers have, too. */
+	/** Whether the items were filtered or sorted for this reader from records that other responses also contain. */
 	readonly isSelection?: boolean | undefined;
 }
 
@@ -48,7 +57,10 @@ export function plainText(status: number, text: string, headers: Headers = {}): 
 	return { status, headers, body: { kind: "text", text } };
 }
 
-/** Sends the pieces as they are made. It waits while the client does not read, and ends `pieces` when the client disconnects. */
+/**
+ * Sends the pieces as they are produced. Waits while the client is not reading, and ends `pieces` when the client
+ * disconnects.
+ */
 export function stream(pieces: AsyncIterable<Uint8Array | string>, contentType: string, headers: Headers = {}): Reply {
 	return { status: 200, headers, body: { kind: "stream", pieces, contentType } };
 }
@@ -64,25 +76,25 @@ interface PiecesOptions<Item> {
 	readonly keyOf?: (item: Item) => string;
 }
 
-/** Answers with a list whose elements `encode` makes from `items` (see `JsonPieces`). */
+/** Responds with a list whose elements are `items`, encoded by `encode` (see `JsonPieces`). */
 export function jsonList<Item>(
 	items: readonly Item[],
 	encode: (item: Item, pretty: boolean) => string,
 	options: PiecesOptions<Item>,
 ): Reply {
-	return pieces("[", items, encode, options);
+	return piecesReply("[", items, encode, options);
 }
 
-/** Works like `jsonList`, for the members of an object. They must be sorted, and `encode` returns them with their names. */
+/** Like `jsonList`, for the members of an object. They must be sorted, and `encode` must include their names. */
 export function jsonMembers<Item>(
 	items: readonly Item[],
 	encode: (item: Item, pretty: boolean) => string,
 	options: PiecesOptions<Item>,
 ): Reply {
-	return pieces("{", items, encode, options);
+	return piecesReply("{", items, encode, options);
 }
 
-function pieces<Item>(
+function piecesReply<Item>(
 	open: JsonPieces["open"],
 	items: readonly Item[],
 	encode: (item: Item, pretty: boolean) => string,

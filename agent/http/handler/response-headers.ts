@@ -4,7 +4,7 @@ import type { ApiRequest, Context } from "./route.ts";
 
 type Headers = Readonly<Record<string, string>>;
 
-/** Returns the index and leader headers of every read through the servers. */
+/** Returns the index and leader headers that accompany every read from the servers. */
 export function indexHeaders(response: Result<unknown>): Record<string, string> {
 	const headers = {
 		"X-Consul-Index": String(Math.max(1, response.index)),
@@ -15,14 +15,14 @@ export function indexHeaders(response: Result<unknown>): Record<string, string> 
 	return response.filteredByAcls === true ? { ...filteredHeader(response), ...headers } : headers;
 }
 
-/** Returns the header that says that the token may not read a part of the answer. */
+/** Returns the header that indicates that ACLs removed part of the response. */
 export function filteredHeader({ filteredByAcls }: Pick<Result<unknown>, "filteredByAcls">): Headers {
 	return filteredByAcls === true ? { "X-Consul-Results-Filtered-By-Acls": "true" } : {};
 }
 
 /**
- * Returns the fields about the read itself that Consul includes in a few bodies. `Index` is always 1 there, and `LastContact` is in
- * nanoseconds.
+ * Returns the query metadata that Consul includes in a few response bodies. `Index` is always 1 there, and
+ * `LastContact` is in nanoseconds.
  */
 export function readBodyFields(
 	response: Pick<Result<unknown>, "knownLeader" | "lastContactMs" | "filteredByAcls">,
@@ -40,8 +40,8 @@ export function readBodyFields(
 }
 
 /**
- * Returns `indexHeaders` and the headers of catalog and health answers: the effective consistency, and those of the cache if the endpoint
- * has one.
+ * Returns `indexHeaders` plus the headers of catalog and health responses: the effective consistency and, if the
+ * endpoint supports caching, the cache headers.
  */
 export function catalogHeaders(
 	response: Result<unknown>,
@@ -55,16 +55,19 @@ export function catalogHeaders(
 	return options.hasCache && read.cached ? Object.assign(headers, cacheHeaders(request, context)) : headers;
 }
 
-/** Returns the headers that say whether the agent was asked the same with this token before, and how old the answer is. */
+/**
+ * Returns the headers that indicate whether the agent has seen the same request with this token before, and how old the
+ * response is.
+ */
 export function cacheHeaders(request: ApiRequest, context: Context): Headers {
 	const key = `${request.token} ${question(request.url)}`;
-	// The age is always 0, because servers answer from their own state.
+	// The age is always 0, because servers respond from their own state.
 	if (context.cachedQuestions.get(key) === true) return { "X-Cache": "HIT", Age: "0" };
 	context.cachedQuestions.set(key, true);
 	return { "X-Cache": "MISS" };
 }
 
-/** Removes the parameters that only say how long to wait, so that the rest identifies the question. */
+/** Removes the parameters that only control waiting, so that the rest of the URL identifies the request. */
 function question(url: string): string {
 	return url.replace(/(?<=[?&])(?:index|wait)=[^&]*&?/g, "");
 }

@@ -4,11 +4,16 @@ import { plainText, type Reply } from "./reply.ts";
 
 /** The restrictions from `http_config`, which are checked before each request to a known path. */
 export interface Restrictions {
-	/** Returns the refusal of a path, or undefined. It applies to all methods. */
+	/** Returns the rejection for a blocked path, or undefined. Applies to all methods. */
 	ofPath(path: string): Reply | undefined;
-	/** Whether `ofWrite` refuses some addresses. Finding out a connection's address takes time. */
+	/**
+	 * Whether `checkWrite` rejects any addresses. If not, callers can skip the slow lookup of the connection's address.
+	 */
 	readonly limitWrites: boolean;
-	/** Returns the refusal of a method that writes, or undefined. `address` is that of the connection; empty for a Unix socket. A `visitor` must be allowed, too. */
+	/**
+	 * Returns the rejection for a write, or undefined if it is allowed. `address` is the connection's address, which is
+	 * empty for a Unix socket. If there is a `visitor`, its address must be allowed too.
+	 */
 	ofWrite(address: string, visitor?: string): Reply | undefined;
 }
 

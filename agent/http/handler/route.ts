@@ -13,19 +13,25 @@ import type { HttpConfig, HttpServerOptions } from "./options.ts";
 import type { Query } from "./query-string.ts";
 import type { Reply } from "./reply.ts";
 
-/** One path and its methods. A path that ends with a slash includes everything below it; any other path is only itself. */
+/**
+ * One path and its methods. A path that ends with a slash matches everything below it; any other path must match
+ * exactly.
+ */
 export interface Route {
 	readonly path: string;
 	readonly methods: Readonly<Partial<Record<Method, Operation>>>;
-	/** Describes the methods in the OpenAPI document. Methods that always refuse have no description. */
+	/** Describes the methods in the OpenAPI document. Methods that reject every request have no description. */
 	readonly about?: Readonly<Partial<Record<Method, Description>>>;
-	/** Maximum size of the body in bytes. Larger ones are refused with 413. */
+	/** Maximum size of the body in bytes. Larger bodies are rejected with 413. */
 	readonly bodyBytesMax?: number;
 	/** Whether the body may be large. `body` is then empty, and the handler reads `bodyStream` piece by piece. */
 	readonly streamsBody?: boolean;
-	/** Set for routes that are used so often that their common requests bypass Fastify. Their bodies and answers cannot be streamed. */
+	/**
+	 * Set for routes that are used so often that their common requests bypass Fastify. Their request and response bodies
+	 * cannot be streamed.
+	 */
 	readonly isQuick?: true;
-	/** Answers methods that are not in `methods`, if Consul does this differently from other routes. */
+	/** Handles methods that are not in `methods`, where Consul treats them differently than on other routes. */
 	readonly otherMethod?: (method: string, item: string) => Reply;
 }
 
@@ -39,25 +45,33 @@ export type Operation = OperationParts &
 
 interface OperationParts {
 	/**
-	 * `open`: no permission is needed. `guarded`: the endpoints that the handler calls check the token. `filtered`: the handler checks
-	 * permissions itself, and leaves out what the token may not read. Otherwise, the token needs the permission for the name that `of`
-	 * returns, or the answer is 403; if `of` returns undefined, none is needed, for example because nothing with this name exists.
+	 * `open`: no permission is needed.
+	 *
+	 * `guarded`: the endpoints that the handler calls check the token.
+	 *
+	 * `filtered`: the handler checks permissions itself, and omits what the token may not read.
+	 *
+	 * Otherwise, the token needs the given permission on the name that `of` returns, or the response is 403. If `of`
+	 * returns undefined, for example because nothing with that name exists, no permission is needed.
 	 */
 	readonly permission:
 		| "open"
 		| "guarded"
 		| "filtered"
 		| (Permission & { readonly of: (request: ApiRequest, context: Context) => string | undefined });
-	/** The methods of the datacenter's endpoints that the handler may call. A test fails if it calls another one. */
+	/** The methods of the datacenter's endpoints that the handler may call. A test fails if it calls any others. */
 	readonly asks?: readonly MethodName[];
 	readonly handle: (request: ApiRequest, context: Context) => Reply | Promise<Reply>;
-	/** Decodes a JSON body. The OpenAPI document shows what it accepts, and large bodies are parsed before the handler runs. */
+	/**
+	 * Decodes a JSON body. The OpenAPI document shows what it accepts, and large bodies are parsed before the handler
+	 * runs.
+	 */
 	readonly body?: Decoder<unknown> | undefined;
 }
 
 /** A request as handlers see it. */
 export interface ApiRequest {
-	/** The decoded rest of the path after that of a prefix route: a key, the name of a service and so on. */
+	/** For a prefix route, the decoded remainder of the path, such as a key or a service name. */
 	readonly item: string;
 	/** Path and query exactly as received. */
 	readonly url: string;
@@ -65,31 +79,40 @@ export interface ApiRequest {
 	readonly headers: IncomingHttpHeaders;
 	/** Empty if the request has no body, or if the route streams it. */
 	readonly body: Uint8Array;
-	/** Present if the operation has a JSON body that is too large to be parsed without pauses. `jsonBody` uses it. */
+	/** Present if the operation has a JSON body that is too large to parse without pausing. `jsonBody` uses it. */
 	readonly parsedBody?: ParsedBody | undefined;
 	/** The body as it arrives, for routes that stream it. */
 	readonly bodyStream: AsyncIterable<Uint8Array>;
-	/** Returns the client's IP address: the one in `X-Forwarded-For` if a proxy added it, otherwise that of the connection. */
+	/**
+	 * Returns the client's IP address: the one in `X-Forwarded-For` if a proxy added it, otherwise that of the
+	 * connection.
+	 */
 	readonly clientAddress: () => string;
 	/** Returns the IP address of the connection, which the client cannot choose. */
 	readonly connectionAddress: () => string;
 	/** The request's token, or else the agent's default token. Empty for the anonymous token. */
 	readonly token: string;
-	/** The token that the client sent, for registrations: without one, they follow the agent's default token when it changes. */
+	/**
+	 * The token that the client itself sent. Registrations use this, so that those without a token follow the agent's
+	 * default token when it changes.
+	 */
 	readonly ownToken: string;
-	/** The rights of the token. They are known only to operations whose permission is neither `open` nor `guarded`. */
+	/** The token's permissions. Only available to operations whose permission is neither `open` nor `guarded`. */
 	readonly caller: TokenPermissions;
 	/**
-	 * Looks the rights up again and repeats the check of the operation's permission. Handlers call it before they send anything after a wait.
-	 * Fails like the first check.
+	 * Looks up the token's permissions again and repeats the operation's permission check. Handlers call it after a wait,
+	 * before they send anything. Fails like the first check.
 	 */
 	readonly checkAgain: () => Promise<void>;
 	readonly authorizer: Authorizer;
-	/** The limits for reads from the configuration. */
+	/** The configured limits for reads. */
 	readonly readLimits: ReadLimits;
 	/** See `Exchange.notes`. */
 	readonly notes?: WatchSet | undefined;
-	/** Returns a signal that is aborted when the client disconnects or the server closes. The signal is created on first use. */
+	/**
+	 * Returns a signal that is aborted when the client disconnects or the server closes. The signal is created on first
+	 * use.
+	 */
 	readonly signal: () => EndSignal;
 }
 
@@ -116,9 +139,9 @@ export interface Context {
 	readonly reload: HttpServerOptions["reload"];
 	readonly cluster: HttpServerOptions["cluster"];
 	readonly ownCertificates: () => OwnCertificates;
-	/** The questions that were asked with `?cached`, for the header `X-Cache`. */
+	/** The requests that were made with `?cached`, for the `X-Cache` header. */
 	readonly cachedQuestions: BoundedMap<string, true>;
-	/** Limits the failed logins of each client. */
+	/** Rate-limits each client's failed logins. */
 	readonly logins: ClientRates;
 	/** The programs that use this agent. Absent with `-compat`. */
 	readonly consumers: ConsumerLog | undefined;

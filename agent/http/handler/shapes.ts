@@ -8,14 +8,14 @@ export function bareServiceJson(service: ServiceRecord): Struct {
 	return { ...serviceJson.shape(service), Tags: service.tags };
 }
 
-/** Returns a check like `bareServiceJson` returns a service. */
+/** Like `bareServiceJson`, for a check. */
 export function bareCheckJson(check: CheckRecord): Struct {
 	return { ...checkJson.shape(check), ServiceTags: check.serviceTags };
 }
 
 /**
- * Returns a check for `?brief`, without the fields that make up most of an answer. If the check fails, `Output` has its first line or, if there
- * is none, the notes.
+ * Returns a check for `?brief`, without the fields that make up most of a response. For a failing check, `Output` holds
+ * the first line of its output, or its notes if there is no output.
  */
 export function briefCheckJson(check: CheckRecord): Struct {
 	const { Notes: _notes, Output: _output, Definition: _definition, ...rest } = checkJson.shape(check);
@@ -23,7 +23,10 @@ export function briefCheckJson(check: CheckRecord): Struct {
 	return { ...rest, Output: reasonOfCheck(check.output, check.notes, "") };
 }
 
-/** Returns the key of an instance in `?stream&delta`. A tab separates its parts, because it sorts before every character of a name. */
+/**
+ * Returns the key of an instance in `?stream&delta`. The parts are separated by a tab, because it sorts before every
+ * character that a name can contain.
+ */
 export function instanceKey({ node, service }: InstanceRecord): string {
 	return `${node.node}\t${service.id}`;
 }

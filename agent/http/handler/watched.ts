@@ -2,7 +2,7 @@ import type { Use } from "../../../lib/api/index.ts";
 import type { ConsumerLog } from "../../datacenter/index.ts";
 import type { ApiRequest, Context } from "./route.ts";
 
-/** The routes of blocking queries by which we know what their clients depend on. */
+/** The routes whose blocking queries reveal what a client depends on, and the kind of dependency. */
 const watched: ReadonlyMap<string, Use["Kind"]> = new Map([
 	["/v1/catalog/services", "service"],
 	["/v1/disco/service-changes", "service"],
@@ -20,12 +20,15 @@ const watched: ReadonlyMap<string, Use["Kind"]> = new Map([
 	["/v1/kv/", "key"],
 ] as const);
 
-/** The value of `X-Disco-Client` in requests of the web UI. People who look at a service do not depend on it. */
+/**
+ * The value of `X-Disco-Client` in requests from the web UI. These are not recorded, because viewing a service is not a
+ * dependency on it.
+ */
 const webUi = "disco-ui";
 
 /**
- * Records the client of a request that waits for changes. Returns the function to call when the request ends, or undefined if the client is
- * not recorded.
+ * Records the client of a request that waits for changes. Returns the function to call when the request ends, or
+ * undefined if the client is not recorded.
  */
 export function recordWatch(
 	route: string,
@@ -34,10 +37,12 @@ export function recordWatch(
 ): (() => void) | undefined {
 	const kind = watched.get(route);
 	if (kind === undefined || consumers === undefined) return undefined;
+
 	const { item, query, headers } = request;
 	const datacenter = query.first("dc") ?? "";
 	const tool = headers["x-disco-client"];
 	if (tool === webUi || (datacenter !== "" && datacenter !== config.datacenter)) return undefined;
+
 	return consumers.watching({
 		use: useOf(kind, route, request),
 		request: route + item,
@@ -52,6 +57,6 @@ function useOf(kind: Use["Kind"], route: string, { item, query }: Pick<ApiReques
 		const isPrefix = query.has("recurse") || query.has("keys");
 		return { Kind: isPrefix ? "prefix" : "key", Name: item || (query.first("key") ?? "") };
 	}
-	// This path ends with a state of checks, not with a name.
+	// This path ends with a check state, not a name.
 	return { Kind: kind, Name: route === "/v1/health/state/" ? "" : item };
 }

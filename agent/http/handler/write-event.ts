@@ -1,11 +1,11 @@
 /** Receives a description of each write. */
 export type RecordWrite = (event: WriteEvent) => void;
 
-/** A write that was answered, with the names of Consul Enterprise's audit log. */
+/** A completed write, using the field names of Consul Enterprise's audit log. */
 export interface WriteEvent {
 	readonly type: "HTTPEvent";
 	readonly timestamp: string;
-	/** The token's accessor ID; empty without a valid token, and while ACLs are off. */
+	/** The token's accessor ID; empty if there is no valid token or ACLs are off. */
 	readonly auth: { readonly accessor_id: string };
 	readonly request: {
 		/** The client's `X-Request-Id`. */

@@ -1,6 +1,9 @@
 import type { Writable } from "node:stream";
 
-/** Limits how long the first answer waits, and how long sending all of them takes. */
+/**
+ * Maximum number of held sockets. This limits how long the first response waits, and how long it takes to flush them
+ * all.
+ */
 const heldMax = 32;
 
 const held: Writable[] = [];
@@ -8,16 +11,18 @@ let isScheduled = false;
 let last: Writable | undefined;
 
 /**
- * Delays what is written to a socket until the requests that arrived together are answered. The processor's caches then stay filled, first
- * with our code and then with the kernel's.
+ * Holds back writes to a socket until all requests that arrived together have been handled. This keeps the CPU caches
+ * warm, first with our code and then with the kernel's.
  */
 export function holdWrites(socket: Writable): void {
-	// A client that is alone would only wait longer.
+	// If there is only one client, holding its writes would just add latency.
 	if (socket === last) return;
 	last = socket;
+
 	if (held.length === heldMax) release();
 	socket.cork();
 	held.push(socket);
+
 	if (isScheduled) return;
 	isScheduled = true;
 	setImmediate(endTurn);

@@ -5,7 +5,7 @@ import type { Exchange } from "../wire/exchange.ts";
 import type { ReadBody } from "../wire/read-body.ts";
 import type { QuickRequest } from "./quick-request.ts";
 
-/** A request that was read completely before it is answered. */
+/** An exchange whose request was read in full before it is handled. */
 export abstract class ParsedExchange implements Exchange {
 	protected readonly request: QuickRequest;
 	#onGone: (() => void) | undefined;
@@ -38,7 +38,7 @@ export abstract class ParsedExchange implements Exchange {
 	}
 
 	get bodyStream(): AsyncIterable<Uint8Array> {
-		throw new Error("routes that stream their body are not quick");
+		throw new Error("quick routes cannot stream the request body");
 	}
 
 	onGone(listener: (() => void) | undefined): void {
@@ -52,16 +52,16 @@ export abstract class ParsedExchange implements Exchange {
 	}
 
 	stream(_status: number, _headers: readonly string[], _pieces: AsyncIterable<Uint8Array | string>): Promise<void> {
-		throw new Error("routes that stream their answer are not quick");
+		throw new Error("quick routes cannot stream the response");
 	}
 }
 
-/** Returns the first lines of an answer. `QuickDependencies.headEnd` returns the others. */
+/** Returns the status line and headers of a response. `QuickDependencies.headEnd` supplies the remaining lines. */
 export function headOf(status: number, headers: readonly string[]): string {
 	let head = `HTTP/1.1 ${status} ${STATUS_CODES[status] ?? ""}\r\n`;
 	for (let at = 0; at < headers.length; at += 2) {
 		const value = headers[at + 1] as string;
-		assert(!notInHeader.test(value), () => `header ${headers[at]} holds what a header may hold`);
+		assert(!notInHeader.test(value), () => `header ${headers[at]} must contain only valid characters`);
 		head += `${headers[at]}: ${value}\r\n`;
 	}
 	return head;

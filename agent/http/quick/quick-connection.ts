@@ -16,36 +16,43 @@ import {
 } from "./quick-request.ts";
 import { isVital, refusalOf, refusalText } from "./refusals.ts";
 
-/** Maximum amount of data to keep while a request is being answered. Beyond it, nothing more is read. */
+/** Maximum amount of data to buffer while a request is being handled. Beyond this, reading is paused. */
 const pendingBytesMax = 64 * 1024;
 
-/** Longer requests are never repeated. */
+/** Responses to longer requests are never cached. */
 const questionBytesMax = 4 * 1024;
+/** The first byte of a GET request. */
 const letterG = 0x47;
-/** Length of the text that decides whether a request is vital. */
+/** Number of leading bytes that are examined to decide whether a request is vital. */
 const beginningLength = 1_024;
 
-/** The functions that a connection gets from its server. */
+/** The functions that the server provides to a connection. */
 export interface QuickDependencies {
-	/** Answers the request, or returns false if quick connections do not answer requests like this one. */
+	/** Handles the request, or returns false if quick connections do not support it. */
 	readonly take: (request: QuickRequest, exchange: QuickExchange, destroy: () => void) => boolean;
-	/** Answers a request immediately if its answer is cached. The text is the request as it was received. Absent without a cache. */
+	/** Replays the cached response to a raw request, and returns whether there was one. Absent if there is no cache. */
 	readonly repeat?: ((question: string, connection: QuickConnection) => boolean) | undefined;
-	/** Decides when requests run. Without it, they run immediately. */
+	/** Schedules requests. Without it, they run immediately. */
 	readonly queue?: FairQueue | undefined;
-	/** Calls back when a connection whose request was refused may send its next one. */
+	/** Calls back after a cooldown, when a connection whose request was rejected may send its next one. */
 	readonly rest: (callback: () => void) => void;
-	/** Passes the connection on permanently. The socket is paused, and contains the bytes read so far. */
+	/**
+	 * Hands the connection over to node:http permanently. The socket is paused, and the bytes read so far have been
+	 * pushed back into it.
+	 */
 	readonly handOver: (connection: QuickConnection, socket: Socket) => void;
-	/** Returns the end of each answer's head: `Date`, `Connection` and `Keep-Alive`, as node:http writes them, and an empty line. */
+	/**
+	 * Returns the end of every response head: `Date`, `Connection` and `Keep-Alive`, as node:http writes them, and an
+	 * empty line.
+	 */
 	readonly headEnd: () => string;
 	readonly gone: (connection: QuickConnection) => void;
 }
 
 /**
- * A keep-alive connection whose requests are so common that they need neither node:http nor Fastify. This halves the cost of a small read.
- * The first unusual request moves the connection to node:http permanently. Requests are answered one at a time, and a client that does not
- * read its answer gets no further one.
+ * A keep-alive connection that serves common requests without node:http or Fastify, which halves the cost of a small
+ * read. The first unusual request moves the connection to node:http permanently. Requests are handled one at a time,
+ * and a client must read each response before it is sent another.
  */
 export class QuickConnection implements QueuedRequest {
 	readonly #socket: Socket;
@@ -59,20 +66,21 @@ export class QuickConnection implements QueuedRequest {
 	sizeBytes = 0;
 	isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
-	/** Whether the next request waits in the queue, or until the time after a refusal is over. */
+	/** Whether the next request is waiting in the queue, or for the cooldown after a rejection. */
 	#isWaiting = false;
-	/** Whether the rest of a large answer has to be written. */
+	/** Whether a large response is still being written. */
 	#isSending = false;
-	/** Whether the client has closed its side meanwhile. */
+	/** Whether the client closed its side while a large response was being written. */
 	#isEnding = false;
-	/** Counts the checks since data was last received or sent. The server increments it. */
+	/** Number of timeout checks since data was last received or sent. The server increments it. */
 	stillTurns = 0;
-	/** Whether this connection has already had a request. */
+	/** Whether this connection has received at least one request. */
 	isUsed = false;
 
 	constructor(socket: Socket, deps: QuickDependencies) {
 		this.#socket = socket;
 		this.#deps = deps;
+
 		socket.on("data", this.#onData);
 		socket.on("end", this.#onEnd);
 		socket.on("drain", this.#onDrain);
@@ -80,23 +88,23 @@ export class QuickConnection implements QueuedRequest {
 		socket.on("close", this.#onClose);
 	}
 
-	/** Whether a request is being answered, or the client still has to read the answer. */
+	/** Whether a request is being handled, or the client has yet to read the response. */
 	get isBusy(): boolean {
 		return this.#exchange !== undefined || this.#isWaiting || this.#isSending || this.#socket.writableNeedDrain;
 	}
 
 	/** Whether no request is in progress and nothing is left to send. */
 	get isIdle(): boolean {
-		const isUsed = this.#exchange !== undefined || this.#isWaiting || this.#isSending;
-		return !isUsed && this.#socket.writableLength === 0;
+		const hasRequest = this.#exchange !== undefined || this.#isWaiting || this.#isSending;
+		return !hasRequest && this.#socket.writableLength === 0;
 	}
 
-	/** Whether the client has to read more before something else should be written. */
+	/** Whether the client must read more before anything else is written. */
 	get needsDrain(): boolean {
 		return this.#socket.writableNeedDrain;
 	}
 
-	/** Whether it waits for the next event of a stream, which may take any time. */
+	/** Whether the connection is waiting for the next event of a stream, which can take arbitrarily long. */
 	get awaitsEvent(): boolean {
 		return this.#onStreamDrain !== undefined && !this.needsDrain;
 	}
@@ -111,28 +119,30 @@ export class QuickConnection implements QueuedRequest {
 
 	/** Closes the connection immediately, even if a request is in progress. */
 	destroy(): void {
-		// Send an answer that `holdWrites` has delayed.
+		// Flush any response that `holdWrites` has delayed.
 		this.#socket.uncork();
 		this.#socket.destroy();
 	}
 
-	/** Sends the reason and closes the connection. */
+	/** Sends `text` and closes the connection. */
 	refuseAll(text: string): void {
 		this.#socket.end(text, "latin1");
 		this.#socket.destroySoon();
 	}
 
-	/** Sends an answer: the head up to `headEnd`, and the body. */
+	/** Sends a response. `head` excludes the lines that `headEnd` adds. */
 	write(head: string, body: EncodedBody | undefined): void {
 		const socket = this.#socket;
 		this.#exchange = undefined;
 		this.stillTurns = 0;
 		if (!socket.writable) return;
+
 		const end = this.#deps.headEnd();
 		if (body !== undefined && isLarge(body)) {
 			this.#writeLarge(head, end, body);
 			return;
 		}
+
 		const cached = body?.sent === undefined ? undefined : cachedBytes(body, body.sent, { head, end });
 		const whole = cached === undefined ? head + end : "";
 		holdWrites(socket);
@@ -144,18 +154,20 @@ export class QuickConnection implements QueuedRequest {
 			for (const piece of piecesOf(body.content)) socket.write(piece);
 			socket.uncork();
 		} else socket.write(whole + body.content, body.isAscii ? "latin1" : "utf8");
+
 		this.#answered();
 	}
 
 	#writeLarge(head: string, end: string, body: EncodedBody): void {
 		const socket = this.#socket;
-		// Cached and shared answers come without this check.
+		// Cached and shared responses have not been through this check yet.
 		if (!hasRoomFor(body)) {
 			const { status, headers } = refusalOf("PUT");
 			socket.write(headOf(status, headers) + end + refusalText, "latin1");
 			this.#answered();
 			return;
 		}
+
 		this.#isSending = true;
 		const onEnd = () => {
 			this.#isSending = false;
@@ -164,7 +176,7 @@ export class QuickConnection implements QueuedRequest {
 		writePaced(socket, body, onEnd, { head: head + end });
 	}
 
-	/** Begins an answer in chunks. `onDrain` is called whenever `needsDrain` has become false. */
+	/** Begins a chunked response. `onDrain` is called whenever `needsDrain` becomes false. */
 	beginStream(head: string, onDrain: () => void): void {
 		this.#onStreamDrain = onDrain;
 		if (!this.#socket.writable) return;
@@ -195,7 +207,7 @@ export class QuickConnection implements QueuedRequest {
 		else this.#read(chunk);
 	};
 
-	/** The client closed its side, so the request in progress is dropped and our side is closed, too. */
+	/** The client closed its side, so drop the request in progress and close our side too. */
 	readonly #onEnd = (): void => {
 		this.#dropRequest();
 		if (this.#isSending) this.#isEnding = true;
@@ -244,18 +256,19 @@ export class QuickConnection implements QueuedRequest {
 		return this.remoteAddress;
 	}
 
-	/** Answers the request that waited in the queue. */
+	/** Handles the request that was waiting in the queue. */
 	run(): void {
 		this.#isWaiting = false;
 		const pending = this.#takePending();
 		if (pending !== undefined) this.#answer(pending);
 	}
 
-	/** Refuses the request that wanted to wait in the queue. */
+	/** Rejects the request that was queued, because the agent is overloaded. */
 	refuse(): void {
 		this.#isWaiting = false;
 		const pending = this.#takePending();
 		if (pending === undefined) return;
+
 		const request = parseQuickRequest(pending, this.#head);
 		const isGet = pending[0] === letterG;
 		const { status, headers } = refusalOf(request?.method ?? (isGet ? "GET" : "PUT"));
@@ -263,11 +276,13 @@ export class QuickConnection implements QueuedRequest {
 			this.refuseAll(`${headOf(status, headers)}Connection: close\r\n\r\n${refusalText}`);
 			return;
 		}
+
 		if (request.sizeBytes < pending.length) this.#pending = pending.subarray(request.sizeBytes);
 		this.#head = request.head;
 		this.isUsed = true;
 		this.#socket.write(headOf(status, headers) + this.#deps.headEnd() + refusalText, "latin1");
-		// Without a pause, clients that ignore `Retry-After` could keep the agent busy with refusals.
+
+		// Without a cooldown, clients that ignore `Retry-After` could keep the agent busy sending rejections.
 		this.#isWaiting = true;
 		this.#deps.rest(() => {
 			this.#isWaiting = false;
@@ -275,12 +290,14 @@ export class QuickConnection implements QueuedRequest {
 		});
 	}
 
+	/** Handles received data immediately, or queues it if the agent is busy. */
 	#read(given: Buffer): void {
 		const { queue } = this.#deps;
 		if (queue === undefined || queue.isFree()) {
 			this.#answer(given);
 			return;
 		}
+
 		this.#pending = given;
 		this.#isWaiting = true;
 		this.sizeBytes = given.length;
@@ -289,11 +306,13 @@ export class QuickConnection implements QueuedRequest {
 	}
 
 	#answer(given: Buffer): void {
-		const question = given[0] === letterG && given.length <= questionBytesMax ? given.toString("latin1") : undefined;
+		const mayBeCached = given[0] === letterG && given.length <= questionBytesMax;
+		const question = mayBeCached ? given.toString("latin1") : undefined;
 		if (question !== undefined && this.#deps.repeat?.(question, this) === true) {
 			this.isUsed = true;
 			return;
 		}
+
 		let chunk = given;
 		let request = parseQuickRequest(chunk, this.#head, question);
 		if (request === undefined) {
@@ -303,23 +322,28 @@ export class QuickConnection implements QueuedRequest {
 				request = parseQuickRequest(chunk, this.#head);
 			}
 		}
+
 		const wasEscaped = chunk !== given;
 		if (request === undefined) {
 			this.#handOver(wasEscaped ? asLastRequest(chunk) : chunk);
 			return;
 		}
+
 		const isAlone = request.sizeBytes === given.length && !wasEscaped;
 		const exchange = new QuickExchange(request, this, isAlone ? question : undefined);
 		this.#exchange = exchange;
 		if (request.sizeBytes < chunk.length) this.#pending = chunk.subarray(request.sizeBytes);
+
 		if (this.#deps.take(request, exchange, this.#onError)) {
 			this.isUsed = true;
 			this.#head = request.head;
 			return;
 		}
+
 		this.#exchange = undefined;
 		this.#pending = undefined;
-		// The next URL may need escapes, too, and node:http could not read it without them.
+		// The next URL may need escaping too, and node:http could not parse it unescaped, so make this request the last
+		// one.
 		this.#handOver(wasEscaped ? asLastRequest(chunk) : chunk);
 	}
 
@@ -330,46 +354,51 @@ export class QuickConnection implements QueuedRequest {
 		socket.off("drain", this.#onDrain);
 		socket.off("error", this.#onError);
 		socket.off("close", this.#onClose);
+
 		socket.pause();
 		socket.unshift(chunk);
 		this.#deps.handOver(this, socket);
 	}
 }
 
-/** The dependencies of an answer that may be cached. */
+/** A response that will be cached once it is ready. */
 interface Repeating {
+	/** Collects what the response depends on. */
 	readonly notes: WatchSet;
-	/** Caches the answer. */
-	readonly keep: (head: string, body: EncodedBody | undefined) => void;
+	/** Caches the response. */
+	readonly store: (head: string, body: EncodedBody | undefined) => void;
 }
 
 /** A request on a quick connection. */
 export class QuickExchange extends ParsedExchange {
 	readonly connection: QuickConnection;
-	/** The request as it was received. Undefined if it was long, or arrived together with others. */
-	readonly question: string | undefined;
-	/** Present while the answer may be repeated for the same question. */
-	repeating: Repeating | undefined;
-	/** Called when the request was answered, or its client has disconnected. */
+	/** The request exactly as received. Undefined if it was too long, or arrived together with other requests. */
+	readonly rawRequest: string | undefined;
+	/** Present as long as the response may be cached. */
+	pendingCacheEntry: Repeating | undefined;
+	/** Called when the response is sent or the client disconnects. */
 	onEnd: (() => void) | undefined;
 
 	constructor(request: QuickRequest, connection: QuickConnection, question: string | undefined) {
 		super(request);
 		this.connection = connection;
-		this.question = question;
+		this.rawRequest = question;
 	}
 
 	get notes(): WatchSet | undefined {
-		return this.repeating?.notes;
+		return this.pendingCacheEntry?.notes;
 	}
 
 	repeatNot(): void {
-		this.repeating = undefined;
+		this.pendingCacheEntry = undefined;
 	}
 
-	/** An answer that depends on the address is not repeated for other clients. */
+	/**
+	 * Reading this disables caching, because a response that depends on the address must not be replayed to other
+	 * clients.
+	 */
 	get remoteAddress(): string {
-		this.repeating = undefined;
+		this.pendingCacheEntry = undefined;
 		return this.connection.remoteAddress;
 	}
 
@@ -380,18 +409,18 @@ export class QuickExchange extends ParsedExchange {
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		if (this.isGone) return;
 		const head = headOf(status, headers);
-		this.repeating?.keep(head, body);
+		this.pendingCacheEntry?.store(head, body);
 		this.send(head, body);
 	}
 
-	/** Sends an answer whose head is complete up to `headEnd`. */
+	/** Sends a response whose head is already formatted, except for `headEnd`. */
 	send(head: string, body: EncodedBody | undefined): void {
 		this.onEnd?.();
 		this.connection.write(head, body);
 	}
 
 	override gone(): void {
-		// The connection reports the end of the client's side, and its own.
+		// This can be called twice: when the client closes its side, and when the connection closes.
 		if (this.isGone) return;
 		super.gone();
 		this.onEnd?.();

@@ -7,43 +7,45 @@ export interface QuickLimits {
 	readonly headersTimeoutMs: number;
 	/** Maximum time between two requests. */
 	readonly keepAliveTimeoutMs: number;
-	/** Maximum time without traffic while a request is being answered. */
+	/** Maximum time without traffic while a request is being handled. */
 	readonly idleTimeoutMs: number;
-	/** Time between two searches for connections without traffic. */
+	/** Interval between timeout checks. */
 	readonly checkEveryMs: number;
 }
 
 /** The quick connections of a server. */
 export interface QuickConnections {
-	/** Answers the requests of a connection from now on. */
+	/** Takes over a connection and handles its requests from now on. */
 	add(socket: Socket): void;
 	/** Closes the connections without a request in progress. */
 	closeIdleConnections(): void;
 	closeAllConnections(): void;
-	/** Stops the search for connections without traffic. */
+	/** Stops the timeout checks. */
 	stop(): void;
 }
 
-/** A connection whose request was refused rests for this time, or up to twice as long. */
+/** A connection whose request was rejected is paused for between one and two times this duration. */
 const restMs = 500;
 
-/** Returns a function that calls back later, with one timer for all callers. */
+/** Returns a function that calls back after the cooldown, using one timer for all callers. */
 function createRests(clock: Clock): QuickDependencies["rest"] {
 	let older: (() => void)[] = [];
 	let newer: (() => void)[] = [];
+
 	const wake = () => {
 		const due = older;
 		[older, newer] = [newer, []];
 		if (older.length > 0) clock.after(restMs, wake);
 		for (const callback of due) callback();
 	};
+
 	return (callback) => {
 		if (older.length === 0 && newer.length === 0) clock.after(restMs, wake);
 		newer.push(callback);
 	};
 }
 
-/** Creates an empty set of quick connections, which closes those that exceed a limit. */
+/** Creates an empty set of quick connections, which closes any connection that exceeds a timeout. */
 export function createQuickConnections(
 	{ take, repeat, queue, handOver }: Omit<QuickDependencies, "headEnd" | "rest" | "gone">,
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
@@ -52,6 +54,7 @@ export function createQuickConnections(
 	let headEnd = "";
 	let headEndSecond = 0;
 	const keepAlive = `Connection: keep-alive\r\nKeep-Alive: timeout=${Math.floor(limits.keepAliveTimeoutMs / 1000)}\r\n\r\n`;
+
 	const deps: QuickDependencies = {
 		take,
 		repeat,
@@ -78,18 +81,21 @@ export function createQuickConnections(
 	const { checkEveryMs } = limits;
 	const turns = (ms: number) => Math.ceil(ms / checkEveryMs);
 	let timer: Timer = clock.after(checkEveryMs, lookThrough);
+
 	function lookThrough(): void {
 		for (const connection of connections) {
 			if (connection.awaitsEvent) continue;
-			const unmoved = connection.stillTurns++;
+
+			const idleChecks = connection.stillTurns++;
 			if (connection.isBusy) {
-				if (unmoved > turns(limits.idleTimeoutMs)) connection.destroy();
+				if (idleChecks > turns(limits.idleTimeoutMs)) connection.destroy();
 			} else if (connection.isUsed) {
-				if (unmoved > turns(limits.keepAliveTimeoutMs)) connection.destroy();
-			} else if (unmoved > turns(limits.headersTimeoutMs)) {
+				if (idleChecks > turns(limits.keepAliveTimeoutMs)) connection.destroy();
+			} else if (idleChecks > turns(limits.headersTimeoutMs)) {
 				connection.refuseAll("HTTP/1.1 408 Request Timeout\r\nConnection: close\r\n\r\n");
 			}
 		}
+
 		timer = clock.after(checkEveryMs, lookThrough);
 	}
 

@@ -2,7 +2,7 @@ import type { IncomingHttpHeaders } from "node:http";
 import { outsideHeader } from "../../../lib/routes/web-ui.ts";
 import { isPlainPath } from "../handler/paths.ts";
 
-/** A complete request without anything unusual. */
+/** A complete request that has nothing unusual about it. */
 export interface QuickRequest {
 	readonly method: string;
 	/** Path and query exactly as received. */
@@ -18,14 +18,17 @@ export interface QuickRequest {
 	readonly sizeBytes: number;
 }
 
-/** The header lines and their content. A client sends the same lines again and again, so the result can be reused. */
+/**
+ * The raw header lines and their parsed form. A client sends the same lines again and again, so the result can be
+ * reused.
+ */
 export interface QuickHead {
 	readonly lines: string;
 	readonly headers: IncomingHttpHeaders;
 	readonly contentLength: number | undefined;
 }
 
-/** Maximum size of the request line and headers together. Longer ones count as unusual. */
+/** Maximum combined size of the request line and headers. Longer requests count as unusual. */
 const headBytesMax = 16 * 1024;
 
 const noBody = new Uint8Array();
@@ -43,13 +46,14 @@ const unusual = new Set([
 	"trailer",
 	"transfer-encoding",
 	"upgrade",
-	// Visitors must not get cached or shared answers of local programs.
+	// Visitors from outside must not receive responses that were cached for or shared with local programs.
 	outsideHeader,
 ]);
 
 /**
- * Parses the request at the beginning of `chunk`. Returns undefined if it is incomplete or leaves any room for interpretation. node:http
- * then reads it from the first byte. `previous` is the head of the previous request on this connection. `text` is the beginning of `chunk`.
+ * Parses the request at the start of `chunk`. Returns undefined if it is incomplete or at all ambiguous; node:http then
+ * reads it from the first byte. `previous` is the head of the previous request on this connection. `text` is the start
+ * of `chunk` as a string.
  */
 export function parseQuickRequest(
 	chunk: Buffer,
@@ -59,18 +63,22 @@ export function parseQuickRequest(
 	const lineEnd = text.indexOf("\r\n");
 	const headEnd = text.indexOf("\r\n\r\n", lineEnd);
 	if (lineEnd < 0 || headEnd < 0) return undefined;
+
 	const line = requestLine.exec(text.slice(0, lineEnd));
 	if (line === null) return undefined;
 	const [, method = "", path = "", search] = line;
 	if (!isPlainPath(path)) return undefined;
+
 	const lines = text.slice(lineEnd + 2, headEnd);
 	const head = previous?.lines === lines ? previous : parseHead(lines);
 	if (head === undefined) return undefined;
 	const { contentLength } = head;
 	if (method === "GET" && contentLength !== undefined) return undefined;
+
 	const bodyFrom = headEnd + 4;
 	const sizeBytes = bodyFrom + (contentLength ?? 0);
 	if (sizeBytes > chunk.length) return undefined;
+
 	return {
 		method,
 		url: search === undefined ? path : `${path}?${search}`,
@@ -89,8 +97,8 @@ const rawLine = /^([A-Z]{1,16} [!-~\x80-\xff]+ HTTP\/1\.[01])\r\n/;
 const unencoded = /[\x80-\xff]/;
 
 /**
- * Encodes the URL of the first request in `chunk`, because node:http refuses raw UTF-8 there (Go does not). Returns undefined if nothing
- * has to be encoded.
+ * Percent-encodes the URL of the first request in `chunk`, because node:http rejects raw UTF-8 there, unlike Go.
+ * Returns undefined if nothing needs encoding.
  */
 export function withEscapedUrl(chunk: Buffer): Buffer | undefined {
 	const [, line] = rawLine.exec(chunk.toString("latin1", 0, Math.min(chunk.length, headBytesMax))) ?? [];
@@ -112,15 +120,18 @@ export function parseHead(lines: string): QuickHead | undefined {
 		const [, given, padded = ""] = headerLine.exec(line) ?? [];
 		const value = padded.trim();
 		if (given === undefined || value.includes("\t")) return undefined;
+
 		const name = given.toLowerCase();
-		// If a header is repeated, node:http keeps the first, the last or all of them, depending on the header's standard.
+		// Leave repeated headers to node:http, which keeps the first, the last or all values, depending on the header.
 		if (unusual.has(name) || name in headers) return undefined;
 		if (name === "connection" && value.toLowerCase() !== "keep-alive") return undefined;
 		headers[name] = value;
 	}
+
 	const { host, "content-length": length } = headers;
 	if (host === undefined || (length !== undefined && !/^\d{1,9}$/.test(length))) return undefined;
-	// The endpoint decides the type of a body.
+
+	// The endpoint determines the body's type, not the client.
 	delete headers["content-type"];
 	return { lines, headers, contentLength: length === undefined ? undefined : Number(length) };
 }

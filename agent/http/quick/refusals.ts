@@ -1,21 +1,26 @@
 /**
- * Requests that are not refused when the agent is overloaded, because their client would lose something: a session, the lock that it holds, or the
- * health of a service. Consul's clients watch their locks with consistent reads, and many versions give up a lock when one fails.
+ * Matches requests that are not rejected when the agent is overloaded, because their client would lose a session, a
+ * lock or the health of a service. Consul's clients watch their locks with consistent reads, and many versions give up
+ * a lock when such a read fails.
  */
 const vital =
 	/^(?:PUT \/v1\/session\/renew\/|PUT \/v1\/agent\/check\/(?:pass|warn|fail|update)\/|PUT \/v1\/kv\/[^ ]*[?&]release=|GET \/v1\/kv\/[^ ]*[?&]consistent\b)/;
 
-/** Returns whether the request that begins with this text should not be refused. */
+/** Returns whether the request that begins with this text should be exempt from overload rejection. */
 export function isVital(beginning: string): boolean {
 	return vital.test(beginning);
 }
 
-/** When a refused client may try again. */
+/** How long a rejected client should wait before retrying. */
 const retryAfterSeconds = 1;
 
-export const refusalText = "This agent has more requests than it can answer; try again later, or use another agent\n";
+export const refusalText =
+	"This agent is receiving more requests than it can handle; try again later, or use another agent\n";
 
-/** Returns the status and headers for a refused request. Consul, too, answers 429 if another server could answer, and 503 if only the leader can. */
+/**
+ * Returns the status and headers for a rejected request. Like Consul, it uses 429 if another server could handle the
+ * request, and 503 if only the leader can.
+ */
 export function refusalOf(method: string): { readonly status: number; readonly headers: readonly string[] } {
 	return {
 		status: method === "GET" || method === "HEAD" ? 429 : 503,

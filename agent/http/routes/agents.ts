@@ -9,8 +9,9 @@ import { drainReason } from "./drain-reason.ts";
 import { family } from "./families.ts";
 
 /**
- * `/v1/disco/agents/NODE/...`, which exists only in disco: the agent of that node does what its own endpoint `/v1/agent/...` does. The paths are
- * `maintenance`, `service/maintenance/ID`, `service/drain/ID` and `service/deregister/ID`.
+ * `/v1/disco/agents/NODE/...` (disco only): makes the agent on that node perform the same action as its own
+ * `/v1/agent/...` endpoint. The paths are `maintenance`, `service/maintenance/ID`, `service/drain/ID` and
+ * `service/deregister/ID`.
  */
 export const agentsRoutes: readonly Route[] = [
 	{
@@ -18,7 +19,7 @@ export const agentsRoutes: readonly Route[] = [
 		about: {
 			PUT: {
 				summary:
-					"Send maintenance, service/maintenance/ID, service/drain/ID or service/deregister/ID to the agent of a node",
+					"Run an action on a node's agent: maintenance, service/maintenance/ID, service/drain/ID or service/deregister/ID",
 				item: "node_and_action",
 				query: ["dc", "enable", "reason", "for"],
 			},
@@ -36,18 +37,21 @@ async function act(request: ApiRequest, context: Context): Promise<Reply> {
 function actionOf(request: ApiRequest, context: Context): { readonly node: string; readonly action: AgentAction } {
 	const [, node = "", path = ""] = /^([^/]*)\/(.*)$/s.exec(request.item) ?? [];
 	if (node === "") throw badRequest("Missing node name");
+
 	const maintenance = (serviceId: string): AgentAction => {
 		const enable = enableOf(request);
 		return { kind: "maintenance", serviceId, enable, reason: request.query.first("reason") ?? "" };
 	};
 	if (path === "maintenance") return { node, action: maintenance("") };
+
 	const [, kind = "", serviceId = ""] = /^service\/(maintenance|drain|deregister)\/(.*)$/s.exec(path) ?? [];
 	if (kind === "")
 		throw new DiscoError(
 			"HTTP_NOT_FOUND",
-			`agents accept no ${JSON.stringify(path)} from others; use maintenance, service/maintenance/ID, service/drain/ID or service/deregister/ID`,
+			`unsupported remote agent action ${JSON.stringify(path)}; use maintenance, service/maintenance/ID, service/drain/ID or service/deregister/ID`,
 		);
 	if (serviceId === "") throw badRequest("Missing service ID");
+
 	if (kind === "maintenance") return { node, action: maintenance(serviceId) };
 	if (kind === "deregister") return { node, action: { kind, serviceId, enable: false, reason: "" } };
 	return { node, action: { kind: "maintenance", serviceId, enable: true, reason: drainReason(request, context) } };

@@ -95,10 +95,11 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 	try {
 		await context.endpoints.catalog.register(registration, { datacenter, token: request.token });
 	} catch (error) {
-		// For an unknown service, the agent's own endpoints answer 404, but the catalog answers 500.
+		// For an unknown service, the agent's own endpoints return 404, but the catalog returns 500.
 		if (errorCode(error) !== "SERVICE_UNKNOWN") throw error;
 		throw new DiscoError("CATALOG_INVALID", errorMessage(error), { cause: error });
 	}
+
 	return json(true);
 }
 
@@ -114,8 +115,10 @@ const encodeCatalogService = elementOfRecord(catalogServiceJson);
 async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = filterOf(request, "node");
+
 	const response = await context.endpoints.catalog.nodes({ ...read, ...nodeMetaOf(request) });
 	const headers = catalogHeaders(response, read, request, context, { hasCache: false });
+
 	const near = await nearestFirst(request, context, response.value, ({ node }) => node);
 	const shown = await applyFilter(filter, near, nodeJson.view);
 	return jsonList(shown, encodeNode, { headers, keyOf: ({ node }) => node, ...sharedIf(shown, response, "nodes") });
@@ -124,28 +127,32 @@ async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 async function services(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = filterOf(request, "catalog-service");
+
 	const response = await context.endpoints.catalog.services({ ...read, ...nodeMetaOf(request) });
 	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
+
 	const shown =
 		filter === undefined ? response.value : await filteredServices(response.value, filter, { request, read, context });
 	return jsonMembers(shown, encodeServiceTags, { headers, ...sharedIf(shown, response, "services") });
 }
 
 /**
- * Returns the services that have an instance which passes the filter, with the tags of these instances. In Consul, the filter sees only
- * the name of an instance's node (measured).
+ * Returns the services with at least one instance that passes the filter, along with the tags of those instances. As
+ * observed in Consul, the only node field that the filter sees is the name.
  */
 async function filteredServices(
 	services: readonly TaggedService[],
 	filter: Predicate,
 	{ request, read, context }: { request: ApiRequest; read: ReadRequest; context: Context },
 ): Promise<readonly TaggedService[]> {
-	// The filters of newer clients use the node's metadata, so only `-compat` hides it.
+	// Newer clients filter on the node's metadata, so only `-compat` hides it.
 	const shape = context.config.compat ? listedServiceShape : catalogServiceJson.view;
+
 	const shown: TaggedService[] = [];
 	for (const [name] of services) {
 		const question = { ...read, minIndex: 0, ...nodeMetaOf(request) };
 		const { value } = await context.endpoints.catalog.service(name, question);
+
 		const named = value.filter((instance) => instance.service.service === name);
 		const kept = await inSlices(
 			filterInSteps(named, (instance) => filter(shape(instance))),
@@ -153,6 +160,7 @@ async function filteredServices(
 		);
 		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
 	}
+
 	return shown;
 }
 
@@ -165,12 +173,14 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service name");
 	const filter = filterOf(request, "catalog-service");
 	const tags = request.query.all("tag");
+
 	const response = await context.endpoints.catalog.service(request.item, {
 		...read,
 		...nodeMetaOf(request),
 		...(tags.length === 0 ? {} : { tags }),
 	});
 	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
+
 	const near = await nearestFirst(request, context, response.value, ({ node }) => node.node);
 	const shown = await applyFilter(filter, near, catalogServiceJson.view);
 	return jsonList(shown, encodeCatalogService, {
@@ -183,19 +193,21 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 type NodeResponse = Result<{ readonly node: NodeRecord; readonly services: readonly ServiceRecord[] } | undefined>;
 
 async function node(request: ApiRequest, context: Context): Promise<Reply> {
-	const { answer, read, shown } = await readNode(request, context);
-	const headers = catalogHeaders(answer, read, request, context, { hasCache: false });
+	const { result, read, visible: shown } = await readNode(request, context);
+	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 	if (shown === undefined) return json(null, headers);
+
 	const byId = new Map(shown.services.map((each) => [each.id, serviceJson.shape(each)]));
 	return json({ Node: nodeJson.shape(shown.node), Services: byId }, headers);
 }
 
 async function nodeServices(request: ApiRequest, context: Context): Promise<Reply> {
-	const { answer, read, shown } = await readNode(request, context);
-	const headers = catalogHeaders(answer, read, request, context, { hasCache: false });
+	const { result, read, visible: shown } = await readNode(request, context);
+	const headers = catalogHeaders(result, read, request, context, { hasCache: false });
 	if (shown === undefined) return json({ Node: null, Services: null }, headers);
-	// `Services` is null if the node has none, but an empty list if a filter or the token's rights left out all of them.
-	const isFiltered = (request.query.first("filter") ?? "") !== "" || answer.filteredByAcls === true;
+
+	// `Services` is null if the node has none, but an empty list if a filter or ACLs removed all of them.
+	const isFiltered = (request.query.first("filter") ?? "") !== "" || result.filteredByAcls === true;
 	const isNull = shown.services.length === 0 && !isFiltered;
 	return json(
 		{ Node: nodeJson.shape(shown.node), Services: isNull ? null : shown.services.map(serviceJson.shape) },
@@ -206,21 +218,22 @@ async function nodeServices(request: ApiRequest, context: Context): Promise<Repl
 async function readNode(
 	request: ApiRequest,
 	context: Context,
-): Promise<{ readonly answer: NodeResponse; readonly read: ReadRequest; readonly shown: NodeResponse["value"] }> {
+): Promise<{ readonly result: NodeResponse; readonly read: ReadRequest; readonly visible: NodeResponse["value"] }> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing node name");
 	const filter = filterOf(request, "service");
-	const answer: NodeResponse = await context.endpoints.catalog.node(request.item, read);
-	const found = answer.value;
-	if (found === undefined) return { answer, read, shown: undefined };
+
+	const result: NodeResponse = await context.endpoints.catalog.node(request.item, read);
+	const found = result.value;
+	if (found === undefined) return { result, read, visible: undefined };
 	return {
-		answer,
+		result,
 		read,
-		shown: { node: found.node, services: await applyFilter(filter, found.services, serviceJson.view) },
+		visible: { node: found.node, services: await applyFilter(filter, found.services, serviceJson.view) },
 	};
 }
 
-/** Returns what identifies an unfiltered answer, so that it is encoded once for all its readers. */
+/** Marks an unfiltered response as shared, so that it is encoded only once for all its readers. */
 export function sharedIf(
 	shown: unknown,
 	response: Result<object>,

@@ -13,13 +13,13 @@ const secureBody = objectOf({ ManagementToken: text, Authority: text, AuthorityK
 const loginBody = objectOf({ Proof: text });
 const joinBody = objectOf({ Token: text });
 
-/** `/v1/disco/cluster/...`: leads an open cluster to a secure one. It exists only in disco. */
+/** `/v1/disco/cluster/...` (disco only): migrates an open cluster to a secure one. */
 export const clusterStageRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/stage",
 		about: {
-			GET: { summary: "Read how far an open cluster is on its way to becoming secure" },
-			PUT: { summary: "Begin the next stage on this way, or go back to the one before" },
+			GET: { summary: "Read the progress of securing an open cluster" },
+			PUT: { summary: "Advance to the next stage of securing the cluster, or return to the previous one" },
 		},
 		methods: {
 			GET: { permission: "guarded", asks: ["enrollment.stage"], handle: readStage },
@@ -28,14 +28,14 @@ export const clusterStageRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/disco/cluster/secure",
-		about: { PUT: { summary: "Create the authority of an open cluster on this server, which must lead" } },
+		about: { PUT: { summary: "Create the CA for an open cluster on this server, which must be the leader" } },
 		methods: {
 			PUT: { permission: { resource: "acl", access: "write", of: () => "" }, handle: secure, body: secureBody },
 		},
 	},
 	{
 		path: "/v1/disco/cluster/join",
-		about: { PUT: { summary: "Give this agent an identity in its own cluster, which is becoming secure" } },
+		about: { PUT: { summary: "Give this agent an identity in its cluster while the cluster is being secured" } },
 		methods: {
 			PUT: {
 				permission: { resource: "agent", access: "write", of: (_, { config }) => config.nodeName },
@@ -75,9 +75,12 @@ async function secure(request: ApiRequest, context: Context): Promise<Reply> {
 		Authority: certificate = "",
 		AuthorityKey: privateKey = "",
 	} = decodeBody(jsonBody(request), secureBody);
+
 	if (!/^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i.test(managementToken))
 		throw badRequest("ManagementToken must be a UUID");
-	if ((certificate === "") !== (privateKey === "")) throw badRequest("Authority and AuthorityKey belong together");
+	if ((certificate === "") !== (privateKey === ""))
+		throw badRequest("Authority and AuthorityKey must be specified together");
+
 	const authority = certificate === "" ? undefined : { certificate, privateKey };
 	await actions(context).secure({ managementToken, authority });
 	return empty();
@@ -95,6 +98,6 @@ async function login(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 function actions({ cluster }: Context): ClusterActions {
-	if (cluster === undefined) throw badRequest("this agent keeps nothing, so it cannot have an identity");
+	if (cluster === undefined) throw badRequest("this agent has no persistent state, so it cannot have an identity");
 	return cluster;
 }

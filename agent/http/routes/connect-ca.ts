@@ -10,19 +10,20 @@ import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Operation, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 
-/** The endpoints of the datacenter's certificate authority: its root, and certificates that it signs for services. */
+/** The endpoints of the datacenter's CA: its root certificate, and the certificates that it signs for services. */
 export function connectCaRoutes(): readonly Route[] {
 	const readRoots: Operation = { permission: "guarded", asks: ["authority.roots"], handle: roots };
 	const leaves: Leaves = new BoundedMap({ entriesMax: leavesMax });
+
 	return [
 		{
 			path: "/v1/connect/ca/roots",
-			about: { GET: { summary: "Read the certificate of the datacenter's authority", query: ["modes", "pem"] } },
+			about: { GET: { summary: "Read the datacenter's CA certificate", query: ["modes", "pem"] } },
 			methods: { GET: readRoots },
 		},
 		{
 			path: "/v1/agent/connect/ca/roots",
-			about: { GET: { summary: "Read the certificate of the datacenter's authority", query: ["modes", "pem"] } },
+			about: { GET: { summary: "Read the datacenter's CA certificate", query: ["modes", "pem"] } },
 			methods: { GET: readRoots },
 		},
 		{
@@ -32,7 +33,7 @@ export function connectCaRoutes(): readonly Route[] {
 			},
 			methods: {
 				GET: {
-					// The agent caches certificates, so it checks the permission itself, too.
+					// The agent caches certificates, so it must also check the permission itself.
 					permission: { resource: "service", access: "write", of: ({ item }) => item },
 					asks: ["authority.signService"],
 					handle: (request, context) => leaf(request, context, leaves),
@@ -47,9 +48,11 @@ async function roots(request: ApiRequest, { endpoints }: Context): Promise<Reply
 	if (!["", "true", "false", "1", "0"].includes(pem)) {
 		throw badRequest("The 'pem' query parameter must be a boolean value");
 	}
+
 	const response = await family(endpoints, "authority").roots(readOptions(request));
 	const headers = indexHeaders(response);
 	const certificates = (response.value?.roots ?? []).map(({ certificate }) => certificate);
+
 	if (pem === "true" || pem === "1") {
 		const body = { kind: "bytes", bytes: Buffer.from(certificates.join("")), contentType: pemChain } as const;
 		return { status: 200, headers, body };
@@ -61,8 +64,9 @@ const pemChain = "application/pem-certificate-chain";
 
 function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 	if (value === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
-	const { trustDomain, roots: given } = value;
-	const shown = given.map((root, place) => {
+
+	const { trustDomain, roots: caRoots } = value;
+	const shown = caRoots.map((root, place) => {
 		const { id, serialNumber, notBeforeMs, notAfterMs } = rootDetails(root.certificate);
 		return {
 			ID: id,
@@ -81,13 +85,14 @@ function rootsJson({ value }: Result<CaRoots | undefined>): Encodable {
 			ModifyIndex: root.modifyIndex,
 		};
 	});
+
 	return { ActiveRootID: shown[0]?.ID ?? "", TrustDomain: trustDomain, Roots: shown };
 }
 
 /** A certificate that was issued for a service. */
 interface Leaf {
 	readonly body: Encodable;
-	/** From this time on, a request gets a new certificate. */
+	/** From this time on, a request triggers a new certificate. */
 	readonly renewAtMs: number;
 	/** Increases with each new certificate. */
 	readonly index: number;
@@ -95,23 +100,26 @@ interface Leaf {
 
 type Leaves = BoundedMap<string, Leaf>;
 
-/** Maximum number of services whose certificates are cached. Beyond it, the oldest certificate is removed. */
+/** Maximum number of services whose certificates are cached. Beyond this, the oldest certificate is evicted. */
 const leavesMax = 4096;
 
 /**
- * Returns the service's certificate with its key. It stays the same until half of its validity is over. With `index`, the request waits
- * for the next certificate.
+ * Returns the service's certificate with its key. The same certificate is returned until half of its lifetime has
+ * passed. With `index`, the request waits for the next certificate.
  */
 async function leaf(request: ApiRequest, context: Context, leaves: Leaves): Promise<Reply> {
 	const service = request.item;
 	if (service === "" || service.includes("/")) throw badRequest("Missing service name");
+
 	const read = readOptions(request);
 	let present = leaves.peek(service);
 	if (present !== undefined && present.index <= read.minIndex) await untilRenewal(present, read, context);
+
 	if (present === undefined || present.renewAtMs <= context.clock.nowMs()) {
 		present = await issue(service, present, request, context);
 		leaves.set(service, present);
 	}
+
 	return json(present.body, { "X-Consul-Index": String(present.index) });
 }
 
@@ -123,9 +131,11 @@ async function issue(
 ): Promise<Leaf> {
 	const { publicKey, privateKey } = createKeyPair();
 	const signed = await family(endpoints, "authority").signService({ service, publicKey }, writeOptions(request));
+
 	const certificate = new X509Certificate(signed.certificate);
 	const [fromMs, toMs] = [Date.parse(certificate.validFrom), Date.parse(certificate.validTo)];
 	const index = Math.max(signed.index, (previous?.index ?? 0) + 1);
+
 	return {
 		index,
 		renewAtMs: (fromMs + toMs) / 2,

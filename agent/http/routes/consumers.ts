@@ -13,19 +13,22 @@ import { family } from "./families.ts";
 /** Maximum size of an announcement in bytes. */
 const announcementBytesMax = 256 * 1024;
 
-/** Default and maximum number of changes in an answer. */
+/** The default and maximum number of changes in a response. */
 const tracesDefault = 10;
 const tracesMax = 100;
 
 const subjects = ["service", "node", "key", "prefix"] as const;
 
-/** The programs that depend on something, and the tools that announce their state. Only disco has these endpoints. */
+/**
+ * Lists the programs that depend on a service, node or key, and the tools that announce their state. Only disco has
+ * these endpoints.
+ */
 export const consumerRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/consumers",
 		about: {
 			GET: {
-				summary: "List the programs that depend on a service, a node, a key or the keys with a prefix",
+				summary: "List the programs that depend on a service, node, key or key prefix",
 				query: ["dc", "service", "node", "key", "prefix"],
 			},
 		},
@@ -33,14 +36,14 @@ export const consumerRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/disco/tools",
-		about: { GET: { summary: "List the tools that have announced themselves at any agent", query: ["dc"] } },
+		about: { GET: { summary: "List the tools that have announced themselves to any agent", query: ["dc"] } },
 		methods: { GET: { permission: "guarded", asks: ["consumers.tools"], handle: tools } },
 	},
 	{
 		path: "/v1/disco/traces",
 		about: {
 			GET: {
-				summary: "List the last changes of a service with the time of each step until programs used them",
+				summary: "List recent changes to a service, with the timing of each step until programs applied them",
 				query: ["dc", "service", "limit"],
 			},
 		},
@@ -55,7 +58,10 @@ export const consumerRoutes: readonly Route[] = [
 	},
 ];
 
-/** Only the leader has the lists, and they do not support blocking queries. */
+/**
+ * Returns options for a non-blocking read from the leader. Only the leader has these lists, and they do not support
+ * blocking queries.
+ */
 export function currentOptions(request: ApiRequest) {
 	return { ...writeOptions(request), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 }
@@ -72,10 +78,12 @@ async function tools(request: ApiRequest, { endpoints }: Context): Promise<Reply
 
 async function traces(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const service = request.query.first("service") ?? "";
-	if (service === "") throw badRequest("Say which service with ?service=NAME");
+	if (service === "") throw badRequest("Missing service name; specify ?service=NAME");
+
 	const given = request.query.first("limit") ?? String(tracesDefault);
 	const limit = /^\d{1,9}$/.test(given) ? Math.min(Number(given), tracesMax) : 0;
-	if (limit < 1) throw badRequest(`Invalid value for limit; give a number from 1 to ${tracesMax}`);
+	if (limit < 1) throw badRequest(`Invalid value for limit; expected a number from 1 to ${tracesMax}`);
+
 	const response = await family(endpoints, "consumers").traces({ service, limit }, currentOptions(request));
 	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
@@ -86,8 +94,9 @@ function subjectOf({ query }: ApiRequest): Use {
 		return name === undefined ? [] : [{ Kind: kind, Name: name }];
 	});
 	const [subject] = given;
+
 	if (subject === undefined || given.length > 1 || (subject.Name === "" && subject.Kind !== "prefix")) {
-		throw badRequest("Say who is looked for with one of ?service=NAME, ?node=NAME, ?key=NAME and ?prefix=TEXT");
+		throw badRequest("Specify exactly one of ?service=NAME, ?node=NAME, ?key=NAME or ?prefix=TEXT");
 	}
 	return subject;
 }
@@ -105,11 +114,13 @@ function announce(request: ApiRequest, { consumers: log, config }: Context): Rep
 		decodeBodyOr("Failed to decode request body", jsonBody(request), announcementBody),
 	);
 	if (announcement.Name === "" || announcement.ID === "") throw badRequest("Missing Name or ID");
-	// Announcements decide the verdict, so the right to read is not enough.
+
+	// Announcements affect the cluster's status, so read permission is not enough.
 	if (isAnonymous && config.defaultAclPolicy === "deny")
 		return plainText(403, "Permission denied: a tool needs a token to announce itself");
+
 	if (log?.announced(announcement, request.clientAddress(), owner) === false) {
-		return plainText(429, "This agent already lists its maximum number of tools");
+		return plainText(429, "This agent has reached its limit of announced tools");
 	}
 	return empty(200, { "X-Disco-Renewable": "true" });
 }

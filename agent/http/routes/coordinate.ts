@@ -48,8 +48,8 @@ function asking(method: MethodName, handle: Operation["handle"]): Operation {
 }
 
 /**
- * Returns the coordinates of the servers in all datacenters, as measured in the WAN pool. Datacenters without coordinates are left out, as
- * in Consul.
+ * Returns the coordinates of the servers in all datacenters, as measured in the WAN pool. Datacenters without
+ * coordinates are omitted, as in Consul.
  */
 async function datacenters(_request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const all = await family(endpoints, "coordinate").datacenters();
@@ -72,6 +72,7 @@ async function node(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 	const response = await family(endpoints, "coordinate").node(request.item, options);
 	const reply = listReply(request, response);
 	if (response.value.length > 0) return reply;
+
 	// Consul's 404 has no index, but a stream needs one to wait for changes.
 	return empty(404, request.query.has("stream") ? reply.headers : {});
 }
@@ -91,6 +92,7 @@ async function update(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	const fields = decodeBody(jsonBody(request), updateObject);
 	const { Node: name = "", Coord: coordinate } = fields;
 	if (coordinate === undefined) throw new DiscoError("COORDINATE_INVALID", "incompatible coordinate");
+
 	await family(endpoints, "coordinate").update(
 		{ node: name, segment: fields.Segment ?? "", coordinate },
 		{ ...writeOptions(request), ...(fields.Datacenter ? { datacenter: fields.Datacenter } : {}) },

@@ -12,12 +12,12 @@ import { family } from "./families.ts";
 
 /** Maximum number of services in one request. */
 const servicesMax = 64;
-/** Number of services that are read at the same time, because on client agents each one is a request to a server. */
+/** Number of services that are read concurrently, because on client agents each read is a request to a server. */
 const readsAtOnce = 16;
-/** Maximum number of instances that are encoded without a look at the clock. */
+/** Maximum number of instances to encode without checking the clock. */
 const instancesPerPiece = 32;
 
-/** With these routes, programs that follow many services need few requests. */
+/** These routes let programs watch many services with few requests. */
 export const discoInstancesRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/instances",
@@ -34,7 +34,7 @@ export const discoInstancesRoutes: readonly Route[] = [
 		path: "/v1/disco/service-changes",
 		about: {
 			GET: {
-				summary: "List the services that have changed after index; all lists the others too",
+				summary: "List the services that have changed since ?index; with ?all, list unchanged services too",
 				query: ["blocking", "all"],
 			},
 		},
@@ -49,6 +49,7 @@ async function serviceChanges(request: ApiRequest, { endpoints }: Context): Prom
 		read,
 	);
 	if (response.value === undefined) return plainText(404, "The servers cannot list changed services; upgrade them");
+
 	return json(
 		{ ...response.value, Services: response.value.Services.map((each) => ({ ...each })) },
 		indexHeaders(response),
@@ -57,11 +58,14 @@ async function serviceChanges(request: ApiRequest, { endpoints }: Context): Prom
 
 async function instances(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
 	const names = request.query.all("service");
-	if (names.length === 0 || names.includes("")) throw badRequest("Missing service name; give ?service=NAME");
-	if (names.length > servicesMax) throw badRequest(`${names.length} services; at most ${servicesMax} are possible`);
+	if (names.length === 0 || names.includes("")) throw badRequest("Missing service name; specify ?service=NAME");
+	if (names.length > servicesMax)
+		throw badRequest(`Too many services: at most ${servicesMax} are allowed (got ${names.length})`);
+
 	// The parameters of blocking queries and filters have no effect here.
 	const { filter: _, ...read } = readOptions(request);
 	const options = { ...read, minIndex: 0, passing: passingOf(request) };
+
 	const pieces: Piece[] = [];
 	const responses: Result<readonly InstanceRecord[]>[] = [];
 	const pauseIfDue = slicePauses(clock);
@@ -74,6 +78,7 @@ async function instances(request: ApiRequest, { endpoints, clock }: Context): Pr
 		}
 		await pauseIfDue();
 	}
+
 	return jsonList(pieces, encodePiece, {
 		headers: {
 			...filteredHeader(responses.find(({ filteredByAcls }) => filteredByAcls === true) ?? {}),
@@ -84,7 +89,10 @@ async function instances(request: ApiRequest, { endpoints, clock }: Context): Pr
 	});
 }
 
-/** Some of the instances of a service, and the JSON around them. Joined with commas, the pieces are one list of all services. */
+/**
+ * Some of a service's instances, with the JSON that surrounds them. Joined with commas, the pieces form one list of all
+ * services.
+ */
 interface Piece {
 	readonly before: string;
 	readonly instances: readonly InstanceRecord[];
@@ -95,6 +103,7 @@ function piecesOf(name: string, { value, index, filteredByAcls }: Result<readonl
 	const filtered = filteredByAcls === true ? `"Filtered":true,` : "";
 	const before = `{"Service":${encodeJson(name)},"Index":${Math.max(1, index)},${filtered}"Instances":[`;
 	if (value.length <= instancesPerPiece) return [{ before, instances: value, after: "]}" }];
+
 	const pieces: Piece[] = [];
 	for (let at = 0; at < value.length; at += instancesPerPiece) {
 		const end = at + instancesPerPiece;
@@ -107,14 +116,17 @@ function piecesOf(name: string, { value, index, filteredByAcls }: Result<readonl
 	return pieces;
 }
 
-/** With `pretty`, only the pieces have lines of their own. */
+/** Ignores `pretty`: each piece then starts on its own line, but its content is not indented. */
 function encodePiece({ before, instances, after }: Piece): string {
 	return before + textOf(instances) + after;
 }
 
 const texts = new WeakMap<readonly InstanceRecord[], string>();
 
-/** Returns the JSON of these instances. It is made once, because the state returns the same list while nothing has changed. */
+/**
+ * Returns the JSON of these instances. It is cached, because the state returns the same list as long as nothing has
+ * changed.
+ */
 function textOf(instances: readonly InstanceRecord[]): string {
 	let text = texts.get(instances);
 	if (text === undefined) {

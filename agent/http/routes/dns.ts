@@ -6,16 +6,22 @@ import type { ApiRequest, Route } from "../handler/route.ts";
 
 const types: readonly DnsQuestionType[] = ["A", "AAAA", "ANY", "SRV", "TXT"];
 
-/** `/v1/disco/dns/NAME`: the answer of this agent's DNS server to a question, for people who want to know what clients get. */
+/**
+ * `/v1/disco/dns/NAME`: returns the answer that this agent's DNS server would give, so that people can see what clients
+ * receive.
+ */
 export function dnsRoutes(lookUp: DnsLookup | undefined): readonly Route[] {
 	const handle = async ({ item, query, token }: ApiRequest) => {
 		if (item === "") throw badRequest("Missing name");
+
 		const wanted = (query.first("type") || "A").toUpperCase();
 		const type = types.find((each) => each === wanted);
 		if (type === undefined) throw badRequest(`type ${JSON.stringify(wanted)} is not one of ${types.join(", ")}`);
+
 		if (lookUp === undefined) throw badRequest("this agent has no DNS server");
 		return json(responseJson(await lookUp(item, type, token)));
 	};
+
 	return [
 		{
 			path: "/v1/disco/dns/",

@@ -22,11 +22,14 @@ const routesKeyBody = objectOf({ Key: text });
 const consulBody = objectOf({ Node: text, PublicKey: text });
 const ttlMsDefault = 3_600_000;
 
-/** `/v1/disco/cluster/...`: join tokens and members of a cluster that `disco cluster init` created. It exists only in disco. */
+/**
+ * `/v1/disco/cluster/...` (disco only): manages the join tokens and members of a cluster created by
+ * `disco cluster init`.
+ */
 export const enrollmentRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/join-token",
-		about: { PUT: { summary: "Create a token with which agents join the cluster", query: ["dc"] } },
+		about: { PUT: { summary: "Create a token that agents use to join the cluster", query: ["dc"] } },
 		methods: { PUT: { ...asking("enrollment.createToken", createToken), body: tokenBody } },
 	},
 	{
@@ -47,8 +50,8 @@ export const enrollmentRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/cluster/authority",
 		about: {
-			GET: { summary: "Show the authority that signs certificates, and how far its replacement is", query: ["dc"] },
-			PUT: { summary: "Replace the authority that signs certificates", query: ["dc"] },
+			GET: { summary: "Show the CA that signs certificates, and the progress of its rotation", query: ["dc"] },
+			PUT: { summary: "Rotate the CA that signs certificates", query: ["dc"] },
 		},
 		methods: {
 			GET: asking("enrollment.authority", ca),
@@ -57,14 +60,14 @@ export const enrollmentRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/disco/cluster/agent/",
-		about: { DELETE: { summary: "Refuse the certificate and tokens of a node's agent", item: "node", query: ["dc"] } },
+		about: { DELETE: { summary: "Revoke the certificate and tokens of a node's agent", item: "node", query: ["dc"] } },
 		methods: { DELETE: asking("enrollment.remove", remove) },
 	},
 	{
 		path: "/v1/disco/cluster/consul-agent",
 		about: {
 			PUT: {
-				summary: "Admit a client agent of Consul, and return what its configuration has to contain",
+				summary: "Admit a Consul client agent, and return the settings that it needs",
 				query: ["dc"],
 			},
 		},
@@ -75,7 +78,7 @@ export const enrollmentRoutes: readonly Route[] = [
 		about: {
 			PUT: {
 				summary:
-					"Create a gossip key. The operations of /v1/operator/keyring accept the returned reference instead of it",
+					"Create a gossip key. The /v1/operator/keyring operations accept the returned reference in place of the key",
 				query: ["dc"],
 			},
 		},
@@ -112,11 +115,13 @@ async function createToken(enrollment: EnrollmentEndpoints, request: ApiRequest)
 		NewDatacenter: newDatacenter = "",
 		NoBalancer: noBalancer,
 	} = decodeBody(jsonBody(request), tokenBody);
+
 	if (kind !== "server" && kind !== "client" && kind !== "datacenter")
 		throw badRequest("Kind must be server, client or datacenter");
 	if ((kind === "datacenter") !== (newDatacenter !== ""))
 		throw badRequest("NewDatacenter must be the name of the datacenter if Kind is datacenter, and empty otherwise");
 	if (kind === "datacenter" && givenNode !== "") throw badRequest("Node must be empty if Kind is datacenter");
+
 	const node = newDatacenter || givenNode;
 	const input = { kind, ttlMs, uses, node, ...(noBalancer && { noBalancer }) } as const;
 	const { id, token } = await enrollment.createToken(input, writeOptions(request));
@@ -126,6 +131,7 @@ async function createToken(enrollment: EnrollmentEndpoints, request: ApiRequest)
 async function admitConsul(enrollment: EnrollmentEndpoints, request: ApiRequest): Promise<Reply> {
 	const { Node: node = "", PublicKey: publicKey = "" } = decodeBody(jsonBody(request), consulBody);
 	if (node === "") throw badRequest("Node must be the name of the agent");
+
 	const admitted = await enrollment.admitConsul({ node, publicKey }, writeOptions(request));
 	const { certificate, tokens } = admitted;
 	return json({

@@ -39,6 +39,7 @@ export const eventRoutes: readonly Route[] = [
 
 async function fire(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing name");
+
 	const { query } = request;
 	const fired = family(endpoints, "event").fire(
 		{
@@ -50,18 +51,19 @@ async function fire(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 		},
 		writeOptions(request),
 	);
+
 	try {
 		return json(eventJson(await fired));
 	} catch (error) {
-		// All other endpoints answer 403.
+		// Consul returns 500 for an unknown token here, although all other endpoints return 403.
 		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
 		throw new DiscoError("EVENT_INVALID", errorMessage(error), { cause: error });
 	}
 }
 
 /**
- * Returns recent events. The index identifies the newest event. It is not a position in a log: another index means another event, but a
- * higher one does not mean a later event.
+ * Returns recent events. The index identifies the newest event, but is not a position in a log: a different index means
+ * a different event, but a higher index does not mean a later event.
  */
 async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { query } = request;
@@ -70,6 +72,7 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 		const value = query.first(name) ?? "";
 		return value === "" ? [] : [[name, value] as const];
 	});
+
 	const response = await family(endpoints, "event").list(Object.fromEntries(filters), {
 		token: request.token,
 		// The index may be above 2^53, where `minIndex` is not exact.
@@ -77,6 +80,7 @@ async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply>
 		maxWaitMs,
 		...(minIndex === 0 ? {} : { signal: request.signal() }),
 	});
+
 	const { value, index } = response;
 	const headers = { "X-Consul-Index": String(index === 0n ? 1n : index), ...filteredHeader(response) };
 	return json(value.map(eventJson), headers);

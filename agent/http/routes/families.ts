@@ -16,12 +16,15 @@ type OptionalFamily =
 	| "enrollment"
 	| "internal";
 
-/** Returns endpoints that an agent has only if it knows a server. Fails with `NO_LEADER`, which callers may retry. */
+/**
+ * Returns a family of endpoints that is only available if the agent knows a server. Fails with `NO_LEADER`, which
+ * callers may retry.
+ */
 export function family<Name extends OptionalFamily>(endpoints: Endpoints, name: Name): NonNullable<Endpoints[Name]> {
 	return endpoints[name] ?? noServers();
 }
 
-/** Returns a method for keys that an agent has only if it knows a server. Fails like `family`. */
+/** Returns a KV method that is only available if the agent knows a server. Fails like `requireFamily`. */
 export function keysOnServers<Name extends "history" | "page" | "change">(
 	{ kv }: Endpoints,
 	name: Name,

@@ -14,7 +14,7 @@ import { sharedIf } from "./catalog.ts";
 
 type Read = ReturnType<typeof readOptions> & ReturnType<typeof nodeMetaOf>;
 
-/** `/v1/health/...`: the answers are lists and never null. */
+/** `/v1/health/...`: the responses are always lists, never null. */
 export const healthRoutes: readonly Route[] = [
 	{
 		path: "/v1/health/node/",
@@ -36,7 +36,13 @@ export const healthRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/health/state/",
-		about: { GET: { summary: "List the checks with a status; any for all", item: "state", query: ["catalog"] } },
+		about: {
+			GET: {
+				summary: "List the checks with a given status; use any to list all checks",
+				item: "state",
+				query: ["catalog"],
+			},
+		},
 		isQuick: true,
 		methods: {
 			GET: checks("health.state", "Missing check state", (state, read, { endpoints }) =>
@@ -65,7 +71,7 @@ const encodeBriefEntry = elementOf((entry: InstanceRecord) => ({
 	Checks: entry.checks.map(briefCheckJson),
 }));
 
-/** Creates one of the three endpoints that return checks. They differ only in what they ask for. */
+/** Creates one of the three endpoints that return checks. They differ only in which checks they read. */
 function checks(
 	method: MethodName,
 	missing: string,
@@ -78,8 +84,10 @@ function checks(
 			const read = readOptions(request);
 			if (request.item === "") throw badRequest(missing);
 			const filter = filterOf(request, "check");
+
 			const response = await ask(request.item, { ...read, ...nodeMetaOf(request) }, context);
 			const headers = catalogHeaders(response, read, request, context, { hasCache: false });
+
 			const near = await nearestFirst(request, context, response.value, ({ node }) => node);
 			const shown = await applyFilter(filter, near, checkJson.view);
 			return jsonList(shown, encodeCheck, { headers, keyOf: checkKey, ...sharedIf(shown, response, "checks") });
@@ -92,13 +100,16 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service name");
 	const filter = filterOf(request, "health-service");
 	const criteria = { tags: request.query.all("tag"), passing: passingOf(request) };
+
 	const response = await context.endpoints.health.service(
 		request.item,
 		Object.assign(read, criteria, nodeMetaOf(request)),
 	);
+
 	const headers = catalogHeaders(response, read, request, context, { hasCache: true });
 	if (context.config.compat) Object.assign(headers, streamingHeaders(read, request));
 	if (hasProtected(response.value)) headers["X-Disco-Protected"] = "true";
+
 	const near = await nearestFirst(request, context, response.value, ({ node }) => node.node);
 	const shown = await applyFilter(filter, near, healthEntryJson.view);
 	const isBrief = request.query.has("brief");
@@ -111,8 +122,8 @@ async function service(request: ApiRequest, context: Context): Promise<Reply> {
 }
 
 /**
- * Returns the headers that Consul has if this question is blocking or cached. Consul then answers from its event stream and says that no
- * leader is known. Only `-compat` uses them, because disco does know the leader.
+ * Returns the headers that Consul sends if this request is blocking or cached. Consul then responds from its event
+ * stream and reports that no leader is known. Only `-compat` uses these headers, because disco does know the leader.
  */
 export function streamingHeaders(
 	read: ReturnType<typeof readOptions>,

@@ -24,13 +24,16 @@ import { briefCheckJson, elementOf } from "../handler/shapes.ts";
 import { sharedIf } from "./catalog.ts";
 import { family } from "./families.ts";
 
-/** `/v1/internal/ui/...`: summaries of the catalog, in the format that Consul's UI reads. `?brief` returns what disco's own pages need. */
+/**
+ * `/v1/internal/ui/...`: summaries of the catalog, in the format that Consul's UI reads. `?brief` returns what disco's
+ * own pages need.
+ */
 export const internalUiRoutes: readonly Route[] = [
 	{
 		path: "/v1/internal/ui/services",
 		about: {
 			GET: {
-				summary: "List a summary of each service; brief adds how many instances work",
+				summary: "List a summary of each service; with ?brief, include the number of healthy instances",
 				query: ["blocking", "filter", "brief"],
 			},
 		},
@@ -86,7 +89,7 @@ const encodeBriefService = withCache(elementOf((service: ServiceDigest) => withF
 const encodeNode = withCache(elementOf(nodeInfoShape));
 const encodeBriefNode = withCache(elementOf((summary: BriefNodeSummary) => ({ ...summary })));
 
-/** Returns an object with the given fields that the summary has, in this order. */
+/** Returns an object with those of the given fields that are set in the summary, in the given order. */
 function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDigest)[]): Record<string, Encodable> {
 	const shape: Record<string, Encodable> = {};
 	for (const name of fields) {
@@ -99,10 +102,12 @@ function withFields(summary: ServiceDigest, fields: readonly (keyof ServiceDiges
 async function services(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = filterOf(request, "health-service");
+
 	const internal = family(context.endpoints, "internal");
 	const response = await (filter === undefined
 		? internal.serviceSummaries(read)
 		: internal.serviceDump(read).then((dump) => summariesOfPassing(dump, filter)));
+
 	const isBrief = request.query.has("brief");
 	return jsonList(response.value, isBrief ? encodeBriefService : encodeService, {
 		headers: indexHeaders(response),
@@ -120,24 +125,27 @@ async function summariesOfPassing(
 		filterGroupsInSteps(dump.value, (each) => filter(healthEntryJson.view(each))),
 		nodeClock,
 	);
-	const passing = groups.filter(({ length }) => length > 0);
-	return { ...dump, value: await serviceDigests.all(passing) };
+	const matching = groups.filter(({ length }) => length > 0);
+	return { ...dump, value: await serviceDigests.all(matching) };
 }
 
 async function nodes(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const filter = filterOf(request, "node-info");
 	if (request.query.has("brief") && filter === undefined) return briefNodes(read, context);
+
 	const internal = family(context.endpoints, "internal");
 	const response = await internal.nodeDump(read);
 	const shown = await applyFilter(filter, response.value, nodeInfoShape);
 	const headers = indexHeaders(response);
+
 	if (request.query.has("brief")) {
 		const names = new Set(shown.map(({ node: { node: name } }) => name));
 		const summaries = await internal.nodeSummaries({ ...read, minIndex: 0 });
-		const passing = summaries.value.filter(({ Node }) => names.has(Node));
-		return jsonList(passing, encodeBriefNode, { headers, keyOf: ({ Node }) => Node });
+		const matching = summaries.value.filter(({ Node }) => names.has(Node));
+		return jsonList(matching, encodeBriefNode, { headers, keyOf: ({ Node }) => Node });
 	}
+
 	const keyOf = (info: NodeInfoRecord) => info.node.node;
 	return jsonList(shown, encodeNode, { headers, keyOf, ...sharedIf(shown, response, "nodes") });
 }
@@ -154,9 +162,11 @@ async function briefNodes(read: ReadOptions, context: Context): Promise<Reply> {
 async function node(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	if (request.item === "") throw badRequest("Missing node name");
+
 	const response = await family(context.endpoints, "internal").nodeInfo(request.item, read);
 	const headers = indexHeaders(response);
 	if (response.value === undefined) return empty(404, headers);
+
 	const shape = nodeInfoShape(response.value);
 	if (!request.query.has("brief")) return json(shape, headers);
 	return json({ ...shape, Checks: response.value.checks.map(briefCheckJson) }, headers);
@@ -170,6 +180,7 @@ async function overview(request: ApiRequest, context: Context): Promise<Reply> {
 		["Services", ofServices],
 		["Checks", checks],
 	] as const;
+
 	const encode = ([name, counts]: (typeof lists)[number], pretty: boolean) =>
 		`${encodeJson(name)}:${pretty ? " " : ""}${encodeJson(counts.map(countShape), pretty, 1)}`;
 	return jsonMembers(lists, encode, {
@@ -188,7 +199,9 @@ function countShape({ name, total, passing, warning, critical }: HealthCount) {
 	};
 }
 
-/** Returns an encoder that caches the text of each element, because most of them are the same in the next answer. */
+/**
+ * Returns an encoder that caches the text of each element, because most elements are unchanged in the next response.
+ */
 function withCache<Item extends object>(
 	encode: (item: Item, pretty: boolean) => string,
 ): (item: Item, pretty: boolean) => string {

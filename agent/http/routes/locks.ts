@@ -7,7 +7,7 @@ import { family } from "./families.ts";
 
 const nanosecondsPerMs = 1e6;
 
-/** `/v1/disco/locks`, which exists only in disco: all sessions with the keys that they have locked. */
+/** `/v1/disco/locks` (disco only): lists all sessions with the keys that they have locked. */
 export const locksRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/locks",
@@ -18,7 +18,7 @@ export const locksRoutes: readonly Route[] = [
 
 async function list(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const response = await family(endpoints, "session").locks(readOptions(request));
-	// Without an index, clients see that they cannot wait for changes.
+	// Omit the index, so that clients can see that blocking queries are not supported.
 	const { "X-Consul-Index": _, ...headers } = indexHeaders(response);
 	return json(response.value.map(sessionJson), headers);
 }

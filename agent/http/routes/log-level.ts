@@ -8,13 +8,15 @@ import type { ApiRequest, Context, Route } from "../handler/route.ts";
 const levelsBody = objectOf({ Level: text, Modules: mapOf(text) });
 const modulesMax = 64;
 
-/** `/v1/disco/log-level`: the levels of the agent's log, until the configuration is read again. */
+/**
+ * `/v1/disco/log-level`: reads and changes the agent's log levels. Changes last until the configuration is reloaded.
+ */
 export const logLevelRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/log-level",
 		about: {
-			GET: { summary: "Read the levels of the agent's log" },
-			PUT: { summary: "Change the levels of the agent's log until the next reload or restart" },
+			GET: { summary: "Read the agent's log levels" },
+			PUT: { summary: "Change the agent's log levels until the next reload or restart" },
 		},
 		methods: {
 			GET: { permission: permission("read"), handle: (_request, { logger }) => present(logger) },
@@ -29,7 +31,7 @@ function permission(access: "read" | "write") {
 
 function present({ levels }: Context["logger"]): Reply {
 	const found = levels?.();
-	if (found === undefined) return plainText(404, "this agent writes no log");
+	if (found === undefined) return plainText(404, "this agent does not write a log");
 	return json({ Level: found.level, Modules: Object.fromEntries(found.ofModules) });
 }
 
@@ -37,12 +39,14 @@ function change(request: ApiRequest, { logger }: Context): Reply {
 	const { Level: general = "", Modules: given = {} } = decodeBody(jsonBody(request), levelsBody);
 	const before = logger.levels?.();
 	if (before === undefined) return present(logger);
+
 	const ofModules = new Map(before.ofModules);
 	for (const [name, level] of Object.entries(given)) {
 		if (level === "") ofModules.delete(moduleName(name));
 		else ofModules.set(moduleName(name), known(level));
 	}
-	if (ofModules.size > modulesMax) throw badRequest(`at most ${modulesMax} modules can have a level of their own`);
+	if (ofModules.size > modulesMax) throw badRequest(`at most ${modulesMax} modules can have their own log level`);
+
 	logger.setLevel(general === "" ? before.level : known(general), ofModules);
 	return present(logger);
 }

@@ -10,7 +10,7 @@ import { catalogHeaders, indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Method, Operation, Route } from "../handler/route.ts";
 import { streamingHeaders } from "./health.ts";
 
-/** Endpoints that ask for the proxies or gateways of a service. Their answers are always empty. */
+/** Endpoints that list the proxies or gateways of a service. Their responses are always empty. */
 const readPaths: readonly {
 	readonly path: string;
 	readonly schema: SchemaName | "none";
@@ -64,7 +64,7 @@ const refused: Readonly<Record<string, readonly Method[]>> = {
 	"/v1/peerings": ["GET"],
 };
 
-/** Requests that Consul's UI makes to find out whether there is a service mesh. */
+/** Requests that Consul's UI makes to detect whether there is a service mesh. */
 const answered: Readonly<Record<string, Route["methods"]>> = {
 	"/v1/connect/intentions": { GET: { permission: "guarded", asks: ["catalog.service"], handle: intentions } },
 	"/v1/discovery-chain/": {
@@ -73,7 +73,10 @@ const answered: Readonly<Record<string, Route["methods"]>> = {
 	},
 };
 
-/** Requests of Consul's UI for services and gateways of the mesh. Its own pages have no links to them without a mesh, but bookmarks do. */
+/**
+ * Requests from Consul's UI for mesh services and gateways. Without a mesh, the UI does not link to those pages, but
+ * bookmarks can still lead there.
+ */
 const uiPaths: Readonly<Record<string, Operation>> = {
 	"/v1/internal/ui/service-topology/": uiOperation("service", (request) => {
 		const kind = request.query.first("kind");
@@ -81,6 +84,7 @@ const uiPaths: Readonly<Record<string, Operation>> = {
 		if (kind !== "" && kind !== "ingress-gateway") {
 			throw badRequest(`Unsupported service kind ${JSON.stringify(kind)}`);
 		}
+
 		const protocol = kind === "" ? "tcp" : "";
 		return { Protocol: protocol, TransparentProxy: false, Upstreams: [], Downstreams: [], FilteredByACLs: false };
 	}),
@@ -91,7 +95,8 @@ const uiPaths: Readonly<Record<string, Operation>> = {
 export const refusedPaths = Object.keys(refused);
 
 /**
- * The endpoints of the service mesh. Those that ask about a service return nothing, and all others answer that disco has no service mesh.
+ * The service mesh endpoints. Those that query a service return an empty result, and all others report that disco has
+ * no service mesh.
  */
 export const meshRoutes: readonly Route[] = [
 	...readPaths.map(
@@ -113,7 +118,10 @@ function intentions(request: ApiRequest, context: Context): Promise<Reply> {
 	return unchanging([], request, context);
 }
 
-/** A blocking query waits as it would for a service that does not exist, so that the UI does not ask all the time. */
+/**
+ * Responds with a constant value. A blocking query waits as it would for a nonexistent service, so that the UI does not
+ * poll constantly.
+ */
 async function unchanging(value: Encodable, request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const { filteredByAcls: _, ...response } = await endpoints.catalog.service("", readOptions(request));
 	return json(value, indexHeaders(response));
@@ -130,7 +138,9 @@ function uiOperation(what: string, answerOf: (request: ApiRequest) => Encodable)
 	};
 }
 
-/** Answers like Consul without a service mesh. The UI recognizes this text, and would show any other error to the user. */
+/**
+ * Responds like Consul without a service mesh. The UI recognizes this text, and would show any other error to the user.
+ */
 function discoveryChain({ item }: ApiRequest): Reply {
 	if (item === "") throw badRequest("Missing chain name");
 	return plainText(500, "Connect must be enabled in order to use this endpoint");
@@ -144,7 +154,8 @@ function nothing(path: string, schema: SchemaName | "none"): Operation {
 			if (request.item === "") throw badRequest("Missing service name");
 			if (schema !== "none") filterOf(request, schema);
 			if (schema === "health-service") passingOf(request);
-			// The headers are those of an empty list, so nothing in it is hidden.
+
+			// The list is always empty, so never report that ACLs hid something from it.
 			const { filteredByAcls: _, ...response } = await context.endpoints.catalog.service(request.item, read);
 			return json([], {
 				...catalogHeaders(response, read, request, context, { hasCache: schema !== "none" }),
@@ -152,8 +163,9 @@ function nothing(path: string, schema: SchemaName | "none"): Operation {
 			});
 		},
 	} as const;
+
 	if (schema !== "none") return { ...operation, permission: "guarded" };
-	// Consul refuses this list, and filters the others.
+	// Consul rejects requests for this list without the permission, whereas it filters the other lists.
 	const of = ({ item }: ApiRequest) => (item === "" ? undefined : item);
 	return { ...operation, permission: { resource: "service", access: "read", of } };
 }

@@ -16,34 +16,37 @@ const bodyBytesMax = 16 * 1024 * 1024;
 const prefix = "/v1/internal/ui/metrics-proxy/";
 
 /**
- * Forwards queries for metrics from the web UI to the configured server. Only the configured paths can be requested, and the request's token
- * and cookies stay here.
+ * Forwards metrics queries from the web UI to the configured server. Only the configured paths can be requested, and
+ * the request's token and cookies are not forwarded.
  */
 export function metricsProxyRoutes(ui: UiOptions | undefined): readonly Route[] {
 	const handle = (request: ApiRequest, context: Context): Reply | Promise<Reply> => {
 		if (ui === undefined) return plainText(404, "UI is not enabled");
 		const proxy = ui.metrics?.proxy;
 		if (proxy === undefined) return plainText(404, "Metrics proxy is not enabled");
+
 		requireEvery(request.caller, { resource: "node", access: "read" });
 		requireEvery(request.caller, { resource: "service", access: "read" });
+
 		const path = allowedPath(`/${request.item}`, proxy);
 		if (path === undefined) {
 			return plainText(403, `The path /${request.item} is not in ui_config.metrics_proxy.path_allowlist\n`);
 		}
 		return forward(new URL(path + queryOf(request), proxy.baseUrl), proxy, request, context);
 	};
+
 	return [
 		{
 			path: prefix,
-			about: { GET: { summary: "Query the metrics server of the web UI", item: "path" } },
+			about: { GET: { summary: "Query the web UI's metrics server", item: "path" } },
 			methods: { GET: { permission: "filtered", handle } },
 		},
 	];
 }
 
 /**
- * Returns the path to request from the server, or undefined if it is not allowed. Like Consul, it compares the whole path; it also accepts
- * entries without the path of the base URL.
+ * Returns the path to request from the server, or undefined if it is not allowed. Like Consul, it compares the full
+ * path, but it also accepts allowlist entries that omit the base URL's path.
  */
 function allowedPath(item: string, { baseUrl, allowedPaths }: MetricsProxyConfig): string | undefined {
 	const { pathname } = new URL(baseUrl);
@@ -67,6 +70,7 @@ async function forward(
 	const gone = new AbortController();
 	const limit = createLimit(gone.signal, timeoutMs);
 	request.signal().addEventListener("abort", () => gone.abort());
+
 	try {
 		const response = await new Promise<IncomingMessage>((resolve, reject) => {
 			const start = url.protocol === "https:" ? requestHttps : requestHttp;
@@ -79,19 +83,20 @@ async function forward(
 				.on("error", reject)
 				.end();
 		});
+
 		const bytes = await readBody(response);
 		const contentType = response.headers["content-type"] ?? "application/octet-stream";
 		return { status: response.statusCode ?? 502, headers: {}, body: { kind: "bytes", bytes, contentType } };
 	} catch (error) {
-		const reason = limit.signal.aborted ? `no answer within ${timeoutMs / 1_000} seconds` : errorMessage(error);
-		// The server is not to blame if the client has left.
+		const reason = limit.signal.aborted ? `no response within ${timeoutMs / 1_000} seconds` : errorMessage(error);
+		// It is not the server's problem if the client has disconnected.
 		if (!gone.signal.aborted) {
-			logger.warn("failed to query the metrics server of the web UI", {
+			logger.warn("failed to query the web UI's metrics server", {
 				url: url.origin + url.pathname,
 				error: reason,
 			});
 		}
-		return plainText(502, "The metrics server did not answer; the agent's log has the reason.\n");
+		return plainText(502, "The metrics server did not respond; see the agent's log for details.\n");
 	} finally {
 		limit.end();
 	}
@@ -102,7 +107,7 @@ async function readBody(response: IncomingMessage): Promise<Uint8Array> {
 	let sizeBytes = 0;
 	for await (const piece of response as AsyncIterable<Buffer>) {
 		sizeBytes += piece.length;
-		if (sizeBytes > bodyBytesMax) throw new Error(`the answer has more than ${bodyBytesMax} bytes`);
+		if (sizeBytes > bodyBytesMax) throw new Error(`the response exceeds ${bodyBytesMax} bytes`);
 		pieces.push(piece);
 	}
 	return Buffer.concat(pieces);

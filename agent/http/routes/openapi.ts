@@ -7,8 +7,8 @@ import type { Method, Operation, Route } from "../handler/route.ts";
 type Struct = { readonly [field: string]: Encodable | undefined };
 
 /**
- * `/v1/openapi.json`, which exists only in disco: describes the API for programs. The document is made from the routes and parsers
- * themselves.
+ * `/v1/openapi.json` (disco only): a machine-readable description of the API. The document is generated from the routes
+ * and parsers themselves.
  */
 export function openApiRoutes(routes: readonly Route[]): readonly Route[] {
 	let document: Struct | undefined;
@@ -25,16 +25,20 @@ export function openApiRoutes(routes: readonly Route[]): readonly Route[] {
 			},
 		},
 	};
+
 	return [route];
 }
 
-/** Returns the OpenAPI 3.1 document for the routes that have a description. Routes that always refuse have none. */
+/**
+ * Returns the OpenAPI 3.1 document for the routes that have a description. Routes that reject every request have none.
+ */
 export function openApiDocument(routes: readonly Route[]): Struct {
 	const paths = new Map<string, Struct>();
 	for (const route of routes) {
 		for (const [method, operation] of Object.entries(route.methods) as [Method, Operation][]) {
 			const description = route.about?.[method];
 			if (description === undefined) continue;
+
 			const path = description.item === undefined ? route.path : `${route.path}{${description.item}}`;
 			paths.set(path, {
 				...paths.get(path),
@@ -42,13 +46,14 @@ export function openApiDocument(routes: readonly Route[]): Struct {
 			});
 		}
 	}
+
 	return {
 		openapi: "3.1.0",
 		info: {
 			title: "disco agent",
 			version,
 			description:
-				"Service discovery, health, key-value store, sessions and queries; compatible with Consul 1.14, with additions of its own. Names of fields in bodies match without regard to case.",
+				"Service discovery, health, key-value store, sessions and queries; compatible with Consul 1.14, with additions of its own. Field names in request bodies are case-insensitive.",
 			license: { name: "Apache-2.0", identifier: "Apache-2.0" },
 		},
 		servers: [{ url: "http://127.0.0.1:8500" }],
@@ -69,6 +74,7 @@ export function openApiDocument(routes: readonly Route[]): Struct {
 function operationJson(operation: Operation, description: Description, id: string): Struct {
 	const { summary, item, bodyType, answerType = "application/json" } = description;
 	const names = (description.query ?? []).flatMap((name) => (isGroup(name) ? groups[name] : [name]));
+
 	return {
 		operationId: id
 			.replace(/^(\w+) \/v1\//, (_whole, method: string) => `${method.toLowerCase()}_`)
@@ -85,7 +91,7 @@ function operationJson(operation: Operation, description: Description, id: strin
 			? {}
 			: { requestBody: { content: bodyContent(operation, bodyType) } }),
 		responses: {
-			"200": { description: "done", content: { [answerType]: { schema: {} } } },
+			"200": { description: "success", content: { [answerType]: { schema: {} } } },
 			...(typeof operation.permission === "string" ? {} : { "403": { description: permissionText(operation) } }),
 			default: { description: "an error, as text", content: { "text/plain": { schema: { type: "string" } } } },
 		},
