@@ -95,7 +95,7 @@ describe("owners", () => {
 
 	test("a service that waits for an address is warned that it may take it", () => {
 		expect(tableOf([blue, green]).refused[0]?.problem).toContain(
-			'takes it if blue stops for 15 s; "disco routes reserve a.test blue"',
+			'takes it over if blue stops for 15 s; "disco routes reserve a.test blue"',
 		);
 	});
 
@@ -161,20 +161,20 @@ describe("wrong labels", () => {
 		[{ route_allow: "10.0.0.0/8 office" }, '"office" is not an IP address'],
 		[{ "Route-Alow": "10.0.0.0/8" }, "did you mean ROUTE_ALLOW?"],
 		[{ route_auth: "nobody" }, "the key does not exist"],
-		[{ route_use: "global" }, "have no global.tpl"],
+		[{ route_use: "global" }, "has no global.tpl"],
 		[{ route_limit: "many" }, "such as 100/10s"],
 		[{ route_hold: "1h" }, "from 0s to 5m"],
 		[{ route_rewrite: "/a'b" }, "is not a path"],
 		[{ route_header_content_length: "1" }, "cannot be set"],
 		[{ route_sticky: "yes", ROUTE_STICKY: "no" }, "set twice"],
 		[{ route_2: "a.test/admin%", route_2_auth: "staff" }, "ROUTE_2:"],
-		[{ route2_allow: "10.0.0.0/8" }, "ROUTE2_ALLOW is not a label; write ROUTE_2_ALLOW"],
-		[{ "route.allow": "10.0.0.0/8" }, "write ROUTE_ALLOW"],
-		[{ routes_auth: "staff" }, "write ROUTE_AUTH"],
-		[{ RouteAuth: "staff" }, "write ROUTE_AUTH"],
+		[{ route2_allow: "10.0.0.0/8" }, "ROUTE2_ALLOW is not a valid label; use ROUTE_2_ALLOW"],
+		[{ "route.allow": "10.0.0.0/8" }, "use ROUTE_ALLOW"],
+		[{ routes_auth: "staff" }, "use ROUTE_AUTH"],
+		[{ RouteAuth: "staff" }, "use ROUTE_AUTH"],
 		[{ route_forward_auth_headers: "x-user" }, "ROUTE_FORWARD_AUTH is missing"],
 		[{ route_forward_auth: "login", route_forward_auth_headers: "X_Real_IP" }, "cannot be set"],
-		[{ route_forward_auth: "login", route_forward_auth_headers: "x-%[src]" }, "names of headers"],
+		[{ route_forward_auth: "login", route_forward_auth_headers: "x-%[src]" }, "header names"],
 		[{ route_problem: "publish its port" }, "publish its port"],
 		[{ route_2_problem: "its rule is unknown" }, "its rule is unknown"],
 		[{ route_2_auth: "staff" }, "ROUTE_2 is missing"],
@@ -186,7 +186,7 @@ describe("wrong labels", () => {
 	});
 
 	test.each([
-		[{ route: "a.test,www.a.test" }, [expect.stringContaining("open at www.a.test/admin")]],
+		[{ route: "a.test,www.a.test" }, [expect.stringContaining("unprotected at www.a.test/admin")]],
 		[{ route: "a.test,www.a.test", route_2: "a.test/admin,www.a.test/admin" }, []],
 		[{ route: "a.test,www.a.test", route_except: "/admin" }, []],
 		[{ route: "a.test,a.internal,b.test/shop", route_redirect_from: "www.a.test" }, []],
@@ -219,9 +219,9 @@ describe("wrong labels", () => {
 
 	test.each([
 		["ada:x\nada:x", "line 2 has no SHA-512"],
-		[`bob:$2y$31$${"a".repeat(53)}`, "line 2 has a hash whose cost must be from 4 to 14"],
-		[`bob:$6$rounds=10$salt$${"a".repeat(86)}`, "rounds must be from 1000"],
-		[`jörg:$6$salt$${"a".repeat(86)}`, "other signs"],
+		[`bob:$2y$31$${"a".repeat(53)}`, "line 2 has a hash whose cost must be between 4 and 14"],
+		[`bob:$6$rounds=10$salt$${"a".repeat(86)}`, "rounds must be between 1000"],
+		[`jörg:$6$salt$${"a".repeat(86)}`, "characters other than"],
 		[`bob:$6$one$${"a".repeat(86)}\nbob:$6$two$${"a".repeat(86)}`, "line 3 repeats a user"],
 	])("the wrong lines %j cost only their own user", (lines, reason) => {
 		const hash = `$6$salt$${"a".repeat(86)}`;

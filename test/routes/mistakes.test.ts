@@ -54,7 +54,7 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		balancer = await startBalancer({ ...options, ...more });
 	};
 	const wrongPartials = {
-		keyword: ["http-respons x;\n", /does not know "http-respons"/],
+		keyword: ["http-respons x;\n", /does not recognize "http-respons"/],
 		syntax: ["{{ if }}\n", /missing value for if/],
 		field: ["# {{ .Hots }}\n", /Hots/],
 		absent: ['# {{ key "no/such/key" }}\n', /waits for kv.block\(no\/such\/key\)/],
@@ -86,7 +86,7 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 			expect([name, (await balancer.ask(url(name))).status]).toEqual([name, 503]);
 			const report = await balancer.report(url(name), name);
 			expect(report).toMatchObject({ State: "down", Cause: "invalid" });
-			expect(report.Problems[0]).toContain(`the partial ${name}.tpl is wrong`);
+			expect(report.Problems[0]).toContain(`the partial ${name}.tpl is invalid`);
 			expect(report.Problems[0]).toMatch(reason);
 		}
 	});
@@ -131,7 +131,7 @@ describe.each(variants)("a mistake costs only its own routes, with $program", ({
 		write("503.html", "x".repeat(200_000));
 		await restart();
 		await balancer.until(url("plain"), kind === "nginx" ? 503 : "a");
-		await expect.poll(async () => (await causes())?.[0]?.Text).toContain('does not know "maxcon"');
+		await expect.poll(async () => (await causes())?.[0]?.Text).toContain('does not recognize "maxcon"');
 		for (const name of ["global.tpl", "503.html"]) rmSync(join(partials, name));
 	});
 

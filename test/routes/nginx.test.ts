@@ -109,6 +109,6 @@ test("passes labels on as text, and refuses wrong ones and options that nginx la
 		503, 503,
 	]);
 	expect((await balancer.report("shop.example.com/sticky", "sticky")).Problems).toEqual([
-		expect.stringMatching(/^sticky@\S+: ROUTE_STICKY needs HAProxy, and the balancer is nginx$/),
+		expect.stringMatching(/^sticky@\S+: ROUTE_STICKY needs HAProxy, but the balancer is nginx$/),
 	]);
 });

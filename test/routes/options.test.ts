@@ -263,7 +263,7 @@ describe.each(routeHaproxies())("the rules and options of routes with %s", (prog
 		await loaded("http://team.example.com/", "a", asAda);
 		const report = await balancer.report("http://team.example.com", "team", ({ Problems }) => Problems.length === 1);
 		expect(report).toMatchObject({ State: "degraded", Cause: "invalid" });
-		expect(report.Problems[0]).toMatch(/users\/team cannot log in: line 2 has no SHA-512.*2 lines are wrong/);
+		expect(report.Problems[0]).toMatch(/users\/team cannot log in: line 2 has no SHA-512.*2 lines are invalid/);
 	});
 
 	test("passes labels on as text, or refuses them with a reason", async () => {

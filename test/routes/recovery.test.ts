@@ -74,7 +74,9 @@ describe.each(routeHaproxies())("HAProxy %#", (program) => {
 		const other = await startApplication(site.host, "other");
 		const problems = async () => (await site.balancer.status()).Balancer?.Problems;
 		writeFileSync(join(partials.path, "frontend.tpl"), `bind ${site.host}:${other.Port}\n`);
-		await expect.poll(problems).toEqual([expect.stringContaining(`another program has the new port ${other.Port}`)]);
+		await expect
+			.poll(problems)
+			.toEqual([expect.stringContaining(`another program is using the new port ${other.Port}`)]);
 		expect(site.balancer.output()).not.toContain("cannot bind");
 
 		await other.close();

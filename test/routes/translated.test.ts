@@ -180,11 +180,15 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 
 	test("routes of nginx-proxy warn until its folders are visible, and if a certificate turned on HTTPS", async () => {
 		await addSite("blog", { CERT_NAME: "" });
-		await says("http://blog.example.com", "blog", "mount its directories");
+		await says("http://blog.example.com", "blog", "mount nginx-proxy's directories");
 		write("htpasswd/another.example.com");
 		write("certs/blog.example.com.crt");
 		const report = await says("http://blog.example.com", "blog", "turned on HTTPS");
-		await balancer.report(report.Address, "blog", (each) => !JSON.stringify(each).includes("mount its directories"));
+		await balancer.report(
+			report.Address,
+			"blog",
+			(each) => !JSON.stringify(each).includes("mount nginx-proxy's directories"),
+		);
 		await balancer.until("http://blog.example.com/", "app");
 	});
 

@@ -8,10 +8,14 @@ import { callRoute53, elements, RefusedChange, textElement, textIn, type Xml } f
 
 const attemptsMax = 3;
 
-/** Needs only the permissions that lego's users have: ListHostedZonesByName, ListResourceRecordSets, ChangeResourceRecordSets and GetChange. */
+/**
+ * Creates the Route 53 provider. It needs only the permissions that lego requires: ListHostedZonesByName,
+ * ListResourceRecordSets, ChangeResourceRecordSets and GetChange.
+ */
 export function route53(deps: ProviderDependencies): DnsProvider & HostProvider {
 	const { clock } = deps;
 	const changes = new InOrder();
+
 	const list = async (id: string, name: string, type: RecordType) =>
 		(await readSet(id, name, type, deps)).texts.map((text) => fromZoneText(type, text));
 	const zones = remembered(clock, async () =>
@@ -21,6 +25,7 @@ export function route53(deps: ProviderDependencies): DnsProvider & HostProvider 
 			servers: remembered(clock, () => list(id, name, "NS")),
 		})),
 	);
+
 	return {
 		async findZone(name) {
 			const [zone, twin] = innermost(await zones(), name);
@@ -48,16 +53,18 @@ export function route53(deps: ProviderDependencies): DnsProvider & HostProvider 
 async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zone, "servers">[]> {
 	const given = deps.variables.get("AWS_HOSTED_ZONE_ID");
 	if (given !== undefined) {
-		// The records of the zone's own name come first.
+		// The records at the zone's apex are listed first, so the first one carries the zone's name.
 		const id = idOf(given);
 		return [
 			{ id, name: nameIn(await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?maxitems=1`)) },
 		];
 	}
+
 	return allPages({}, async (position) => {
 		const query = new URLSearchParams({ ...position, maxitems: "100" });
 		const page = await callRoute53(deps, "ListHostedZonesByName", `hostedzonesbyname?${query}`);
 		const zones = elements(page, "HostedZone").filter((each) => textIn(each, "PrivateZone") !== "true");
+
 		const hasMore = textIn(page, "IsTruncated") === "true";
 		return {
 			items: zones.map((each) => ({ id: idOf(required(each, "Id")), name: nameIn(each) })),
@@ -68,13 +75,17 @@ async function hostedZones(deps: ProviderDependencies): Promise<readonly Omit<Zo
 	});
 }
 
-/** Returns all values of a name and type. The list only begins at them, so it has another set if they do not exist. */
+/**
+ * Returns all values of a name and type. The API's listing merely starts at that name and type, so it returns a
+ * different record set if they do not exist.
+ */
 async function readSet(id: string, name: string, type: RecordType, deps: ProviderDependencies) {
 	const query = new URLSearchParams({ name: apiName(name), type, maxitems: "1" });
 	const page = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
 	const set = elements(page, "ResourceRecordSet").find(
 		(each) => nameIn(each) === name && textIn(each, "Type") === type,
 	);
+
 	if (set === undefined) return { ttl: String(ttlSeconds), texts: [] };
 	if (isSpecial(set))
 		throw new DnsError(`the ${type} records of ${name} have an alias or a routing policy, which disco does not change`);
@@ -90,8 +101,9 @@ function contentOf(set: Xml) {
 }
 
 /**
- * Returns the ID of the change; undefined if none was needed. Unlike UPSERT, a batch of DELETE and CREATE fails if another program has changed
- * the set since it was read, so no value is lost.
+ * Adds or removes one value, and returns the ID of the change, or undefined if none was needed. It sends DELETE and
+ * CREATE in one batch. Unlike UPSERT, that fails if another program has changed the record set since it was read, so no
+ * value is lost.
  */
 async function change(
 	{ id }: Zone,
@@ -105,6 +117,7 @@ async function change(
 		const others = texts.filter((text) => fromZoneText(type, text) !== value);
 		const exists = others.length < texts.length;
 		if (exists === isWanted) return undefined;
+
 		const head = headOf(record, ttl);
 		const steps = step("DELETE", head, texts) + step("CREATE", head, isWanted ? [...others, zoneText(record)] : others);
 		try {
@@ -121,6 +134,7 @@ function listZone({ id }: Zone, deps: ProviderDependencies): Promise<readonly Zo
 		const page = await callRoute53(deps, "ListResourceRecordSets", `hostedzone/${id}/rrset?${query}`);
 		const items = elements(page, "ResourceRecordSet").map(entryOf);
 		if (textIn(page, "IsTruncated") !== "true") return { items, next: undefined };
+
 		const identifier = textIn(page, "NextRecordIdentifier");
 		const [name, type] = [required(page, "NextRecordName"), required(page, "NextRecordType")];
 		return { items, next: { name, type, ...(identifier && { identifier }) } };
@@ -132,21 +146,27 @@ function entryOf(xml: Xml): ZoneEntry {
 	if (!isHostType(type)) return { name, type, records: [] };
 	if (isSpecial(xml))
 		return { name, type, records: [], obstacle: "it has an alias or a routing policy, which disco does not change" };
+
 	const set = contentOf(xml);
 	return { name, type, records: set.texts.map((text) => ({ name, type, value: fromZoneText(type, text), set })) };
 }
 
-/** Replaces each set that changes. A CNAME comes first, because no address can be created next to it. */
+/**
+ * Returns the XML that replaces each changed record set. The CNAME comes first, because no address record can be
+ * created while it exists.
+ */
 function stepsOf({ host, remove, add }: HostChange): string {
 	const steps = (["CNAME", "TXT", "A", "AAAA"] as const).map((type) => {
 		const isOfType = (record: DnsRecord) => record.type === type;
 		const changed = [...remove, ...add].find(isOfType);
 		if (changed === undefined) return "";
+
 		const { ttl = "", texts = [] } = host.records.find(isOfType)?.set ?? {};
 		const kept = texts.filter(
 			(text) => !remove.some((each) => isOfType(each) && each.value === fromZoneText(type, text)),
 		);
 		const wanted = [...kept, ...add.filter(isOfType).map(zoneText)];
+
 		return (
 			step("DELETE", headOf(changed, ttl), texts) +
 			step("CREATE", headOf(changed, add.some(isOfType) ? String(ttlSeconds) : ttl), wanted)
@@ -187,6 +207,6 @@ function nameIn(xml: Xml): string {
 
 function required(xml: Xml, name: string): string {
 	const text = textIn(xml, name);
-	if (text === undefined) throw new DnsError(`the answer has no <${name}>`);
+	if (text === undefined) throw new DnsError(`the response has no <${name}>`);
 	return text;
 }

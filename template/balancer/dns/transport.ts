@@ -18,29 +18,32 @@ export function askByTcp({ host, port, timeoutMs }: Peer, message: Buffer): Prom
 	return within(timeoutMs, async (signal) => {
 		const socket = connect({ host, port, signal });
 		socket.write(Buffer.concat([Buffer.from([message.length >> 8, message.length & 255]), message]));
+
 		let received = Buffer.alloc(0);
 		for await (const chunk of socket as AsyncIterable<Buffer>) {
 			received = Buffer.concat([received, chunk]);
 			if (received.length < 2 || received.length < 2 + received.readUInt16BE(0)) continue;
 			const reply = received.subarray(2, 2 + received.readUInt16BE(0));
-			if (!isReplyTo(message, reply)) throw new Error("the answer is not a DNS reply");
+			if (!isReplyTo(message, reply)) throw new Error("the response is not a DNS reply");
 			return reply;
 		}
-		throw new Error("the connection was closed without an answer");
+		throw new Error("the connection was closed without a reply");
 	});
 }
 
-/** Sends a DNS message as a datagram, and again by TCP if the reply does not fit into one. */
+/** Sends a DNS message over UDP, and retries over TCP if the reply is truncated. */
 export async function askByUdp(peer: Peer, message: Buffer): Promise<Buffer> {
 	const socket = createSocket(isIPv6(peer.host) ? "udp6" : "udp4");
+
 	const reply = await within(peer.timeoutMs, async (signal) => {
 		socket.connect(peer.port, peer.host);
 		await once(socket, "connect", { signal });
 		socket.send(message);
 		for await (const [each] of on(socket, "message", { signal }) as AsyncIterable<[Buffer]>)
 			if (isReplyTo(message, each)) return each;
-		throw new Error("the socket was closed without an answer");
+		throw new Error("the socket was closed without a reply");
 	}).finally(() => socket.close());
+
 	return reply.readUInt16BE(2) & truncatedFlag ? askByTcp(peer, message) : reply;
 }
 
@@ -57,7 +60,7 @@ async function within(timeoutMs: number, work: (signal: AbortSignal) => Promise<
 	try {
 		return await work(limit.signal);
 	} catch (error) {
-		throw limit.signal.aborted ? new Error(`no answer within ${timeoutMs / 1_000} s`) : error;
+		throw limit.signal.aborted ? new Error(`no reply within ${timeoutMs / 1_000} s`) : error;
 	} finally {
 		limit.end();
 	}

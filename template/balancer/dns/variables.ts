@@ -2,10 +2,13 @@ import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import { readTextFileSync } from "../../../lib/node/index.ts";
 
 const fileBytesMax = 64 * 1024;
-/** Shorter values would also match ordinary words of a message. */
+/** Shorter secrets are not hidden, because they could match ordinary words in a message. */
 const hiddenLengthMin = 8;
 
-/** Reads variables, or the files that `NAME_FILE` names. Files are read at each use, so that a new secret needs no restart. Error: `VARIABLE_INVALID`. */
+/**
+ * Reads a provider's environment variables, or the files that `NAME_FILE` variables point to. Files are read on every
+ * use, so that changing a secret needs no restart. Error: `VARIABLE_INVALID`.
+ */
 export class ProviderVariables {
 	readonly all: Readonly<Record<string, string | undefined>>;
 	readonly #secrets = new Map<string, string>();
@@ -19,7 +22,7 @@ export class ProviderVariables {
 		for (const name of names) {
 			const value = unquoted(this.all[name]) || unquoted(this.file(`${name}_FILE`));
 			if (!value) continue;
-			if (/[^!-~]/.test(value)) throw invalid(`${name} must be one word of ASCII characters`);
+			if (/[^!-~]/.test(value)) throw invalid(`${name} must contain only ASCII characters, without spaces`);
 			return value;
 		}
 		return undefined;
@@ -32,20 +35,26 @@ export class ProviderVariables {
 		return value;
 	}
 
-	/** Returns the text of the file that a variable names. Errors do not show the path, because people put the secret there by mistake. */
+	/**
+	 * Returns the content of the file that a variable points to. Errors omit the path, because people put the secret
+	 * itself there by mistake.
+	 */
 	file(name: string): string | undefined {
 		const path = unquoted(this.all[name]);
 		if (!path) return undefined;
+
 		let text: string;
 		try {
 			text = readTextFileSync(path, { maxBytes: fileBytesMax }).trim();
 		} catch (error) {
-			throw invalid(`cannot read the file that ${name} names (${errorCode(error)})`);
+			throw invalid(`cannot read the file specified in ${name} (${errorCode(error)})`);
 		}
-		if (text === "") throw invalid(`the file that ${name} names is empty`);
+
+		if (text === "") throw invalid(`the file specified in ${name} is empty`);
 		return text;
 	}
 
+	/** Replaces the secrets that have been read so far with `<hidden>`. */
 	hide(text: string): string {
 		return [...this.#secrets.values()].reduce((rest, secret) => rest.replaceAll(secret, "<hidden>"), text);
 	}
@@ -53,11 +62,11 @@ export class ProviderVariables {
 
 /** Decodes a secret in base64 or base64url. Error: `VARIABLE_INVALID`. */
 export function secretBytes(text: string, name: string): Buffer {
-	if (!/^[\w+/-]{2,}={0,2}$/.test(text)) throw invalid(`${name} is not in base64`);
+	if (!/^[\w+/-]{2,}={0,2}$/.test(text)) throw invalid(`${name} is not valid base64`);
 	return Buffer.from(text, "base64");
 }
 
-/** Docker's --env-file and lists in Compose files keep quotes. */
+/** Removes surrounding quotes, which Docker's --env-file and lists in Compose files leave in the value. */
 function unquoted(text: string | undefined): string | undefined {
 	return text?.trim().replace(/^(["'])(.*)\1$/, "$2");
 }

@@ -1,7 +1,7 @@
 import { groupBy } from "../../../lib/collections/group-by.ts";
 import type { Access } from "./callers.ts";
 
-/** An entry of the map for HTTP or HTTPS. */
+/** A map entry for an HTTP or HTTPS route. */
 interface Entry {
 	readonly key: string;
 	readonly scope: string | undefined;
@@ -11,8 +11,8 @@ interface Entry {
 }
 
 /**
- * Adds the entries that lead from a caller's address to its routes, and those that refuse all other clients. `entries` already has those of the
- * routes with a scope, which no request matches.
+ * Adds the map entries that lead from a caller's IP address to its routes, and the entries that reject all other
+ * clients. `entries` must already contain the entries of the scoped routes, which no request matches directly.
  */
 export function addCallerEntries(entries: Map<string, string>, { routesOf }: Access): void {
 	const internal = [...entries.keys()].flatMap((key): Entry[] => {
@@ -20,24 +20,29 @@ export function addCallerEntries(entries: Map<string, string>, { routesOf }: Acc
 		return url === undefined || host === undefined ? [] : [{ key, scope, url, host }];
 	});
 	const byPlace = groupBy(internal, ({ scope = "", host }) => `${scope}@${host}`);
+
 	for (const [{ addresses }, routes] of routesOf) {
 		const own = new Map<string, string | undefined>();
 		const web = routes.filter(({ address }) => address.scheme !== "tcp");
-		// A longer path of the same host keeps its own rules, also for those who may call a shorter one.
+
+		// A longer path on the same host keeps its own rules, even for callers that may use a shorter path.
 		for (const { host, scope } of web.map(({ address }) => address))
 			for (const { url } of byPlace.get(`${scope}@${host}`) ?? []) own.set(url, "forbidden");
 		for (const { address } of web)
 			for (const { url, key } of byPlace.get(`@${address.host}`) ?? []) own.set(url, entries.get(key));
+
 		for (const { key, address } of routes) {
 			const url = address.scheme === "tcp" ? `${address.port}/` : key.slice(key.indexOf("@") + 1);
 			own.set(url, entries.get(key));
 			const plain = url.replace(/^https:/, "http:");
 			if (entries.get(`${address.scope}@${plain}`) === "https") own.set(plain, "https");
 		}
+
 		for (const address of addresses) {
 			for (const [url, value] of own) if (value !== undefined) entries.set(`call://${address}/${url}`, value);
 			entries.set(`caller://${address}/`, "known");
 		}
 	}
+
 	for (const { url } of internal) if (!entries.has(url)) entries.set(url, "forbidden");
 }

@@ -7,19 +7,19 @@ import { type Access, accessOf } from "./callers.ts";
 const retry = { activeMs: 2_000, idleMs: 60_000 };
 const portsMax = 1_000;
 
-/** The names inside as this machine offers them. */
+/** The state of the internal names that this machine serves. */
 export interface InsideState {
 	readonly access: Access;
 	readonly gateway: string;
 	/** The TCP ports to open at the gateway. */
 	readonly ports: readonly number[];
-	/** Why containers of this machine cannot call a route, by its key. */
+	/** By route key: the reason why containers on this machine cannot call the route. */
 	readonly problems: ReadonlyMap<string, string>;
 	/** Whether some ports have not been tried yet. */
 	readonly isPending: boolean;
 }
 
-/** Opens the routes with callers to the containers of this machine (docs/reference/names-inside.md). */
+/** Makes the routes that have callers available to the containers on this machine (docs/reference/names-inside.md). */
 export class Inside {
 	readonly #ports: FreePorts;
 	#wanted: Parameters<FreePorts["check"]>[0] = [];
@@ -39,18 +39,24 @@ export class Inside {
 		}
 	}
 
-	/** Returns undefined if no route has callers. */
+	/**
+	 * Computes the state for a route table, and schedules a check of any new ports. Returns undefined if no route has
+	 * callers.
+	 */
 	stateOf(table: RouteTable, local: LocalView | undefined): InsideState | undefined {
 		const scoped = [...table.routes.values()].filter(({ address }) => address.scope !== undefined);
 		const { gateway = "", callers = [] } = local ?? {};
+
 		const tcp = scoped.filter(({ address }) => address.scheme === "tcp");
 		const all = [...new Set(tcp.map(({ address }) => address.port))].sort((a, b) => a - b);
 		const wanted = new Set(gateway === "" ? [] : all.slice(0, portsMax));
 		this.#wanted = [...wanted].map((port) => ({ frontend: `inside_${port}`, host: gateway, port }));
 		if (scoped.length === 0) return undefined;
+
 		const ports = this.#ports.free.flatMap(({ host, port }) => (host === gateway && wanted.has(port) ? port : []));
 		const isPending = ports.length < this.#wanted.filter(({ frontend }) => !this.#ports.problemOf(frontend)).length;
 		if (isPending) this.#wake.abort();
+
 		const access = accessOf(scoped, callers);
 		const problems = new Map(access.conflicts);
 		const lack = gateway === "" ? "docker0 has no address; set DISCO_GATEWAY" : `the limit is ${portsMax} ports`;
@@ -59,7 +65,9 @@ export class Inside {
 			if (problem !== undefined) problems.set(key, `its port cannot be opened: ${problem}`);
 		}
 		if (local === undefined)
-			for (const { key } of scoped) problems.set(key, "this balancer knows no callers; only disco-edge does");
+			for (const { key } of scoped)
+				problems.set(key, "this balancer cannot identify callers; ROUTE_CALLERS requires disco-edge");
+
 		return { access, gateway, ports, problems, isPending };
 	}
 }

@@ -9,7 +9,10 @@ import type { LocalView } from "../sources/local-containers.ts";
 import { placeOfKey, readOwners } from "../sources/owner-records.ts";
 
 const poll = { activeMs: 1_000, idleMs: 60_000 };
-/** An update removes a container before its successor has the name. This part of the hold time allows for that, and the rest for the move. */
+/**
+ * An update removes a container before its successor takes over the name. This share of the hold time allows for that
+ * gap, and the rest is left for moving the name.
+ */
 const graceShare = 2 / 3;
 
 interface Dependencies {
@@ -22,7 +25,10 @@ interface Dependencies {
 	readonly local: () => LocalView | undefined;
 }
 
-/** Frees the internal names of this machine's removed containers. The catalog cannot tell those from stopped ones, which keep their names. */
+/**
+ * Frees the internal names of containers that were removed from this machine. The catalog cannot distinguish removed
+ * containers from stopped ones, which keep their names.
+ */
 export async function releaseRemovedPrimaries(dependencies: Dependencies): Promise<void> {
 	const { clock, activity, signal, table, local } = dependencies;
 	let deadlines = new Map<string, number>();
@@ -53,11 +59,11 @@ async function release(place: string, hasRoute: boolean, { client, local, log, s
 	const record = (await readOwners(client, { signal })).find(({ key }) => placeOfKey(key) === place);
 	if (record === undefined || !isRemoved(record.owner, local())) return;
 
-	// A record without a primary would bring an expired route back.
+	// If the route has expired, delete the record, because a record without a primary would bring the route back.
 	const { key, cas } = record;
 	const { Primary: primary, ...owner } = record.owner;
 	const isWritten = await (hasRoute
 		? client.kv.put(key, JSON.stringify(owner), { cas, signal })
 		: client.kv.delete(key, { cas, signal }));
-	if (isWritten) log.info(`routes: ${owner.Address} is free, because the container ${primary?.Name} was removed`);
+	if (isWritten) log.info(`routes: ${owner.Address} is now free, because the container ${primary?.Name} was removed`);
 }

@@ -7,17 +7,20 @@ import { isPrivateAddress } from "../routes/private-names.ts";
 import { createIdentity, type LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
 
-/** What a balancer keeps on disk, so that the link works without an agent. */
+/** The state that a balancer keeps on disk, so that the mTLS link works without an agent. */
 export interface SavedLink {
 	readonly identity: LinkIdentity;
 	readonly peers: readonly Peer[];
-	/** The names of the peers to which the link has worked. */
+	/** The certificate names of the peers that the link has reached before. */
 	readonly proven: readonly string[];
-	/** The nodes to which it has worked across the internet. They never get clear text again, whichever certificate either side has. */
+	/**
+	 * The nodes that the link has reached across the internet. They are never sent cleartext again, even if either side's
+	 * certificate changes.
+	 */
 	readonly tlsOnly: readonly string[];
 }
 
-/** Adds the nodes of those working peers to `SavedLink.tlsOnly` that have a public address. */
+/** Adds the nodes of the working peers that have a public address to `nodes`, which is a `SavedLink.tlsOnly` list. */
 export function withPublicPeers(nodes: readonly string[], working: readonly Peer[]): readonly string[] {
 	const distant = working.filter(({ address }) => address !== undefined && !isPrivateAddress(address));
 	return [...new Set([...nodes, ...distant.map(({ node }) => node)])];
@@ -25,18 +28,21 @@ export function withPublicPeers(nodes: readonly string[], working: readonly Peer
 
 const privately = { mode: 0o600 };
 
-/** Returns the files with this balancer's certificate and key, and with the certificates of its peers. */
+/**
+ * Returns the paths of two files: one with this balancer's certificate and key, and one with its peers' certificates.
+ */
 export function linkPemPaths(runDir: string): { readonly own: string; readonly peers: string } {
 	return { own: join(runDir, "link.pem"), peers: join(runDir, "link-peers.pem") };
 }
 
+/** Reads and writes the saved state of the mTLS link, and the PEM files that HAProxy needs for it. */
 export class LinkFiles {
 	readonly #saved: string;
-	/** A separate file, because operators delete the other one to replace the certificate. */
+	/** This list has a separate file, because operators delete link.json to replace the certificate. */
 	readonly #tlsOnly: string;
 	readonly #own: string;
 	readonly #peers: string;
-	/** The words with which HAProxy shows its certificate and demands that of a peer. */
+	/** The HAProxy options that present this balancer's certificate and require one from the peer. */
 	readonly tls: string;
 
 	constructor(dataDir: string, runDir: string) {
@@ -44,11 +50,11 @@ export class LinkFiles {
 		this.#tlsOnly = join(dataDir, "link-tls-only.json");
 		this.#own = linkPemPaths(runDir).own;
 		this.#peers = linkPemPaths(runDir).peers;
-		// With its default key exchange, OpenSSL 3.5 needs 40 % longer for each connection.
+		// X25519 is set because the default key exchange of OpenSSL 3.5 takes 40% longer per connection.
 		this.tls = `ssl crt ${this.#own} ca-file ${this.#peers} verify required ssl-min-ver TLSv1.3 curves X25519`;
 	}
 
-	/** Returns a new identity if none can be read. */
+	/** Reads the saved state. Creates a new identity if none can be read. */
 	async read(log: Logger): Promise<SavedLink> {
 		const stored = await readJson<Omit<SavedLink, "tlsOnly">>(this.#saved, log);
 		const { identity, peers, proven }: Omit<SavedLink, "tlsOnly"> = stored ?? {
@@ -57,7 +63,7 @@ export class LinkFiles {
 			proven: [],
 		};
 
-		// Version 0.4.0 has stored only the names of certificates.
+		// Version 0.4.0 stored only certificate names, so derive the TLS-only nodes from those, too.
 		const working = peers.filter(({ name }) => proven.includes(name));
 		const nodes = (await readJson<readonly string[]>(this.#tlsOnly, log)) ?? [];
 		return { identity, peers, proven, tlsOnly: withPublicPeers(nodes, working) };
@@ -66,6 +72,7 @@ export class LinkFiles {
 	async write({ tlsOnly, ...saved }: SavedLink): Promise<void> {
 		const { identity, peers } = saved;
 		const certificates = new Set([identity, ...peers].map(({ certificate }) => certificate));
+
 		await writeFileAtomic(this.#tlsOnly, JSON.stringify(tlsOnly), privately);
 		await writeFileAtomic(this.#saved, JSON.stringify(saved), privately);
 		await writeFileAtomic(this.#own, identity.certificate + identity.privateKey, privately);
@@ -78,7 +85,9 @@ async function readJson<Value>(path: string, log: Logger): Promise<Value | undef
 		return JSON.parse(await readFile(path, "utf8"));
 	} catch (error) {
 		if (errorCode(error) !== "ENOENT")
-			log.warn(`link: replacing ${path}: ${error instanceof SyntaxError ? "it is damaged" : errorMessage(error)}`);
+			log.warn(
+				`link: replacing ${path}: ${error instanceof SyntaxError ? "the file is corrupt" : errorMessage(error)}`,
+			);
 		return undefined;
 	}
 }

@@ -1,7 +1,7 @@
 import { generateKeyPairSync } from "node:crypto";
 import { createCertificate, keyId } from "../../../lib/x509/index.ts";
 
-/** How other balancers recognise one. */
+/** The certificate by which other balancers recognize a balancer. */
 export interface LinkCertificate {
 	/** Its common name. The certificate is valid for the names directly below it. */
 	readonly name: string;
@@ -12,10 +12,13 @@ export interface LinkIdentity extends LinkCertificate {
 	readonly privateKey: string;
 }
 
-/** Peers trust exactly this certificate, and only while its machine is a member. Its dates protect nothing, so no clock may be outside of them. */
+/**
+ * Peers trust exactly this certificate, and only while its machine is a member. The validity period adds no protection,
+ * so it is wide enough for any clock.
+ */
 const validity = { nowMs: Date.UTC(2000, 0), days: 200 * 365 };
 
-/** Creates a key whose certificate signs nothing else, and which no agent accepts. */
+/** Creates a key and a self-signed certificate, which cannot sign other certificates and which no agent accepts. */
 export function createIdentity(): LinkIdentity {
 	const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 	const name = `${keyId(publicKey).toString("hex", 0, 10)}.link`;

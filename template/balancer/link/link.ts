@@ -17,13 +17,17 @@ import { type Peer, PeerDirectory } from "./peers.ts";
 
 const poll = { activeMs: 1_000, idleMs: 6_000 };
 
-/** What HAProxy needs for the link. */
+/** The settings that HAProxy needs for the mTLS link. */
 export interface LinkState {
 	readonly tls: string;
-	/** Where it listens; empty while it cannot. */
+	/** The address to listen on; empty while the port cannot be opened. */
 	readonly bind: string;
-	/** The names of all known certificates, and of those that may enter. A machine that leaves and returns needs no reload. */
+	/**
+	 * The names of all known certificates. HAProxy loads them all, so that a machine that leaves and returns needs no
+	 * reload.
+	 */
 	readonly known: readonly string[];
+	/** The names of the certificates that are currently allowed to connect. */
 	readonly members: readonly string[];
 }
 
@@ -37,7 +41,7 @@ interface Dependencies extends Omit<Following, "onError"> {
 	readonly node: () => string | undefined;
 }
 
-/** Connects this balancer with those of the other machines (docs/internals/link.md). */
+/** Connects this balancer to the balancers of the other machines over mTLS (docs/internals/link.md). */
 export class Link {
 	readonly #config: RoutesConfig;
 	readonly #deps: Dependencies;
@@ -55,7 +59,7 @@ export class Link {
 		this.#ports = new FreePorts(deps.proxy);
 	}
 
-	/** Restores the link as it was, so that the first rendered file has it. */
+	/** Restores the saved state, so that the first rendered file already includes the link. */
 	async start(): Promise<void> {
 		await this.#take(await this.#files.read(this.#deps.log));
 	}
@@ -63,6 +67,7 @@ export class Link {
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
 		this.#deps.signal.addEventListener("abort", () => this.#close());
+
 		const onError = (what: string, message: string | undefined) => {
 			if (message !== undefined) this.#deps.activity.notify();
 			this.#errors.set(what, message);
@@ -89,7 +94,7 @@ export class Link {
 	}
 
 	async #pass(directory: PeerDirectory): Promise<void> {
-		// A rotation replaces the file.
+		// Read the key on every pass, because a rotation replaces the file.
 		const key = await readKey(this.#config.keyFile);
 		if (key === undefined) return;
 		const secret = new Secret(key, this.#deps.random);
@@ -116,9 +121,11 @@ export class Link {
 	async #take(saved: SavedLink): Promise<void> {
 		const isNew = JSON.stringify(saved) !== JSON.stringify(this.#saved);
 		if (isNew) await this.#files.write(saved);
+
 		const address = ownOf(saved)?.address;
 		const listener = address && { frontend: "link", host: listeningAddress(address), port: this.#config.linkPort };
 		const hasOpened = await this.#ports.check(listener ? [listener] : []);
+
 		this.#saved = saved;
 		if (isNew) this.#watch(saved);
 		if (isNew || hasOpened) this.#deps.onChange();
@@ -128,11 +135,13 @@ export class Link {
 		const { clock, proxy, masterSocket, log, onChange } = this.#deps;
 		const wanted = peers.filter(({ name, address }) => address !== undefined && name !== identity.name);
 		const texts = new Set(wanted.map((peer) => JSON.stringify(peer)));
+
 		for (const [node, watch] of this.#watches) {
 			if (texts.has(JSON.stringify(watch.peer))) continue;
-			watch.left();
+			watch.peerLeft();
 			this.#watches.delete(node);
 		}
+
 		for (const peer of wanted.filter(({ node }) => !this.#watches.has(node))) {
 			const failed = (error: unknown) => log.warn(`link to ${peer.node}: ${errorMessage(error)}`);
 			const watch = new PeerWatch(peer, {
@@ -141,11 +150,12 @@ export class Link {
 				isProven: proven.includes(peer.name),
 				isLoaded: () => proxy.knowsBackend(`peer_${peer.name}`),
 				onChange() {
-					log[watch.isUp ? "info" : "warn"](`the link to ${peer.node} ${watch.isUp ? "works" : "has failed"}`);
+					log[watch.isUp ? "info" : "warn"](`the link to ${peer.node} ${watch.isUp ? "works" : "is down"}`);
 					onChange();
 				},
 				onLost: () => void endConnections(proxy, masterSocket, peer, this.#deps).catch(failed),
 			});
+
 			this.#watches.set(peer.node, watch);
 			watch.run().catch(failed);
 		}
@@ -161,21 +171,23 @@ export class Link {
 		};
 	}
 
-	/** Returns the way to an instance; undefined if the link has nothing to do with it. */
+	/** Returns how this balancer reaches an instance, or undefined if the instance is not a container. */
 	wayTo({ Node, ID, Meta, Port }: RouteInstance): InstanceLink | undefined {
 		if (!isContainerOf(Node, ID, Meta)) return undefined;
 		if (Node === this.#deps.node()) return { way: "local" };
+
 		const watch = this.#watches.get(Node);
 		if (watch?.isUp) {
 			const { name, address = "", port } = watch.peer;
 			return { way: "linked", name, address, port, tls: this.#files.tls };
 		}
 
-		// Whoever can block packets in the internet must not get clear text for that.
+		// Never fall back to cleartext for a TLS-only node. Otherwise, anyone who can block packets on the internet could
+		// force that.
 		return { way: Port === 0 || this.#saved?.tlsOnly.includes(Node) ? "down" : "published" };
 	}
 
-	/** Returns why the list of peers may be out of date. */
+	/** Returns the errors that may have left the list of peers out of date. */
 	readProblems(): readonly string[] {
 		return [...this.#errors].flatMap(([what, message]) => (message === undefined ? [] : `${what}: ${message}`));
 	}
@@ -199,7 +211,10 @@ function ownOf({ identity, peers }: SavedLink): Peer | undefined {
 	return peers.find(({ name }) => name === identity.name);
 }
 
-/** Behind NAT, no interface has the agent's address. */
+/**
+ * Returns the address to bind to. Behind NAT no interface has the agent's address, so this falls back to all
+ * interfaces.
+ */
 function listeningAddress(address: string): string {
 	const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map((each) => each.address));
 	if (own.includes(address) || address.startsWith("127.")) return address;

@@ -7,14 +7,15 @@ import type { Following } from "../sources/following.ts";
 import type { RunningProxy } from "../sources/free-ports.ts";
 import type { Peer } from "./peers.ts";
 
-/** A worker that is just exiting never responds, while one with many streams needs longer. */
+/** The timeout grows, because an exiting worker never replies, while a worker with many streams needs more time. */
 const workerTimeout = { firstMs: 1_000, maxMs: 8_000 };
 const patienceMs = 60_000;
 const retryMs = 250;
 
 /**
- * Ends the requests and connections that wait for a lost machine. They are not retried, because they may have had an effect.
- * `master` is the socket of HAProxy's master, which is silent while it reloads. Error: `HAPROXY_TIMEOUT`.
+ * Closes the requests and connections that are waiting for a lost machine. They are not retried, because they may
+ * already have had an effect. `master` is the socket of HAProxy's master process, which does not reply during a reload.
+ * Error: `HAPROXY_TIMEOUT`.
  */
 export async function endConnections(
 	proxy: RunningProxy,
@@ -32,12 +33,18 @@ export async function endConnections(
 	const timeout = new Backoff(workerTimeout);
 	while (!signal.aborted && !(await endInOldWorkers(master, peer, timeout.nextMs()).catch(ignoreSilence))) {
 		if (clock.monotonicMs() > endMs)
-			throw new DiscoError("HAPROXY_TIMEOUT", "HAProxy's previous processes may still have connections to it");
+			throw new DiscoError(
+				"HAPROXY_TIMEOUT",
+				"HAProxy's previous processes may still have connections to that machine",
+			);
 		await pause(retryMs, clock, signal);
 	}
 }
 
-/** An old worker refuses commands for its servers, but ends single streams. Returns true once all confirm that they have none. */
+/**
+ * Shuts down the peer's streams one by one, because an old worker rejects commands for its servers. Returns true once
+ * all old workers confirm that no such stream is left.
+ */
 async function endInOldWorkers(master: string, { address, port }: Peer, timeoutMs: number): Promise<boolean> {
 	const workers = await new HaproxyMaster(nodeHaproxyClient, master).oldWorkers(timeoutMs);
 

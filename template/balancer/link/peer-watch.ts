@@ -6,7 +6,7 @@ import type { Peer } from "./peers.ts";
 import { type LinkFault, LinkProbe } from "./probe.ts";
 
 const probeMs = 1_000;
-/** A link may fail for this long before it is a problem, and before the connections across it are given up. */
+/** How long a link may be down before that is reported as a problem and its connections are closed. */
 const patienceMs = 5_000;
 
 type Fault = LinkFault | "starting" | "unloaded";
@@ -14,16 +14,16 @@ type Fault = LinkFault | "starting" | "unloaded";
 interface Options {
 	readonly identity: LinkIdentity;
 	readonly clock: Clock;
-	/** Whether it has worked before, so that it is used from the start. */
+	/** Whether the link has worked before. If so, it is used from the start. */
 	readonly isProven: boolean;
-	/** Returns whether the running HAProxy knows the peer's certificate; undefined until it has answered. */
+	/** Returns whether the running HAProxy has loaded the peer's certificate; undefined until HAProxy has replied. */
 	readonly isLoaded: () => boolean | undefined;
 	readonly onChange: () => void;
 	/** Called when the machine has been silent for a while, or has left the cluster while it was silent. */
 	readonly onLost: () => void;
 }
 
-/** Checks the link to one machine, for all of its instances. */
+/** Monitors the mTLS link to one machine, on behalf of all instances on that machine. */
 export class PeerWatch {
 	readonly peer: Peer;
 	readonly #options: Options;
@@ -48,15 +48,18 @@ export class PeerWatch {
 	async run(): Promise<void> {
 		const { clock, onChange, onLost } = this.#options;
 		const { signal } = this.#ended;
+
 		for (let wasLost = false; !signal.aborted; await pause(untilBeatMs(probeMs, clock), clock, signal)) {
 			const wasUp = this.isUp;
 			this.#fault = await this.#check();
 			if (signal.aborted) return;
+
 			if (wasUp !== this.isUp) {
 				this.#sinceMs = clock.monotonicMs();
 				onChange();
 			}
-			// A balancer that has only closed its port still finishes its requests.
+
+			// Only silence counts as lost, because a balancer that has merely closed its port still finishes its requests.
 			const isLost = this.#fault === "silent" && this.#hasLasted;
 			if (isLost && !wasLost) onLost();
 			wasLost = isLost;
@@ -65,7 +68,7 @@ export class PeerWatch {
 
 	async #check(): Promise<Fault | undefined> {
 		const isLoaded = this.#options.isLoaded();
-		if (isLoaded ?? this.#options.isProven) return this.#probe.fault();
+		if (isLoaded ?? this.#options.isProven) return this.#probe.check();
 		return isLoaded === undefined ? "starting" : "unloaded";
 	}
 
@@ -75,27 +78,32 @@ export class PeerWatch {
 
 	problem(own: Pick<Peer, "node" | "address">): ToolProblem | undefined {
 		if (this.#fault === undefined || !this.#hasLasted) return undefined;
+
 		const { node, address = "", port } = this.peer;
 		const open = `if disco runs on ${node}, open the port there: ufw allow from ${own.address ?? "ADDRESS"} to any port ${port} proto tcp`;
 		const [reason, Advice] = {
-			silent: ["no answer", open] as const,
-			closed: ["the connection is refused", `if ${node} has just started, wait; otherwise, ${open}`] as const,
+			silent: ["no response", open] as const,
+			closed: ["the connection was refused", `if ${node} has just started, wait; otherwise, ${open}`] as const,
 			refused: [
-				"it does not accept this balancer",
-				`look in the log of ${node}, which may be cut off from the cluster`,
+				"the peer does not accept this balancer",
+				`check the log of ${node}, which may be cut off from the cluster`,
 			] as const,
-			starting: ["HAProxy has not started yet", "wait; if this lasts, look in the log"] as const,
+			starting: ["HAProxy has not started yet", "wait; if this persists, check the log"] as const,
 			unloaded: [
 				"HAProxy has not loaded its certificate",
-				"look in the log; an older template must be ejected again",
+				"check the log; an older template must be ejected again",
 			] as const,
 		}[this.#fault];
+
 		const Text = `the link from ${own.node} to ${node} (${hostPort(address, port)}) does not work: ${reason}`;
 		return { Code: "link-down", Text, Advice };
 	}
 
-	/** Closes the watch of a peer that is no longer a member. The leader may remove a failed server before our patience ends. */
-	left(): void {
+	/**
+	 * Closes the watch because the peer is no longer a member. A silent peer counts as lost, because the leader may
+	 * remove a failed server before `graceMs` is over.
+	 */
+	peerLeft(): void {
 		this.close();
 		if (this.#fault === "silent") this.#options.onLost();
 	}

@@ -6,7 +6,7 @@ import type { Secret } from "../certificates/secret.ts";
 import { type Following, responses } from "../sources/following.ts";
 import type { LinkCertificate } from "./identity.ts";
 
-/** The sealed value of a balancer's key. Another machine with the same name has another ID. */
+/** The record that a balancer stores, encrypted, in its KV key. `nodeId` distinguishes machines with the same name. */
 interface PeerRecord extends LinkCertificate {
 	readonly nodeId: string;
 	readonly port: number;
@@ -14,7 +14,7 @@ interface PeerRecord extends LinkCertificate {
 
 export interface Peer extends LinkCertificate {
 	readonly node: string;
-	/** Absent in the files of 0.4.0. */
+	/** Absent in files written by version 0.4.0. */
 	readonly nodeId?: string;
 	readonly port: number;
 	/** Undefined while its machine is not a member of the cluster. */
@@ -24,7 +24,7 @@ export interface Peer extends LinkCertificate {
 /** Follows the certificates that balancers have published, and the members of the cluster. */
 export class PeerDirectory {
 	readonly #following: Following;
-	/** The sealed records by node. */
+	/** The encrypted records, by node. */
 	#sealed: ReadonlyMap<string, string> | undefined;
 	#nodes: ReadonlyMap<string, NodeRecord> | undefined;
 
@@ -36,6 +36,7 @@ export class PeerDirectory {
 	async run(): Promise<void> {
 		const following = this.#following;
 		const { client, onChange } = following;
+
 		const followRecords = async () => {
 			const { links } = routeKeys;
 			for await (const pairs of responses(following, links, (query) => client.kv.list(links, query))) {
@@ -43,18 +44,20 @@ export class PeerDirectory {
 				onChange();
 			}
 		};
+
 		const followNodes = async () => {
 			for await (const nodes of responses(following, "the list of nodes", (query) => client.catalog.nodes(query))) {
 				this.#nodes = new Map(nodes.map((node) => [node.Node, node]));
 				onChange();
 			}
 		};
+
 		await Promise.all([followRecords(), followNodes()]);
 	}
 
 	/**
-	 * Returns the peers, including this balancer; undefined until the agent has answered. A known peer whose record does not open stays as it was,
-	 * because the machines get a rotated secret at different times.
+	 * Returns the peers, including this balancer; undefined until the agent has responded. A known peer whose record
+	 * cannot be decrypted is kept unchanged, because the machines receive a rotated secret at different times.
 	 */
 	peers(secret: Secret, known: readonly Peer[]): readonly Peer[] | undefined {
 		if (this.#sealed === undefined || this.#nodes === undefined) return undefined;
@@ -70,23 +73,27 @@ export class PeerDirectory {
 		});
 	}
 
-	/** Returns whether a machine's key is known to be deleted, as `disco cluster remove` does. */
+	/** Returns whether a machine's key is known to have been deleted, which `disco cluster remove` does. */
 	isRemoved(node: string): boolean {
 		return this.#sealed?.has(node) === false;
 	}
 
-	/** Writes the key of this balancer unless it is right. Errors: those of the client. */
+	/** Writes this balancer's key unless it is up to date. Errors: those of the client. */
 	async publish(node: string, { name, certificate }: LinkCertificate, port: number, secret: Secret): Promise<void> {
 		const nodeId = this.#nodes?.get(node)?.ID;
 		if (nodeId === undefined || this.#sealed === undefined) return;
+
 		const text = JSON.stringify({ nodeId, name, certificate, port } satisfies PeerRecord);
 		if (text === JSON.stringify(this.#open(node, secret))) return;
+
 		const { client, signal } = this.#following;
 		const key = routeKeys.links + node;
 		await client.kv.put(key, secret.seal(text, key), { signal });
 	}
 
-	/** The right to write keys is not enough to enter the link. */
+	/**
+	 * Decrypts a node's record. Records are encrypted so that permission to write keys is not enough to join the link.
+	 */
 	#open(node: string, secret: Secret): PeerRecord | undefined {
 		const text = secret.open(this.#sealed?.get(node), routeKeys.links + node);
 		return text === undefined ? undefined : JSON.parse(text);

@@ -3,15 +3,18 @@ import { errorCode } from "../../../lib/errors.ts";
 import type { LinkIdentity } from "./identity.ts";
 import type { Peer } from "./peers.ts";
 
-/** `silent`: no packet comes back. `closed`: nothing listens. `refused`: something answers, but not as a peer. */
+/**
+ * `silent`: no packet comes back. `closed`: nothing is listening. `refused`: something responds, but not as a peer
+ * would.
+ */
 export type LinkFault = "silent" | "closed" | "refused";
 
-/** With a probe each second, two attempts find a lost machine within five seconds. */
+/** With one probe per second, these two attempts detect a lost machine within five seconds. */
 const timeoutsMs = [1_500, 2_000];
-/** A firewall that was just switched on lets old connections pass. */
+/** The probe reconnects regularly, because a newly enabled firewall still lets existing connections through. */
 const probesPerConnection = 10;
 
-/** Asks the link of one peer, as HAProxy would. */
+/** Tests the mTLS link to one peer by connecting the way HAProxy would. */
 export class LinkProbe {
 	readonly #peer: Peer;
 	readonly #agent: Agent;
@@ -24,7 +27,7 @@ export class LinkProbe {
 	}
 
 	/** Returns undefined if the link works. */
-	async fault(): Promise<LinkFault | undefined> {
+	async check(): Promise<LinkFault | undefined> {
 		let fault: LinkFault | undefined;
 		for (const timeoutMs of timeoutsMs) {
 			fault = await this.#ask(timeoutMs);

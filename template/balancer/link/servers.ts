@@ -8,7 +8,7 @@ import type { RouteTable } from "../routes/types.ts";
 
 export type LinkProtocol = keyof typeof serverLines | "tcp";
 
-/** The servers to which this balancer delivers the requests of others, by backend. */
+/** The local servers to which this balancer delivers requests from other balancers, by backend. */
 export type Deliveries = Readonly<Record<"link_http" | "link_tcp", readonly Server[]>>;
 
 export function protocolOf({ address, options }: Pick<Claim, "address" | "options">): LinkProtocol {
@@ -17,18 +17,21 @@ export function protocolOf({ address, options }: Pick<Claim, "address" | "option
 
 const shortHash = (value: unknown) => hash("sha256", JSON.stringify(value), "hex").slice(0, 16);
 
-/** The name covers the labels, so that an entrance with outdated rules cannot reach a successor that asks for other ones. */
+/**
+ * The name includes a hash of the labels, so that a sending balancer with outdated rules cannot reach a successor whose
+ * labels require different rules.
+ */
 function deliveryName({ ID, Name, Meta, Tags }: RouteInstance, protocol: LinkProtocol): string {
 	const labels = Object.entries(Meta).sort(([a], [b]) => (a < b ? -1 : 1));
 	return `${protocol}-${shortHash([ID, Name, labels, Tags.filter((tag) => tag.startsWith("urlprefix-"))])}`;
 }
 
-/** Returns the name in SNI with which the balancer `peer` delivers a request to this instance. */
+/** Returns the SNI name that makes the balancer `peer` deliver a request to this instance. */
 export function linkServerName(instance: RouteInstance, protocol: LinkProtocol, peer: string): string {
 	return `${deliveryName(instance, protocol)}.${peer}`;
 }
 
-/** Returns the instance with the address and the state that HAProxy's server gets. */
+/** Returns the instance with the address and status that its HAProxy server should have, given how it is reached. */
 export function asReached(instance: RouteInstance): RouteInstance {
 	const { Link: link } = instance;
 	if (link?.way === "linked") return { ...instance, Address: link.address, Port: link.port };
@@ -36,27 +39,35 @@ export function asReached(instance: RouteInstance): RouteInstance {
 }
 
 /**
- * Returns the options of a container's server, and a part of its name, because a running server cannot change its options. HAProxy would compute
- * the cookie of sticky routes from the address, which all instances behind one link share.
+ * Returns the options of a container's server, and a `mark` for the server's name, because a running server cannot
+ * change its options. The cookie for sticky routes is set explicitly. HAProxy would derive it from the address, which
+ * all instances behind one link share.
  */
 export function serverWay(instance: RouteInstance, protocol: LinkProtocol): { mark: string; options?: string } {
 	const { Link: link, Node, ID } = instance;
 	if (link === undefined) return { mark: "" };
+
 	const cookie = protocol === "tcp" ? "" : `cookie ${shortHash([Node, ID])} `;
 	if (link.way !== "linked") return { mark: "", options: `${cookie}${lineOf(protocol)}`.trim() };
+
 	const name = linkServerName(instance, protocol, link.name);
 	const options = `${cookie}${link.tls} sni str(${name})${protocol === "h2c" ? " proto h2" : ""}`;
 	return { mark: `.link-${shortHash(name)}`, options };
 }
 
-/** The balancer at the other end finds out whether such a server accepts connections. */
+/**
+ * Returns whether a server is reached over the link. The balancer at the other end then checks whether it accepts
+ * connections.
+ */
 export const isLinked = ({ options = "" }: Server) => options.includes(" sni str(");
 
 const lineOf = (protocol: LinkProtocol) => (protocol === "tcp" ? "" : serverLines[protocol]);
 
 const byClaim = new WeakMap<Claim, readonly Server[]>();
 
-/** Returns the containers of this machine that have a route or that check logins. A peer can reach nothing else. */
+/**
+ * Returns servers for the local containers that have a route or provide forward auth. A peer can reach nothing else.
+ */
 export function deliveriesOf(table: RouteTable, logins: readonly RouteInstance[]): Deliveries {
 	const routed = [...table.routes.values()].flatMap(({ claims }) =>
 		claims.flatMap((claim) => {
@@ -65,15 +76,17 @@ export function deliveriesOf(table: RouteTable, logins: readonly RouteInstance[]
 			return servers;
 		}),
 	);
+
 	const all = [...routed, ...logins.flatMap((instance) => delivery(instance, "http"))];
 	const servers = [...new Map(all.map((server) => [server.name, server])).values()];
 	const isTcp = ({ name }: Server) => name.startsWith("tcp-");
 	return { link_http: servers.filter((server) => !isTcp(server)), link_tcp: servers.filter(isTcp) };
 }
 
-/** With the weight 0, a server gets only the requests that name it. */
+/** Returns the servers for a local instance. With weight 0, they receive only the requests that select them by name. */
 function delivery(instance: RouteInstance, protocol: LinkProtocol): readonly Server[] {
 	if (instance.Link?.way !== "local") return [];
+
 	const named = { name: deliveryName(instance, protocol), options: lineOf(protocol) };
 	const servers = instancesOf([instance]).instances.map(
 		({ address, port }): Server => ({
@@ -84,5 +97,6 @@ function delivery(instance: RouteInstance, protocol: LinkProtocol): readonly Ser
 			state: "ready",
 		}),
 	);
+
 	return protocol === "https" ? servers.flatMap((server) => [server, grpcServer(server, server.name)]) : servers;
 }

@@ -5,7 +5,10 @@ import template from "./allow.ctmpl";
 import type { RouteOption } from "./option.ts";
 import { both, invalid, listOf } from "./values.ts";
 
-/** This name is compared with the connection's peer, because a client behind a trusted proxy has its own address. */
+/**
+ * This name is matched against the connection's peer address, because a client behind a trusted proxy is known by its
+ * own address.
+ */
 const ofPeers = "cloudflare";
 const texts = sliceOf(stringType);
 
@@ -14,15 +17,15 @@ export const allow: RouteOption<readonly (readonly string[])[]> = {
 	label: "ALLOW",
 	example: "lan,203.0.113.0/24",
 	meaning:
-		"refuses clients outside of these [networks](#names-for-networks). It replaces the rule for [private names](#private-names)",
+		"rejects clients outside these [networks](#names-for-networks). It replaces the rule for [private names](#private-names)",
 	read: (text) => [listOf(text).map(networkOf)],
 	add: both,
 	refuses: "clients",
 	changesAccess: true,
 	worksWithTcp: true,
-	lack: (lists, { kind }) =>
+	unmetRequirement: (lists, { kind }) =>
 		kind === "nginx" && (lists.length > 1 || lists.flat().includes(ofPeers))
-			? `several allow lists, or one with ${ofPeers}, need HAProxy, and the balancer is nginx`
+			? `multiple allow lists, or a list with ${ofPeers}, need HAProxy, but the balancer is nginx`
 			: undefined,
 	describe: (lists) => `allow ${lists.map((list) => list.join(", ")).join(", and of these only ")}`,
 	fields(lists = []) {
@@ -45,6 +48,6 @@ function networkOf(text: string): string {
 	const network = parseNetwork(text);
 	if (network !== undefined) return network;
 	throw invalid(
-		`${quoteShort(text)} is not an IP address or a network such as 10.0.0.0/8, nor lan, cloudflare or tailscale`,
+		`${quoteShort(text)} is not an IP address or a network such as 10.0.0.0/8, lan, cloudflare or tailscale`,
 	);
 }

@@ -1,10 +1,10 @@
 import { withoutMark } from "../../../lib/text/index.ts";
 
-/** The users who may pass a route, or why their list cannot be used. */
+/** The users who may access a route, or the reason why their list is unusable. */
 export type UserList =
 	| {
 			readonly users: readonly (readonly [name: string, hash: string])[];
-			/** Why the first line that was left out cannot be used. */
+			/** The problem with the first line that was skipped. */
 			readonly leftOut?: string;
 	  }
 	| { readonly problem: string };
@@ -13,47 +13,53 @@ export type UserList =
 const hashes =
 	/^\$(?:[56]\$(?:rounds=([1-9]\d*)\$)?[./\w]{1,16}\$(?:[./\w]{43}|[./\w]{86})|2[aby]\$(\d\d)\$[./A-Za-z0-9]{53})$/;
 
-/** HAProxy refuses its whole file for fewer rounds. More would keep other logins waiting for too long. */
+/** Below the minimum, HAProxy rejects its whole configuration. Above the maximum, other logins would wait too long. */
 const shaRounds = { min: 1_000, max: 1_000_000 };
 const bcryptCost = { min: 4, max: 14 };
-/** Up to here, a hash takes less than the 100 ms after which HAProxy's watchdog reports a blocked thread. */
+/** Up to these values, a hash takes less than 100 ms, after which HAProxy's watchdog would report a blocked thread. */
 const quick = { shaRounds: 50_000, bcryptCost: 10 };
 
 /**
- * Reads lines `USER:HASH`, as `htpasswd` writes them. A wrong line costs only its own user. Problems never quote a line, because it may
- * have a password.
+ * Parses `USER:HASH` lines, as `htpasswd` writes them. An invalid line affects only its own user. Problems never quote
+ * a line, because it may contain a password.
  */
 export function parseUsers(text: string): UserList {
 	const users = new Map<string, string>();
 	const seen = new Set<string>();
 	const wrong: string[] = [];
+
 	for (const [at, raw] of withoutMark(text)
 		.split(/\r\n?|\n/)
 		.entries()) {
 		const line = raw.trim();
 		if (line === "" || line.startsWith("#")) continue;
+
 		const [, name = "", hash = ""] = /^([^:]*):(.*)$/.exec(line) ?? [];
 		const problem = seen.has(name) ? "repeats a user" : (nameProblem(name) ?? hashProblem(hash));
 		if (name !== "") seen.add(name);
 		if (problem === undefined) users.set(name, hash);
 		else {
-			// One of two passwords may be the one that was meant to be replaced.
+			// A duplicate also removes the earlier entry, because either password may be the one that was meant to be
+			// replaced.
 			users.delete(name);
 			wrong.push(`line ${at + 1} ${problem}`);
 		}
 	}
+
 	const [first] = wrong;
-	const leftOut = wrong.length > 1 ? `${first} (${wrong.length} lines are wrong)` : first;
+	const leftOut = wrong.length > 1 ? `${first} (${wrong.length} lines are invalid)` : first;
 	if (users.size === 0) return { problem: leftOut ?? "it has no users" };
 	return { users: [...users], ...(leftOut !== undefined && { leftOut }) };
 }
 
 function nameProblem(name: string): string | undefined {
 	if (name === "") return "is not USER:HASH";
-	return /^[\w.@+-]+$/.test(name) ? undefined : "has a name with other signs than ASCII letters, digits and . _ @ + -";
+	return /^[\w.@+-]+$/.test(name)
+		? undefined
+		: "has a name with characters other than ASCII letters, digits and . _ @ + -";
 }
 
-/** Returns whether a hash is of one of the two kinds that auth.lua checks, because HAProxy cannot. */
+/** Returns whether a hash is one of the two kinds that HAProxy cannot check, and that auth.lua therefore checks. */
 export function isHtpasswdHash(hash: string): boolean {
 	return /^(?:\$apr1\$[./\w]{1,8}\$[./A-Za-z0-9]{22}|\{SHA\}[+/A-Za-z0-9]{27}=)$/.test(hash);
 }
@@ -73,7 +79,8 @@ function hashProblem(hash: string): string | undefined {
 	if (isHtpasswdHash(hash)) return undefined;
 	const [found, rounds, cost] = hashes.exec(hash) ?? [];
 	if (found === undefined) return 'has no SHA-512 or bcrypt hash; create one with "openssl passwd -6"';
+
 	const [what, given, { min, max }] = cost === undefined ? ["rounds", rounds, shaRounds] : ["cost", cost, bcryptCost];
 	const isUsable = given === undefined || (Number(given) >= min && Number(given) <= max);
-	return isUsable ? undefined : `has a hash whose ${what} must be from ${min} to ${max}`;
+	return isUsable ? undefined : `has a hash whose ${what} must be between ${min} and ${max}`;
 }

@@ -10,13 +10,13 @@ export const auth: RouteOption<readonly string[]> = {
 	label: "AUTH",
 	example: "staff",
 	meaning: "requires [basic auth](logins.md#basic-auth) with the users in the key `disco/routes/users/staff`",
-	read: (text) => [nameOf(text, "the name of a list of users")],
+	read: (text) => [nameOf(text, "the name of a user list")],
 	add: both,
 	refuses: "clients",
 	changesAccess: true,
-	lack(names, { users }) {
-		// HAProxy allows 64 words in a line, and each list takes three.
-		if (names.length > 10) return "its sets have more than 10 lists of users";
+	unmetRequirement(names, { users }) {
+		// HAProxy allows 64 words per line, and each list takes three.
+		if (names.length > 10) return "its option sets use more than 10 user lists";
 		for (const name of names) {
 			const list = users.get(name) ?? { problem: "the key does not exist" };
 			if ("problem" in list) return `the users in ${routeKeys.users}${name} cannot be used: ${list.problem}`;

@@ -5,7 +5,8 @@ import { wrong } from "./values.ts";
 export const bodyMax: RouteOption<{ readonly bytes: number; readonly text: string }> = {
 	label: "BODY_MAX",
 	example: "10MB",
-	meaning: "returns 413 for larger bodies. With HAProxy, a request without `Content-Length` gets 411 from 64 KB",
+	meaning:
+		"returns 413 for larger bodies. With HAProxy, a request without `Content-Length` gets 411 once it reaches 64 KB",
 	read(text) {
 		const [, number, unit = " "] = /^(\d+(?:\.\d+)?) ?(?:([kmgt])(?:i?b)?|b)?$/.exec(text.toLowerCase()) ?? [];
 		const bytes = Math.floor(Number(number) * 1024 ** " kmgt".indexOf(unit));

@@ -5,7 +5,7 @@ export const callers: RouteOption<readonly string[]> = {
 	label: "CALLERS",
 	example: "project,billing",
 	meaning:
-		"admits only containers of these Compose projects and services to an [internal name](names-inside.md). It needs disco-edge",
+		"admits only containers of these Compose projects and services to an [internal name](names-inside.md). It requires disco-edge",
 	read(text) {
 		const names = listOf(text.toLowerCase());
 		if (names.some((name) => !/^[\w.-]+(?:\/[\w.-]+)?$/.test(name)))
@@ -15,6 +15,6 @@ export const callers: RouteOption<readonly string[]> = {
 	refuses: "clients",
 	worksWithTcp: true,
 	describe: (names) => `callers ${names.join(", ")}`,
-	// The map decides, which only HAProxy has.
+	// Callers are enforced by the map, which only HAProxy has.
 	template: "",
 };

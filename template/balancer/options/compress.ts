@@ -5,7 +5,7 @@ import { onOrOff } from "./values.ts";
 export const compress: RouteOption<true> = {
 	label: "COMPRESS",
 	example: "true",
-	meaning: "compresses text",
+	meaning: "compresses text responses",
 	read: onOrOff,
 	describe: () => "compress",
 	fields: (isOn) => ({ Compress: isOn === true }),

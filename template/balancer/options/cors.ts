@@ -5,14 +5,18 @@ import { listOf, wrong } from "./values.ts";
 export const cors: RouteOption<readonly string[]> = {
 	label: "CORS",
 	example: "https://shop.example.com",
-	meaning: "lets pages of these origins, or of all with `*`, [read the responses](#security-headers-and-cors)",
+	meaning:
+		"lets pages from these origins, or from any origin with `*`, [read the responses](#security-headers-and-cors)",
 	read: (text) => (text === "*" ? [text] : listOf(text).map(originOf)),
 	describe: (origins) => `CORS for ${origins.join(", ")}`,
 	fields: (origins = []) => ({ Origins: origins }),
 	template,
 };
 
-/** Returns an origin as browsers send it. Apps have schemes of their own, such as `capacitor://localhost`. */
+/**
+ * Returns an origin in the form in which browsers send it. Apps may use custom schemes, such as
+ * `capacitor://localhost`.
+ */
 function originOf(text: string): string {
 	const url = /^[^/]+:\/\/[^/?#@]+\/?$/.test(text) && URL.canParse(text) ? new URL(text) : undefined;
 	const origin = url === undefined ? "" : `${url.protocol}//${url.host}`.toLowerCase();

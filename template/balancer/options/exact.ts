@@ -5,7 +5,7 @@ import { plainPath, wrong } from "./values.ts";
 export const exact: RouteOption<string> = {
 	label: "EXACT",
 	example: "/health",
-	meaning: "returns 404 for all paths but this one, including longer ones and other spellings",
+	meaning: "returns 404 for every other path, including longer paths and other spellings of this one",
 	read(text) {
 		if (plainPath.test(text)) return text;
 		throw wrong("a path such as /health");

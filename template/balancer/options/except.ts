@@ -5,11 +5,11 @@ import { both, listOf, plainPath, wrong } from "./values.ts";
 export const except: RouteOption<readonly string[]> = {
 	label: "EXCEPT",
 	example: "/admin",
-	meaning: "returns 404 for paths that begin with one of these texts, including `/admin.php`",
+	meaning: "returns 404 for paths that begin with one of these prefixes, including `/admin.php`",
 	read(text) {
 		const paths = listOf(text.toLowerCase());
 		if (paths.every((path) => plainPath.test(path) && !path.includes("//"))) return paths.toSorted();
-		throw wrong("a list of beginnings of paths, such as /admin");
+		throw wrong("a list of path prefixes, such as /admin");
 	},
 	add: both,
 	refuses: "requests",

@@ -2,7 +2,7 @@ import type { RouteOption } from "./option.ts";
 import { both, framingHeaders, invalid, listOf, wrong } from "./values.ts";
 
 const headersMax = 50;
-/** The balancer sets these in each request. */
+/** The balancer sets these headers on every request. */
 const balancerHeaders = /^(?:host|x-real-ip|x-forwarded-(?:for|host|proto))$/;
 
 export const forwardAuthHeaders: RouteOption<readonly string[]> = {
@@ -12,7 +12,8 @@ export const forwardAuthHeaders: RouteOption<readonly string[]> = {
 	read(text) {
 		const names = listOf(text.toLowerCase());
 		if (names.length > headersMax) throw wrong(`a list of at most ${headersMax} headers`);
-		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of names of headers");
+		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of header names");
+
 		const own = names.find((name) => framingHeaders.has(name) || balancerHeaders.test(name.replaceAll("_", "-")));
 		if (own !== undefined) throw invalid(`the header ${own} cannot be set`);
 		return names;
@@ -21,6 +22,6 @@ export const forwardAuthHeaders: RouteOption<readonly string[]> = {
 	add: both,
 	refuses: "clients",
 	changesAccess: true,
-	describe: (names) => `headers of the login ${names.join(", ")}`,
+	describe: (names) => `forward auth headers ${names.join(", ")}`,
 	fields: (AuthHeaders = []) => ({ AuthHeaders }),
 };

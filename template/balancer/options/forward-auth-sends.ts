@@ -4,10 +4,10 @@ import { listOf, wrong } from "./values.ts";
 export const forwardAuthSends: RouteOption<readonly string[]> = {
 	label: "FORWARD_AUTH_SENDS",
 	example: "Cookie,Accept",
-	meaning: "sends only these headers of the client to the route's forward auth services",
+	meaning: "sends only these request headers to the route's forward auth services",
 	read(text) {
 		const names = listOf(text.toLowerCase());
-		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of names of headers");
+		if (names.some((name) => !/^[a-z0-9][\w-]{0,99}$/.test(name))) throw wrong("a list of header names");
 		return names;
 	},
 	// Host is always sent, and keeps the list from being empty.
@@ -15,6 +15,6 @@ export const forwardAuthSends: RouteOption<readonly string[]> = {
 	needs: "FORWARD_AUTH",
 	refuses: "clients",
 	changesAccess: true,
-	describe: (names) => `the login gets ${names.join(", ")}`,
+	describe: (names) => `forward auth receives ${names.join(", ")}`,
 	fields: (AuthSends = []) => ({ AuthSends }),
 };

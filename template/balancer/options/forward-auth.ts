@@ -5,18 +5,19 @@ import { both, namedValues, plainPath, wrong } from "./values.ts";
 interface Login {
 	readonly service: string;
 	readonly path: string;
-	/** The prefixes of which it does not see the first matching one, separated by commas. */
+	/** Comma-separated path prefixes. The first one that matches is stripped from the path that the service sees. */
 	readonly without?: string;
 }
 
 export const forwardAuth: RouteOption<readonly Login[]> = {
 	label: "FORWARD_AUTH",
 	example: "authelia/api/authz/forward-auth",
-	meaning: "asks this [forward auth service](logins.md#forward-auth) and path first",
+	meaning: "checks each request with this [forward auth service](logins.md#forward-auth) and path first",
 	read(text) {
 		const [, service, path = "/", without] = /^([\w.-]+)(\/[\w.~@:+=/?&%-]*)?(?: without (\S+))?$/.exec(text) ?? [];
 		if (service === undefined) throw wrong("SERVICE/PATH, such as authelia/api/authz/forward-auth");
 		if (without === undefined) return [{ service, path }];
+
 		if (without.split(",").every((prefix) => plainPath.test(prefix) && !prefix.endsWith("/")))
 			return [{ service, path, without }];
 		throw wrong("SERVICE/PATH without PREFIXES, such as login/check without /shop,/store");
@@ -30,7 +31,9 @@ export const forwardAuth: RouteOption<readonly Login[]> = {
 			Name: authBackends.get(service) ?? "unavailable",
 			Value: path,
 		}));
-		// The list is empty unless it is needed, because an older template that lacks the field closes the routes that use it.
+
+		// The list stays empty unless it is needed, because routes that use this field are disabled under an older template
+		// that lacks it.
 		const AuthPrefixes = logins?.some(({ without }) => without) ? logins.map(({ without = "" }) => without) : [];
 		return { AuthBackend: first?.Name ?? "", AuthPath: first?.Value ?? "", MoreLogins, AuthPrefixes };
 	},

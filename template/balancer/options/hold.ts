@@ -8,10 +8,10 @@ export const holdSecondsDefault = 15;
 export const hold: RouteOption<number> = {
 	label: "HOLD",
 	example: "30s",
-	meaning: "is how long a request waits for an instance (default: 15 s; at most 5 min)",
+	meaning: "sets how long a request waits for an instance (default: 15 s; at most 5 min)",
 	read(text) {
 		const seconds = secondsOf(text);
-		if (!(seconds >= 0 && seconds <= 300)) throw wrong("a time from 0s to 5m, such as 30s");
+		if (!(seconds >= 0 && seconds <= 300)) throw wrong("a duration from 0s to 5m, such as 30s");
 		return seconds === holdSecondsDefault ? undefined : seconds;
 	},
 	worksWithTcp: true,

@@ -2,7 +2,7 @@ import template from "./left-to-others.ctmpl";
 import type { RouteOption } from "./option.ts";
 
 export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readonly string[]>>> = {
-	meaning: "returns 404 for the paths that Traefik gave to other routers or to none",
+	meaning: "returns 404 for the paths that Traefik would send to another router, or not route at all",
 	refuses: "requests",
 	describe: (lists) =>
 		Object.entries(lists).flatMap(([word, paths]) => (paths.length > 0 ? `${word} ${paths.join(", ")}` : [])),
@@ -10,7 +10,10 @@ export const leftToOthers: RouteOption<Readonly<Record<"except" | "only", readon
 	template,
 };
 
-/** Returns a regular expression for the beginnings of paths. Like Traefik, it merges slashes and decodes only unreserved characters. */
+/**
+ * Returns a regular expression that matches these path prefixes. Like Traefik, it merges slashes and decodes only
+ * unreserved characters.
+ */
 function startPattern(paths: readonly string[]): string {
 	const spellings = (character: string) => {
 		if (character === "/") return "/+";

@@ -6,13 +6,13 @@ import { secondsOf, wrong } from "./values.ts";
 export const limit: RouteOption<{ readonly requests: number; readonly seconds: number }> = {
 	label: "LIMIT",
 	example: "100/10s",
-	meaning: "rate-limits each client at each balancer; more get 429",
+	meaning: "rate-limits each client at each balancer; excess requests get 429",
 	read(text) {
 		const [, requests = "0", period = ""] =
 			/^(\d{1,9})\s*(?:(?:r|req|requests?)\s*)?(?:\/|per )\s*(\S.*)$/i.exec(text) ?? [];
 		const seconds = secondsOf(/^\d/.test(period) ? period : `1${period}`);
 		if (Number(requests) >= 1 && seconds >= 1 && seconds <= 24 * 3600) return { requests: Number(requests), seconds };
-		throw wrong("REQUESTS/TIME with a time from 1s to 24h, such as 100/10s");
+		throw wrong("REQUESTS/TIME with a duration from 1s to 24h, such as 100/10s");
 	},
 	refuses: "requests",
 	describe: ({ requests, seconds }) => `limit ${requests}/${formatDuration(seconds * 1000)}`,

@@ -85,7 +85,7 @@ export const allOptions = Object.entries<RouteOption<unknown>>(list).map(([key, 
 	key: key as Key,
 }));
 
-/** Returns the options that a route has. */
+/** Returns the definitions of the options that are set on a route. */
 export const optionsIn = onceForEach(
 	(options: RouteOptions): Readonly<typeof allOptions> => allOptions.filter(({ key }) => options[key] !== undefined),
 );

@@ -12,7 +12,7 @@ export interface RouteLabels {
 	problem?: string;
 }
 
-/** Returns the option of a label without its prefix. */
+/** Finds the option for a label name without its prefix. */
 export function optionNamed(name: string) {
 	const upper = name.toUpperCase();
 	return allOptions.find(({ label }) =>
@@ -24,6 +24,7 @@ export function optionNamed(name: string) {
 export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "options" | "prefix">): RouteOptions {
 	const options: Record<string, unknown> = {};
 	const shown = (name: string) => (prefix === "" ? name : `${prefix}_${name}`.toUpperCase());
+
 	// The order of the labels must not change the name of a backend.
 	for (const name of [...labels.keys()].sort()) {
 		const text = labels.get(name) ?? "";
@@ -34,6 +35,7 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 			const meant = nearest(name, known);
 			throw invalid(`${shown(name)} is not an option${meant === undefined ? "" : `; did you mean ${shown(meant)}?`}`);
 		}
+
 		try {
 			options[key] = read(text.trim(), rest, options[key]);
 		} catch (error) {
@@ -42,5 +44,6 @@ export function parseOptions({ options: labels, prefix }: Pick<RouteLabels, "opt
 			throw invalid(`${shown(name)}: ${reason}`);
 		}
 	}
+
 	return options;
 }

@@ -8,7 +8,7 @@ export const probe: RouteOption<string | false> = {
 	label: "PROBE",
 	example: "/login",
 	meaning:
-		"is the path that disco requests after a failure and during a deployment (default: the route's own). `false` turns probes off",
+		"sets the path that disco requests after a failure and during a deployment (default: the route's own). `false` turns probes off",
 	read(text) {
 		if (/^(?:true|yes|on|1)$/i.test(text)) return undefined;
 		if (/^(?:false|no|off|0)$/i.test(text)) return false;

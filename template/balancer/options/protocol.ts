@@ -2,13 +2,16 @@ import type { RouteOption } from "./option.ts";
 import template from "./protocol.ctmpl";
 import { wrong } from "./values.ts";
 
-/** The words on HAProxy's server lines. Containers rarely have certificates for their addresses, so these are not verified. */
+/**
+ * The options on HAProxy's server lines, by protocol. Certificates are not verified, because containers rarely have one
+ * for their address.
+ */
 export const serverLines = { http: "", h2c: "proto h2", https: "ssl verify none sni var(txn.server_name)" };
 
 export const protocol: RouteOption<"h2c" | "https"> = {
 	label: "PROTOCOL",
 	example: "h2c",
-	meaning: "is the instance's protocol: `h2c` for gRPC, or `https`. The instance's certificate is not verified",
+	meaning: "sets the instance's protocol: `h2c` for gRPC, or `https`. The instance's certificate is not verified",
 	read(text) {
 		const name = text.toLowerCase();
 		if (name !== "http" && name !== "https" && name !== "h2c") throw wrong("http, https or h2c");

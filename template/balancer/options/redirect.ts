@@ -10,7 +10,7 @@ export const redirect: RouteOption<string> = {
 		if (/^(?:https?:\/\/[\w.:[\]-]+(?=\/|$)|(?=\/(?!\/)))[\w.~!$&'()*+,;=:@/?#%-]*$/i.test(text)) return text;
 		throw wrong("a path such as /dav/, or a URL such as https://example.org");
 	},
-	// The instance may not expect the requests that are redirected.
+	// This changes access, because the instance may not expect the requests that should have been redirected.
 	changesAccess: true,
 	describe: (target) => `redirect to ${target}`,
 	fields(target = "") {

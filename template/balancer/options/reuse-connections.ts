@@ -1,7 +1,7 @@
 import type { RouteOption } from "./option.ts";
 import { onOrOff } from "./values.ts";
 
-/** Its lines are in proxy/unsafe-methods.ctmpl. nginx needs none, because it always reuses connections. */
+/** This option's lines are in proxy/unsafe-methods.ctmpl. nginx needs none, because it always reuses connections. */
 export const reuseConnections: RouteOption<true> = {
 	label: "REUSE_CONNECTIONS",
 	example: "true",

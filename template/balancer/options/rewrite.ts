@@ -5,7 +5,7 @@ import { plainPath, wrong } from "./values.ts";
 export const rewrite: RouteOption<string> = {
 	label: "REWRITE",
 	example: "/",
-	meaning: "replaces the matched path, which the instance gets in `X-Forwarded-Prefix`",
+	meaning: "replaces the matched path, which is passed to the instance in `X-Forwarded-Prefix`",
 	read(text) {
 		if (!plainPath.test(text) || /\/\.\.?(?:\/|$)/.test(text)) throw wrong("a path such as / or /v2");
 		return text.endsWith("/") ? text : `${text}/`;

@@ -4,7 +4,9 @@ import type { RouteOptions } from "./list.ts";
 import { parseOptions } from "./parse.ts";
 import { invalid } from "./values.ts";
 
-/** Options that are defined once. A problem closes the routes that use them. */
+/**
+ * A group of options that is defined once and shared by routes. If the set has a problem, those routes are disabled.
+ */
 export interface OptionSet {
 	readonly options: RouteOptions;
 	readonly problem?: string | undefined;
@@ -17,14 +19,16 @@ export const defaultSet = "default";
 const linesMax = 100;
 const lineLengthMax = 4_000;
 
-/** Reads `OPTION=VALUE` items. Errors quote no item, because it may have a secret. Error: `ROUTE_INVALID`. */
+/** Parses `OPTION=VALUE` items. Errors never quote an item, because it may contain a secret. Error: `ROUTE_INVALID`. */
 export function readAssignments(items: readonly string[]): Map<string, string> {
 	if (items.length > linesMax) throw invalid(`it has more than ${linesMax} options`);
+
 	const options = new Map<string, string>();
 	for (const [at, item] of items.entries()) {
 		if (item.length > lineLengthMax) throw invalid(`option ${at + 1} is longer than ${lineLengthMax} characters`);
 		const [, given, value = ""] = /^([\w-]+)\s*=(.*)$/.exec(item.trim()) ?? [];
-		if (given === undefined) throw invalid(`option ${at + 1} is not OPTION=VALUE in one line`);
+		if (given === undefined) throw invalid(`option ${at + 1} must be OPTION=VALUE on a single line`);
+
 		const name = given
 			.toLowerCase()
 			.replaceAll("-", "_")
@@ -32,23 +36,27 @@ export function readAssignments(items: readonly string[]): Map<string, string> {
 		if (options.has(name)) throw invalid(`${name} is set twice`);
 		options.set(name, value.trim());
 	}
+
 	return options;
 }
 
-/** Returns the value of a set's key. Error: `ROUTE_INVALID`. */
+/** Formats options as the value of a set's KV key. Error: `ROUTE_INVALID`. */
 export function setText(options: ReadonlyMap<string, string>): string {
 	const lines = [...options].map(([name, value]) => `${name}=${value}`);
 	return [...readAssignments(lines)].map((pair) => `${pair.join("=")}\n`).join("");
 }
 
-/** Returns the lines of a set's key, without empty ones and comments. */
+/** Splits the value of a set's KV key into lines, without blank lines and comments. */
 export function setLines(text: string): readonly string[] {
 	return withoutMark(text)
 		.split(/\r\n?|\n/)
 		.filter((line) => !/^\s*(?:#|$)/.test(line));
 }
 
-/** Reads the value of a set's key. With the lines `problem` and `warning`, an import says what it could not translate. */
+/**
+ * Parses the value of a set's KV key. An import uses the lines `problem` and `warning` to report what it could not
+ * translate.
+ */
 export function parseSet(text: string): OptionSet {
 	try {
 		const labels = readAssignments(setLines(text));
@@ -56,7 +64,8 @@ export function parseSet(text: string): OptionSet {
 			const value = labels.get(name) ?? "";
 			return labels.delete(name) ? showInvisible(value) || `${name} is set` : undefined;
 		});
-		if (labels.has("redirect_from")) throw invalid("redirect_from belongs to one route, and cannot be in a set");
+
+		if (labels.has("redirect_from")) throw invalid("redirect_from applies to a single route, so it cannot be in a set");
 		return { options: parseOptions({ options: labels, prefix: "" }), problem, warning };
 	} catch (error) {
 		if (!(error instanceof DiscoError)) throw error;

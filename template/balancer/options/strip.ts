@@ -5,7 +5,7 @@ import { listOf, plainPath, wrong } from "./values.ts";
 export const strip: RouteOption<readonly string[]> = {
 	label: "STRIP",
 	example: "/shop,/store",
-	meaning: "removes the first of these prefixes that a path has, and sets `X-Forwarded-Prefix`",
+	meaning: "removes the first of these prefixes that matches the path, and sets `X-Forwarded-Prefix`",
 	read(text) {
 		const prefixes = listOf(text).map((prefix) => prefix.replace(/\/$/, ""));
 		if (!prefixes.every((prefix) => plainPath.test(prefix))) throw wrong("a list of paths such as /shop");

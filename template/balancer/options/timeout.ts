@@ -10,7 +10,7 @@ export const timeout: RouteOption<number> = {
 		"returns 504 if the instance is silent for this long (default: 1 h; at most 24 h). With HAProxy, WebSockets stay open",
 	read(text) {
 		const seconds = secondsOf(text);
-		if (!(seconds >= 1 && seconds <= 24 * 3600)) throw wrong("a time from 1s to 24h, such as 30s");
+		if (!(seconds >= 1 && seconds <= 24 * 3600)) throw wrong("a duration from 1s to 24h, such as 30s");
 		return seconds;
 	},
 	describe: (seconds) => `timeout ${formatDuration(seconds * 1000)}`,

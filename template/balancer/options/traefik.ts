@@ -1,7 +1,7 @@
 import type { RouteOption } from "./option.ts";
 import { listOf, wrong } from "./values.ts";
 
-/** The facts of Traefik's static configuration that decide what its labels mean. */
+/** The settings from Traefik's static configuration that determine what its labels mean. */
 export const traefik: RouteOption<readonly string[]> = {
 	label: "TRAEFIK",
 	example: "tls,explicit",

@@ -7,15 +7,15 @@ export const use: RouteOption<readonly string[]> = {
 	example: "home",
 	meaning:
 		"applies the [option set](#option-sets) `home`, or includes the [partial](balancer.md#extending-the-template) `home.tpl`",
-	read: (text) => listOf(text).map((name) => nameOf(name, "a list of names of sets or partials")),
+	read: (text) => listOf(text).map((name) => nameOf(name, "a list of set or partial names")),
 	add: both,
 	refuses: "clients",
 	changesAccess: true,
-	lack(names, { partials }) {
+	unmetRequirement(names, { partials }) {
 		const missing = names.find((name) => !partials.has(name));
 		return (
 			missing &&
-			`it uses "${missing}", but no set of options has this name, and the balancer's -partials have no ${missing}.tpl`
+			`it uses "${missing}", but no option set has this name, and the balancer's -partials directory has no ${missing}.tpl`
 		);
 	},
 	describe: (names) => `use ${names.join(", ")}`,

@@ -6,15 +6,15 @@ export const namedValues = sliceOf(structType("routes.NamedValue", { Name: strin
 
 export const plainPath = /^\/[\w.~@:+=/-]*$/;
 
-/** These say how a message is sent, so another value would break it. */
+/** These headers control how a message is transmitted, so overriding them would break it. */
 export const framingHeaders = new Set(["connection", "content-length", "transfer-encoding", "upgrade"]);
 
-/** Returns the error for a value that is not `wanted`. */
+/** Returns the error for an invalid value. `wanted` describes what was expected. */
 export const wrong = (wanted: string) => new DiscoError("VALUE_WRONG", wanted);
 
 export const invalid = (reason: string) => new DiscoError("ROUTE_INVALID", reason);
 
-/** Splits at commas and spaces. An empty list is refused, because it could mean "none" or "all". */
+/** Splits at commas and spaces. An empty list is rejected, because it could mean "none" or "all". */
 export function listOf(text: string): readonly string[] {
 	const items = text.split(/[\s,]+/).filter((item) => item !== "");
 	if (items.length === 0) throw invalid("it is empty");
@@ -42,7 +42,7 @@ export function secondsOf(text: string): number {
 	return Math.ceil((tryParseDurationMs(duration) ?? Number.NaN) / 1000);
 }
 
-/** Returns the items of both lists, each once. */
+/** Returns the items of both lists, without duplicates. */
 export function both<Item>(previous: readonly Item[], later: readonly Item[]): readonly Item[] {
 	return [...new Map([...previous, ...later].map((item) => [JSON.stringify(item), item])).values()];
 }

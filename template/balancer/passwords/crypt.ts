@@ -3,7 +3,10 @@ import { compareSync } from "bcryptjs";
 
 const alphabet = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/** Returns whether a password has this hash of bcrypt, or of SHA crypt with `rounds=`. Blocks for as long as the hash takes. */
+/**
+ * Returns whether a password matches a bcrypt hash, or a SHA crypt hash with `rounds=`. Blocks while it computes the
+ * hash.
+ */
 export function matchesHash(password: Buffer, hash: string): boolean {
 	const [, kind, rounds, salt = "", expected = ""] = /^\$([56])\$rounds=(\d+)\$(.*)\$(.*)$/.exec(hash) ?? [];
 	if (kind === undefined) return compareSync(password.toString(), hash);
@@ -34,7 +37,10 @@ function shaCrypt(algorithm: string, password: Buffer, salt: Buffer, rounds: num
 	return sum;
 }
 
-/** Each group of four characters has one byte from each third of the digest. Their order rotates left for SHA-512, and right for SHA-256. */
+/**
+ * Encodes a digest as crypt(3) does. Each group of four characters takes one byte from each third of the digest. The
+ * order of the three rotates left for SHA-512, and right for SHA-256.
+ */
 function encode(sum: Buffer): string {
 	const third = Math.floor(sum.length / 3);
 	const rotation = sum.length === 64 ? 1 : 2;

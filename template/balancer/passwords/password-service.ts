@@ -22,7 +22,10 @@ interface Options {
 	readonly log: Logger;
 }
 
-/** Verifies slow password hashes for HAProxy. passwords.lua sends one line `CLIENT HASH PASSWORD_IN_HEX`, and gets the result in one line. */
+/**
+ * Verifies slow password hashes for HAProxy. passwords.lua sends one line, `CLIENT HASH PASSWORD_IN_HEX`, and receives
+ * the result as one line.
+ */
 export class PasswordService {
 	readonly #options: Options;
 	readonly #verifier = new PasswordVerifier(matchesInThread);
@@ -33,7 +36,8 @@ export class PasswordService {
 
 	/** Resolves after the signal has been aborted. Rejects if the socket cannot be opened. */
 	async run(signal: AbortSignal): Promise<void> {
-		// During a handover, another balancer replaces the socket. It may still fail, and either of the two can do the work.
+		// During a handover, another balancer replaces the socket. Reopen it, because that balancer may still fail, and
+		// either one can do the work.
 		while (!signal.aborted) await this.#listenUntilReplaced(signal);
 	}
 
@@ -43,12 +47,12 @@ export class PasswordService {
 		server.maxConnections = connectionsMax;
 		server.on("error", (error) => log.debug(`routes: passwords: ${error.message}`));
 
-		// Closing a server removes the path at which it was opened, which must not be a successor's socket.
+		// Listen on a temporary path, because closing a server removes its path, which by then may be a successor's socket.
 		const temporary = join(jail, `${randomBytes(3).toString("hex")}.sock`);
 		const path = join(jail, "hashes.sock");
 		try {
 			await once(server.listen(temporary), "listening");
-			// HAProxy connects as another user. The directory above its jail keeps all others out.
+			// HAProxy connects as another user. The parent directory of its jail keeps all other users out.
 			chmodSync(temporary, 0o666);
 			const { ino } = statSync(temporary);
 			renameSync(temporary, path);
@@ -83,9 +87,9 @@ export class PasswordService {
 	}
 }
 
-/** Each hash gets a new thread, so that an idle balancer needs no memory for one. */
+/** Each hash gets a new thread, so that an idle balancer spends no memory on one. */
 function matchesInThread(login: Login): Promise<boolean> {
 	const program = threadProgram(threadFile);
-	if (program === undefined) throw new DiscoError("THREAD_MISSING", `${threadFile} is missing; install disco again`);
+	if (program === undefined) throw new DiscoError("THREAD_MISSING", `${threadFile} is missing; reinstall disco`);
 	return answerOfThread<boolean>(program, { workerData: login });
 }

@@ -2,7 +2,7 @@ import { hash as digest } from "node:crypto";
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
 const waitingMax = 16;
-/** One client that guesses passwords must not fill the queue. */
+/** Keeps a single client that guesses passwords from filling the queue. */
 const waitingPerClientMax = 4;
 const cachedMax = 4_096;
 
@@ -24,7 +24,7 @@ export class PasswordVerifier {
 		this.#matches = matches;
 	}
 
-	/** Returns `unknown` if the queue is full. Requests with the same password share one place in it. */
+	/** Returns `unknown` if the queue is full. Requests with the same password share one slot in the queue. */
 	async verify(login: Login): Promise<Result> {
 		const key = digest("sha256", `${login.hash} ${login.passwordHex}`, "base64");
 		const known = this.#cache.get(key) ?? this.#waiting.get(key)?.result;

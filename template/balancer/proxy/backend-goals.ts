@@ -5,7 +5,10 @@ import { previousBackend, type RouteBackend } from "./backends.ts";
 import { numberedBackends } from "./map-entries.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** If a route's rules change because one replica has left, the others may be stopping, too. The reload waits this long for that. */
+/**
+ * If a route's rules change because one replica has left, the other replicas may be stopping, too. The reload waits
+ * this long for them.
+ */
 const departureMs = 3_000;
 const noOptions = parseServerOptions("");
 
@@ -24,14 +27,14 @@ export class BackendGoals {
 		this.#clock = clock;
 	}
 
-	/** Starts again for another process, which has these backends. */
+	/** Resets the goals for a new HAProxy process that has these backends. */
 	processChanged(backends: readonly string[]): void {
 		this.#numbered = numberedBackends(backends);
 		this.#names = new Set(backends);
 		this.#goals.clear();
 	}
 
-	/** Returns the backends whose goals have changed. */
+	/** Updates the goals from a snapshot, and returns the backends whose goals have changed. */
 	update({ backends, context, link }: Snapshot): readonly string[] {
 		const changed: string[] = [];
 
@@ -49,17 +52,17 @@ export class BackendGoals {
 			if (before !== undefined && before.source === backend) continue;
 
 			const served = backend?.name === name ? backend : route && previousBackend(name, route, context);
+			const isLoaded = served === backend;
 			const hasLostReplica = activeCount(served) === activeCount(backend) && activeCount(served) < activeCount(before);
-			if (served !== backend && hasLostReplica) this.#noReloadUntilMs = this.#clock.monotonicMs() + departureMs;
+			if (!isLoaded && hasLostReplica) this.#noReloadUntilMs = this.#clock.monotonicMs() + departureMs;
 
 			this.#goals.set(name, {
 				source: backend,
 				servers: served?.servers ?? [],
 				options: served?.serverLine ? parseServerOptions(served.serverLine) : noOptions,
 				mayAdd: true,
-				hasCookies: served === backend ? Boolean(route?.options.sticky) : before?.hasCookies === true,
-				holdsRequests:
-					served === backend ? route !== undefined && route.options.hold !== 0 : before?.holdsRequests === true,
+				hasCookies: isLoaded ? Boolean(route?.options.sticky) : before?.hasCookies === true,
+				holdsRequests: isLoaded ? route !== undefined && route.options.hold !== 0 : before?.holdsRequests === true,
 				generation: (before?.generation ?? 0) + 1,
 			});
 			changed.push(name);
@@ -71,12 +74,12 @@ export class BackendGoals {
 		return this.#goals;
 	}
 
-	/** The names that the backends of routes have in the running process. */
+	/** The names of the route backends in the running process, by number. */
 	get numbered(): ReadonlyMap<number, string> {
 		return this.#numbered;
 	}
 
-	/** Returns undefined until a process has replied. */
+	/** Returns whether the running process has this backend; undefined until a process has replied. */
 	has(name: string): boolean | undefined {
 		return this.#names?.has(name);
 	}

@@ -16,8 +16,8 @@ import { withConnectChecks } from "./connect-checks.ts";
 import { type Ejected, withEjections } from "./ejected-servers.ts";
 
 /**
- * The backend of a route. Its name is `route_NUMBER`, followed by checksums of its rules if it has any. So a process that has not loaded
- * these rules has no backend of this name, and cannot serve the route without them.
+ * The backend of a route. Its name is `route_NUMBER`, followed by checksums of its rules, if it has any. A process that
+ * has not loaded these rules therefore has no backend of this name, and cannot serve the route without them.
  */
 export interface RouteBackend {
 	readonly name: string;
@@ -27,6 +27,7 @@ export interface RouteBackend {
 	readonly ejected?: Ejected;
 }
 
+/** Returns the name of a backend without rules, such as a spare one. */
 export function spareName(number: number): string {
 	return `route_${number}`;
 }
@@ -37,11 +38,13 @@ export function numberOf(backend: string): number | undefined {
 	return digits === undefined ? undefined : Number(digits);
 }
 
+/** Builds a route's backend from the claims that are compatible with the route's protocol and protection. */
 export function backendOf(route: Route, context: OptionContext, ejected?: Ejected): RouteBackend {
 	const { number, options, claims } = route;
 	const serving = claims.filter(
 		(claim) => isServing(claim) && claim.options.protocol === options.protocol && isProtectedBy(claim, options),
 	);
+
 	return {
 		name: `${spareName(number)}${checksum("a", route, options, context)}${checksum("o", route, options, context)}`,
 		servers: claimServers(serving, route, ejected),
@@ -51,8 +54,8 @@ export function backendOf(route: Route, context: OptionContext, ejected?: Ejecte
 }
 
 /**
- * Returns what the backend with a route's former rules serves until HAProxy has loaded the new ones: only the instances that ask for the
- * same access as these rules, or for less protection.
+ * Returns the backend that serves a route under its previous rules, until HAProxy has loaded the new ones. It contains
+ * only the instances that ask for the same access as the previous rules, or for less protection.
  */
 export function previousBackend(name: string, route: Route, context: OptionContext): RouteBackend {
 	const access = /_a[0-9a-f]+/.exec(name)?.[0] ?? "";
@@ -60,10 +63,11 @@ export function previousBackend(name: string, route: Route, context: OptionConte
 	const loaded = [...route.previousOptions, route.options].find(isLoaded);
 
 	const accepts = (claim: Claim) => isLoaded(claim.options) || (loaded !== undefined && canServeWith(claim, loaded));
-	// The map applies the callers, so these have changed already.
+	// Callers are enforced by the map, which needs no reload, so the new callers already apply.
 	const { callers } = route.options;
 	const hasCallers = (claim: Claim) => isProtectedBy(claim, { ...claim.options, ...(callers && { callers }) });
 	const serving = route.claims.filter((claim) => isServing(claim) && accepts(claim) && hasCallers(claim));
+
 	return {
 		name,
 		servers: claimServers(serving, route),
@@ -71,7 +75,10 @@ export function previousBackend(name: string, route: Route, context: OptionConte
 	};
 }
 
-/** The checksum `a` covers who may reach an instance and how, and `o` covers the other rules. */
+/**
+ * Returns a checksum suffix for a backend's name. `a` covers the rules on who may reach an instance and how, and `o`
+ * covers all other rules.
+ */
 function checksum(mark: "a" | "o", { address }: Route, options: RouteOptions, context: OptionContext): string {
 	const rules = optionsIn(options)
 		.filter(({ changesAccess }) => mark === (changesAccess ? "a" : "o"))
@@ -92,14 +99,15 @@ function claimServers(claims: readonly Claim[], route: Route, ejected?: Ejected)
 		const weight = isUsed(instance) ? options.weight : 0;
 		return weight === undefined ? instance : { ...instance, Weights: { Passing: weight, Warning: weight } };
 	});
+
 	const protocol = protocolOf(claims[0] ?? route);
 	const servers = withEjections(serversOf(instances, protocol), ejected);
 	return protocol === "https" ? [...servers, ...grpcServers(servers)] : servers;
 }
 
 /**
- * The weight 0 would still let sticky sessions through, so those need maintenance. Only a probe can then find out whether
- * the instance listens.
+ * Keeps new requests away from an instance. Weight 0 would still let sticky sessions through, so sticky routes use
+ * maintenance instead. That requires probes, because only a probe can then find out whether the instance is listening.
  */
 function asStandby(instance: RouteInstance, { options }: Route): RouteInstance {
 	const movesSessions = options.sticky && options.probe !== false && instance.Status !== "critical";
@@ -108,7 +116,10 @@ function asStandby(instance: RouteInstance, { options }: Route): RouteInstance {
 		: { ...instance, Weights: { Passing: 0, Warning: 0 } };
 }
 
-/** HAProxy draws a number below the count of active servers. Calls cross the link only if no instance is reached directly. */
+/**
+ * Returns one gRPC server per active server, because HAProxy picks a random number below that count. gRPC calls cross
+ * the link only if no instance can be reached directly.
+ */
 function grpcServers(servers: readonly Server[]): readonly Server[] {
 	const active = servers.filter(takesRequests);
 	const direct = active.filter((server) => !isLinked(server));
@@ -131,10 +142,11 @@ export function serversOf(instances: readonly RouteInstance[], protocol: LinkPro
 			return { server, createIndex: instance.CreateIndex };
 		},
 	);
+
 	return withConnectChecks(servers, protocol === "tcp" ? "" : serverLines[protocol]);
 }
 
-/** Returns the end of the name of an instance's server. */
+/** Returns the suffix that identifies an instance in its server's name. */
 export function serverSuffix({ Node, ID }: RouteInstance): string {
 	return `.${keyChecksum(`${Node}\0${ID}`)}`;
 }

@@ -32,22 +32,26 @@ export interface BuiltIn {
 	/** Name of the rendered file. */
 	readonly file: string;
 	readonly template: string;
-	/** Files that the rendered one refers to, by name. */
+	/** The files that the rendered file refers to, by name. */
 	readonly others: Readonly<Record<string, string>>;
 	/** Returns the command that checks a file. */
 	readonly check: (program: string, file: string) => readonly string[];
-	/** Returns further keys of the `template` block, and the keys of the `exec` block. */
+	/** Returns additional keys for the `template` block, and the keys of the `exec` block. */
 	blocks(paths: ProxyPaths): {
 		readonly template: Readonly<Record<string, unknown>>;
 		readonly exec: Readonly<Record<string, unknown>>;
 	};
 }
 
-/** Returns the whole template. Each place in it, such as `template "haproxy backend"`, gets the lines that the options define for it. */
+/**
+ * Assembles the built-in template. Each placeholder, such as `template "haproxy backend"`, is replaced with the lines
+ * that the options define for it.
+ */
 export function builtInTemplate({ kind, byName, namesOnly }: RoutesConfig): string {
 	const parts = [link, inside, ...allOptions.map(({ template = "" }) => template), byName ? names : ""];
 	parts.push(unsafeMethods, accessLog, errorPages, ...(namesOnly ? [] : [successor, requests, bans, headerCase]));
 	const definitions = parts.flatMap((part) => part.split(/^\{\{- define /m));
+
 	const filled = (text: string): string =>
 		text.replace(/^\{\{- template ("(?:haproxy|nginx) [a-z ]+") \. \}\}\r?\n/gm, (_, place: string) => {
 			const own = definitions.filter((definition) => definition.startsWith(place));
@@ -93,7 +97,7 @@ export const builtIns: Readonly<Record<RoutesConfig["kind"], BuiltIn>> = {
 		others: {},
 		check: checkNginx,
 		blocks: ({ program, file }) => ({
-			// Each change is a reload, so changes that come together should share one.
+			// Every change needs a reload, so the wait lets changes that arrive together share one.
 			template: { check: checkNginx(program, "{{.Src}}"), wait: "200ms:1s" },
 			exec: {
 				command: [program, "-e", "stderr", "-c", file],

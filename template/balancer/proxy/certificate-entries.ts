@@ -3,19 +3,25 @@ import type { HostCertificate } from "../certificates/index.ts";
 
 type ByName = ReadonlyMap<string, HostCertificate>;
 
-/** The lines of HAProxy's `crt-list`, each of which has its own file. */
+/** The lines of HAProxy's `crt-list`. Each line has its own certificate file. */
 export interface CertificateEntries {
 	/** By filter: a host, or a wildcard with its exceptions, such as `*.example.com !bank.example.com`. */
 	readonly entries: ByName;
 	filterOf(host: string): string;
 }
 
-/** A line must fit into one command of the Runtime API. With more exceptions, each host gets its own line. */
+/**
+ * A line must fit in one Runtime API command. If a wildcard has too many exceptions for that, each host gets its own
+ * line.
+ */
 const filterLengthMax = 8_000;
 
 const known = new WeakMap<ByName, CertificateEntries>();
 
-/** Gives the hosts that share a wildcard certificate one entry, so that a further host needs no file and no command. */
+/**
+ * Gives all hosts that share a wildcard certificate a single entry, so that an additional host needs no file and no
+ * command.
+ */
 export function certificateEntries(certificates: ByName): CertificateEntries {
 	const found = known.get(certificates) ?? entriesOf(certificates);
 	known.set(certificates, found);
@@ -25,6 +31,7 @@ export function certificateEntries(certificates: ByName): CertificateEntries {
 function entriesOf(certificates: ByName): CertificateEntries {
 	const hasWildcard = ({ names }: HostCertificate) => names?.some((name) => name.startsWith("*"));
 	if (![...certificates.values()].some(hasWildcard)) return { entries: certificates, filterOf: (host) => host };
+
 	const siblings = new Map<string, string[]>();
 	for (const host of certificates.keys()) {
 		const wildcard = wildcardOf(host) ?? host;
@@ -32,16 +39,20 @@ function entriesOf(certificates: ByName): CertificateEntries {
 		siblings.set(wildcard, hosts);
 		hosts.push(host);
 	}
+
 	const filters = new Map<string, string>();
 	for (const [wildcard, hosts] of siblings) {
 		const isShared = (host: string) => certificates.get(host)?.names?.includes(wildcard) === true;
 		const owner = certificates.has(wildcard) ? wildcard : hosts.find(isShared);
 		if (owner === undefined || !isShared(owner)) continue;
+
 		const shares = (host: string) => certificates.get(host)?.pem === certificates.get(owner)?.pem;
-		// Without an exception, HAProxy prefers a wildcard with an ECDSA key to an exact name with an RSA key.
+		// List the other hosts as exceptions. Otherwise, HAProxy prefers a wildcard with an ECDSA key to an exact name with
+		// an RSA key.
 		const filter = [wildcard, ...hosts.filter((host) => !shares(host)).sort()].join(" !");
 		if (filter.length <= filterLengthMax) for (const host of hosts.filter(shares)) filters.set(host, filter);
 	}
+
 	const filterOf = (host: string) => filters.get(host) ?? host;
 	return { entries: new Map([...certificates].map(([host, each]) => [filterOf(host), each])), filterOf };
 }

@@ -5,16 +5,19 @@ import type { HostCertificate } from "../certificates/index.ts";
 import { certificateEntries, nameInFilter } from "./certificate-entries.ts";
 import type { ProxyFiles } from "./files.ts";
 
-/** Certificates in one pass, so that a thousand new ones do not delay changes of servers. */
+/** Limits the certificates per pass, so that a thousand new ones do not delay server changes. */
 const certificatesPerPass = 20;
 
-/** Keeps the certificates of a running HAProxy equal to the wanted ones. Its maps have the filters of the `crt-list` as keys. */
+/**
+ * Keeps the certificates of a running HAProxy in sync with the wanted ones. Its maps are keyed by `crt-list` filter.
+ */
 export class CertificateSync {
 	readonly #files: ProxyFiles;
 	readonly #log: Logger;
 	readonly #list: RuntimeCertificates;
-	/** The certificates that the running process has, and those that the next one reads from disk. */
+	/** The certificates that the running process has. */
 	#sent = new Map<string, HostCertificate>();
+	/** The certificates that the next process will read from disk. */
 	#atStart: ReadonlyMap<string, HostCertificate> = new Map();
 	#mayHaveStarted = false;
 	readonly #refusals = new Map<string, string>();
@@ -25,7 +28,10 @@ export class CertificateSync {
 		this.#list = new RuntimeCertificates(files.paths.certificateList, tell);
 	}
 
-	/** Called whenever the first process may start. It can read the files in any state since the first call. */
+	/**
+	 * Called whenever the first process may be about to start. That process may read the files at any time after the
+	 * first call.
+	 */
 	beforeStart(): void {
 		if (!this.#mayHaveStarted) this.beforeReload();
 		this.#mayHaveStarted = true;
@@ -35,7 +41,10 @@ export class CertificateSync {
 		this.#atStart = new Map(this.#files.written);
 	}
 
-	/** The previous process continues, so the next `read` must not assume that it has the files on disk. */
+	/**
+	 * Called after a failed reload. The previous process keeps running, so the next `read` must not assume that it has
+	 * loaded the files on disk.
+	 */
 	reloadFailed(): void {
 		this.#atStart = new Map();
 	}
@@ -45,17 +54,21 @@ export class CertificateSync {
 		const files = this.#files;
 		await this.#list.read();
 
-		// A file that was replaced after the process had started may have been read in either state.
+		// If a file was replaced after the process started, the process may have read either version.
 		const isCertain = ([filter, certificate]: [string, HostCertificate]) =>
 			this.#list.files.has(files.certificateFile(filter)) && files.written.get(filter) === certificate;
 		this.#sent = new Map([...this.#atStart].filter(isCertain));
 		this.#atStart = new Map();
 
-		// A reload between two commands makes HAProxy refuse a certificate that the new process has read from disk.
+		// A reload between two commands can make HAProxy reject a certificate that the new process has already read from
+		// disk.
 		for (const filter of this.#sent.keys()) this.#refusals.delete(filter);
 	}
 
-	/** Returns whether all were sent. Errors: those of the Runtime API. */
+	/**
+	 * Sends the changed certificates, and deletes obsolete ones. Returns whether all were sent. Errors: those of the
+	 * Runtime API.
+	 */
 	async send(byHost: ReadonlyMap<string, HostCertificate>): Promise<boolean> {
 		const { entries } = certificateEntries(byHost);
 		let count = 0;
@@ -75,7 +88,7 @@ export class CertificateSync {
 				continue;
 			}
 
-			// An entry that HAProxy keeps hides the one that has replaced it, so it must be renewed, too.
+			// An entry that HAProxy does not delete shadows its replacement, so it must get the new certificate, too.
 			const name = nameInFilter(filter);
 			const successor = byHost.get(name) ?? [...entries].find(([each]) => nameInFilter(each) === name)?.[1];
 			if (successor !== undefined && this.#sent.get(filter) !== successor) await this.#sendOne(filter, successor);
@@ -95,7 +108,7 @@ export class CertificateSync {
 		this.#sent.set(filter, certificate);
 	}
 
-	/** Returns why HAProxy does not have the certificate with this filter. */
+	/** Returns why HAProxy rejected the certificate for this filter, if it did. */
 	refusal(filter: string): string | undefined {
 		return this.#refusals.get(filter);
 	}

@@ -1,16 +1,18 @@
 import { type Server, takesRequests } from "../../haproxy/index.ts";
 import { isLinked } from "../link/servers.ts";
 
-/** One failed connection takes the server out of rotation, until a TCP check finds that it listens. */
+/** One failed connection takes the server out of rotation until a TCP check finds it listening again. */
 const connectCheck =
 	"check observe layer4 error-limit 1 on-error mark-down rise 1 fall 1 inter 10s fastinter 200ms downinter 200ms";
 
 /**
- * Makes the hold time work for several instances. HAProxy pauses between retries only while at most one server is up, so two that refuse
- * connections would use up all retries immediately. These checks take such servers down.
+ * Makes the hold time work for routes with several instances. HAProxy pauses between retries only while at most one
+ * server is up, so two servers that refuse connections would use up all retries immediately. These checks mark such
+ * servers as down.
  *
- * The oldest server gets no check: a single instance then costs nothing, and requests that wait during a reload keep a server, although the
- * old process runs no checks. A server behind the link takes that role if there is one, because the other balancer pauses for it.
+ * The oldest server gets no check. That way a single instance costs nothing, and requests that wait during a reload
+ * keep a server, even though the old process runs no checks. If there is a server behind the link, it takes this role
+ * instead, because the other balancer does the pausing for it.
  */
 export function withConnectChecks(
 	servers: readonly { readonly server: Server; readonly createIndex: number }[],
@@ -24,12 +26,12 @@ export function withConnectChecks(
 	return servers.map(({ server }) => {
 		if (isLinked(server) || !(usesLink || younger.has(server))) return server;
 
-		// With a port of its own, a check makes no TLS handshake. `add server` does not accept `no-check-ssl`.
+		// A check with an explicit port skips the TLS handshake. `add server` does not accept `no-check-ssl`.
 		const line = server.options ?? serverLine;
 		const port = /\bssl\b/.test(line) ? String(server.port) : "";
 		const options = `${line} ${connectCheck} ${port && `port ${port}`}`.trim();
 
-		// A running server cannot change its options, so it gets another name.
+		// A running server cannot change its options, so the checked server gets a different name.
 		return { ...server, name: server.name.replace(/\.\w+$/, `.checked${port}$&`), options };
 	});
 }

@@ -6,14 +6,14 @@ import { listeningFailure } from "../sources/listeners.ts";
 import { fileCheck } from "./file-check.ts";
 import { type ProxyFiles, RouteFiles } from "./files.ts";
 
-/** Everything through which `ManagedProxy` and its driver reach the machine, so that a simulation can replace it. */
+/** Everything that `ManagedProxy` and its driver use to access the machine, so that a simulation can replace it. */
 export interface ProxyDependencies
 	extends Pick<BalancerDependencies, "clock" | "activity" | "log" | "passive" | "onLoaded"> {
 	readonly files: ProxyFiles;
 	readonly haproxy: HaproxyClient;
-	/** Returns why the proxy's program refuses a configuration; undefined if it accepts it. */
+	/** Returns why HAProxy or nginx rejects a configuration; undefined if the configuration is valid. */
 	readonly checkFile: (text: string) => Promise<string | undefined>;
-	/** Returns the code of the error if a TCP port cannot be opened. */
+	/** Returns the error code if a TCP port cannot be opened. */
 	readonly listeningFailure: (host: string, port: number) => Promise<string | undefined>;
 }
 

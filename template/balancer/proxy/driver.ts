@@ -19,24 +19,28 @@ const silenceMs = 2_000;
 /** The server in each backend that makes requests wait. */
 const holdServer = "hold";
 
-/** The snapshot that the passes are bringing to HAProxy. */
+/** The snapshot that is currently being applied to HAProxy, over one or more passes. */
 interface Rollout {
 	readonly snapshot: Snapshot;
-	/** Its map for the backends of the running process. */
+	/** The snapshot's map entries, for the backends of the running process. */
 	readonly entries: ReadonlyMap<string, string>;
 	isComplete: boolean;
 }
 
-/** Lasts from writing the map for a reload until a pass has checked which process runs. Commands can reach either one meanwhile. */
+/**
+ * A reload lasts from the moment its map is written until a pass has checked which process is running. In between,
+ * commands can reach either the old or the new process.
+ */
 interface Reload {
 	isRunning: boolean;
-	/** Whether addresses were closed that may be open in the new process. */
+	/** Whether addresses were closed during the reload. They may still be open in the new process. */
 	hasClosed: boolean;
 }
 
 /**
- * Brings a running HAProxy to the newest snapshot through its Runtime API. Each pass first closes addresses, then changes servers, and
- * only then opens addresses, so that an instance is never reachable by a path that should be protected.
+ * Applies the newest snapshot to a running HAProxy through its Runtime API. Each pass first closes addresses, then
+ * changes servers, and only then opens addresses, so that an instance is never reachable by a path that should be
+ * protected.
  */
 export class RouteDriver {
 	readonly #config: RoutesConfig;
@@ -55,7 +59,7 @@ export class RouteDriver {
 	#reload: Reload | undefined;
 	#reloads = 0;
 	#version = 0;
-	/** Why the last pass has failed, and since when HAProxy has not completed one. */
+	/** The error code of the last pass, if it failed, and the time since which passes have been failing. */
 	#failure: { readonly code: string | undefined; readonly sinceMs: number } | undefined;
 
 	constructor(config: RoutesConfig, dependencies: ProxyDependencies) {
@@ -111,13 +115,16 @@ export class RouteDriver {
 		if (this.#target.status().process === undefined) this.#certificates.beforeStart();
 	}
 
-	/** Lets the running process pass requests on once it is replaced, if the rendered file has the sockets for them. */
+	/**
+	 * Tells the running process to forward requests to its successor once it is replaced, if the rendered file has the
+	 * sockets for that.
+	 */
 	async announceSuccessor(): Promise<void> {
 		const { files, log } = this.#dependencies;
 		if (!/^backend successor\s*$/m.test(await files.readRendered())) return;
 
 		await this.ask("experimental-mode on; set var proc.has_successor bool(true)").catch((error: unknown) => {
-			// No process runs at the first start.
+			// On the first start, no process is running yet.
 			if (!isNotListening(error)) log.warn(`HAProxy: ${errorMessage(error)}`);
 		});
 	}
@@ -128,7 +135,7 @@ export class RouteDriver {
 		this.#target.reloaded();
 	}
 
-	/** Resolves when a reload would strand no held request, with whether it had to wait. */
+	/** Waits until a reload would not strand any held request. Returns whether it had to wait. */
 	async heldRequestsEnded(): Promise<boolean> {
 		const { clock, log } = this.#dependencies;
 		if (this.#target.status().error !== undefined || this.#rollout === undefined) return false;
@@ -140,14 +147,15 @@ export class RouteDriver {
 		// A held request needs a server that HAProxy already has, and that is not about to leave.
 		const snapshots = () => [...new Set([this.#served, this.#wanted])];
 		const hasWaited = await heldRequestsEnded(snapshots, ask, clock, this.#ended.signal).catch((error: unknown) => {
-			log.warn(`reloading although requests may be waiting: ${errorMessage(error)}`);
+			log.warn(`reloading even though requests may be waiting: ${errorMessage(error)}`);
 			return true;
 		});
 		return hasWaited || delayMs > 0;
 	}
 
 	/**
-	 * Reloads HAProxy. No address is opened meanwhile, because the new process would not have it. Errors: those of `HaproxyMaster`.
+	 * Reloads HAProxy. No address is opened in the meantime, because the new process would miss the change. Errors: those
+	 * of `HaproxyMaster`.
 	 */
 	async reload(): Promise<void> {
 		const { files, haproxy, log } = this.#dependencies;
@@ -173,7 +181,7 @@ export class RouteDriver {
 		}
 	}
 
-	/** Called when another process answers. Returns the servers that are not instances. */
+	/** Called when a different process replies. Returns the servers of each backend that are not instances. */
 	async #found(backends: readonly string[]): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 		this.#goals.processChanged(backends);
 		this.#isRead = false;
@@ -192,7 +200,9 @@ export class RouteDriver {
 		this.#isRead = true;
 	}
 
-	/** Sends the entries that lead to no instance, and sets the goals of the backends. */
+	/**
+	 * Sends the map entries that do not lead to an instance, deletes obsolete ones, and sets the goals of the backends.
+	 */
 	async #close(): Promise<void> {
 		if (this.#reload?.isRunning === false && !this.#target.isCheckDue) this.#reload = undefined;
 		if (!this.#isRead) await this.#read();
@@ -203,18 +213,20 @@ export class RouteDriver {
 		const entries = mapEntries(snapshot, { backends: this.#goals.numbered, entries: this.#map.entries }, this.#config);
 		await this.#mayFail(async () => {
 			for (const [key, value] of this.#map.differing(entries)) {
-				// An order begins as soon as a challenge is answered, so that entry waits for the end of a reload, too.
+				// An ACME order starts as soon as its challenge is served, so that entry must also wait for the end of a
+				// reload.
 				const opens = numberOf(value) !== undefined || value.startsWith("acme:") || value === "known";
 				if (!opens) await this.#closing(() => this.#map.set(key, value));
 			}
 
-			// An entry `known` goes first, so that the next container at its address waits instead of being refused.
+			// `known` entries are deleted first, so that the next container at that address waits instead of being rejected.
 			const obsolete = [...this.#map.entries.keys()].filter((key) => !entries.has(key));
 			const rank = (key: string) => (this.#map.entries.get(key) === "known" ? 0 : 1);
 			for (const key of obsolete.sort((a, b) => rank(a) - rank(b))) await this.#closing(() => this.#map.delete(key));
 		});
 
-		// A new server could be reached in the new process by a path that was closed only in the previous one.
+		// Add no servers yet. In the new process, they could be reached by a path that was closed only in the previous
+		// process.
 		if (this.#reload?.hasClosed) return;
 
 		this.#rollout = { snapshot, entries, isComplete: false };
@@ -226,7 +238,7 @@ export class RouteDriver {
 		return change();
 	}
 
-	/** Sends the entries that lead to instances, and the certificates. */
+	/** Sends the map entries that lead to instances, and the certificates. */
 	async #open(): Promise<void> {
 		const rollout = this.#rollout;
 		this.#failure = undefined;
@@ -235,7 +247,7 @@ export class RouteDriver {
 
 		await this.#mayFail(async () => {
 			const changed = this.#map.differing(rollout.entries);
-			// Requests wait for the entries `known`, and then need the others.
+			// `known` entries are set last, because requests wait for them and then need the other entries.
 			const rank = ([key, value]: readonly [string, string]) => (value === "known" ? 0 : key.length);
 			for (const [key, value] of changed.sort((a, b) => rank(b) - rank(a))) {
 				if (this.#reload !== undefined) return;
@@ -250,7 +262,7 @@ export class RouteDriver {
 		this.#dependencies.activity.notify();
 	}
 
-	/** After a failed command it is unknown what HAProxy has, so the next pass reads that again. */
+	/** After a failed command, HAProxy's state is unknown, so the next pass reads it again. */
 	async #mayFail(change: () => Promise<void>): Promise<void> {
 		try {
 			await change();
@@ -270,34 +282,34 @@ export class RouteDriver {
 		return this.#goals.numbered.get(number);
 	}
 
-	/** Like `hasBackend`, but returns undefined until a process has answered. */
+	/** Like `hasBackend`, but returns undefined until a process has replied. */
 	knowsBackend(name: string): boolean | undefined {
 		return this.#goals.has(name);
 	}
 
-	/** Returns whether the running process leads the requests of a route to a backend with instances. */
+	/** Returns whether the running process sends a route's requests to a backend with instances. */
 	leadsToInstances(key: string): boolean {
 		const name = this.#map.entries.get(key) ?? "";
 		return (this.#goals.byName.get(name)?.servers.length ?? 0) > 0;
 	}
 
-	/** Whether HAProxy runs, but has refused a command in the last pass. */
+	/** Whether HAProxy is running, but rejected a command in the last pass. */
 	get refuses(): boolean {
 		return this.#failure?.code === "HAPROXY_REFUSED";
 	}
 
-	/** Whether HAProxy has not answered for longer than a reload interrupts its socket. */
+	/** Whether HAProxy has not replied for longer than a reload could explain. */
 	get isSilent(): boolean {
 		const { sinceMs = Number.POSITIVE_INFINITY } = this.#failure ?? {};
 		return !this.refuses && this.#dependencies.clock.monotonicMs() - sinceMs > silenceMs;
 	}
 
-	/** Changes whenever the answers of this driver about the running process may have changed. */
+	/** Changes whenever the information that this driver returns about the running process may have changed. */
 	get version(): number {
 		return this.#version;
 	}
 
-	/** Returns why HAProxy does not have the certificate of a host. */
+	/** Returns why HAProxy rejected the certificate of a host, if it did. */
 	certificateRefusal(host: string): string | undefined {
 		const certificates = this.#rollout?.snapshot.certificates.certificates;
 		return certificates && this.#certificates.refusal(certificateEntries(certificates).filterOf(host));

@@ -1,6 +1,9 @@
 import { type Server, takesRequests } from "../../haproxy/index.ts";
 
-/** The ejected instances of a route, by `serverSuffix`. Each has its evidence, which is empty during a trial. */
+/**
+ * The ejected instances of a route, by `serverSuffix`. The value is the evidence for the ejection, which is empty
+ * during a trial.
+ */
 export type Ejected = ReadonlyMap<string, string>;
 
 /** Returns the part of a server's name that identifies its instance. */
@@ -9,8 +12,8 @@ export function suffixOf(serverName: string): string {
 }
 
 /**
- * Puts the servers of ejected instances into maintenance, where open requests finish and sticky sessions move on. At least half
- * of the servers stay, also if siblings have left since the ejection.
+ * Puts the servers of ejected instances into maintenance, so that open requests finish and sticky sessions move
+ * elsewhere. At least half of the servers stay active, even if other instances have left since the ejection.
  */
 export function withEjections(servers: readonly Server[], ejected: Ejected | undefined): readonly Server[] {
 	if (ejected === undefined) return servers;

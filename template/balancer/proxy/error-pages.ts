@@ -7,7 +7,7 @@ const titles = {
 const style =
 	"color-scheme:light dark;font:1rem/1.5 system-ui,sans-serif;max-width:36rem;margin:20vh auto 0;padding:0 1rem";
 
-/** The pages for visitors. They name no software and no address. Templates put them between single quotes. */
+/** The error pages for visitors. They reveal no software name and no address. Templates put them in single quotes. */
 export const errorPages = Object.entries(titles).map(([Status, title]) => ({
 	Status,
 	HTML: [

@@ -9,19 +9,20 @@ const timeoutMs = 60_000;
 
 interface Options {
 	readonly config: RoutesConfig;
-	/** Where the text is written. */
+	/** The path to which the text is written for the check. */
 	readonly path: string;
 	readonly environment: Readonly<Record<string, string>>;
 	readonly log: Logger;
 }
 
 /**
- * Returns a function that lets the balancer's program check a text, and returns why it refuses it. The program's own message is only
- * logged, because it may quote a password.
+ * Returns a function that has HAProxy or nginx check a configuration, and returns the reason if it is rejected. The
+ * program's own message is only logged, because it may quote a password.
  */
 export function fileCheck({ config, path, environment, log }: Options): (text: string) => Promise<string | undefined> {
 	const { title, check } = builtIns[config.kind];
 	let logged = "";
+
 	return async (text) => {
 		await writeFile(path, text, { mode: 0o600 });
 		try {
@@ -31,10 +32,11 @@ export function fileCheck({ config, path, environment, log }: Options): (text: s
 			if (!(error instanceof DiscoError)) throw error;
 			if (error.message !== logged) log.error(`routes: ${error.message}`);
 			logged = error.message;
+
 			const word = /unknown (?:keyword|directive) ['"]([\w.-]{1,40})['"]/.exec(error.message)?.[1];
 			return word === undefined
-				? `${title} refuses it; the balancer's log says why`
-				: `${title} does not know "${word}"`;
+				? `${title} rejects it; see the balancer's log for details`
+				: `${title} does not recognize "${word}"`;
 		}
 	};
 }

@@ -10,7 +10,7 @@ import { mapText } from "../../haproxy/index.ts";
 import type { HostCertificate } from "../certificates/index.ts";
 import { certificateEntries, nameInFilter } from "./certificate-entries.ts";
 
-/** Returns the paths in a balancer's data folder. Everything in `run` is written again at each start. */
+/** Returns the paths in a balancer's data directory. Everything in `run` is rewritten on each start. */
 export function routePaths(dataDir: string) {
 	const run = join(dataDir, "run");
 	return {
@@ -24,14 +24,17 @@ export function routePaths(dataDir: string) {
 		check: join(run, "check.cfg"),
 		certificateList: join(run, "certificates.txt"),
 		certificates: join(run, "certificates"),
-		/** HAProxy's root folder after it has dropped its rights. It has only sockets. */
+		/** HAProxy's root directory after it has dropped its privileges. It contains only sockets. */
 		jail: join(run, "jail"),
 	};
 }
 
 const privately = { mode: 0o600 };
 
-/** Makes the full path of a socket work inside the jail, too. HAProxy has one address for its local peer, but binds outside and connects inside. */
+/**
+ * Makes a socket's full path work inside the jail, too. HAProxy uses one address for its local peer, but binds to it
+ * outside the jail and connects to it from inside.
+ */
 function linkInsideJail(jail: string, socket: string): void {
 	const mirror = join(jail, jail);
 	makeDirs(mirror, 0o711);
@@ -43,13 +46,13 @@ function linkInsideJail(jail: string, socket: string): void {
 
 export type ProxyFiles = Pick<RouteFiles, keyof RouteFiles>;
 
-/** The files next to the rendered one that the balancer reads when it starts or reloads. */
+/** Manages the files, besides the rendered one, that the balancer reads when it starts or reloads. */
 export class RouteFiles {
 	readonly paths: ReturnType<typeof routePaths>;
 	readonly #isJailed: boolean;
 	readonly #rendered: string;
 	#written = new Map<string, HostCertificate>();
-	/** The last certificates that were written with their list. */
+	/** The last certificates that were written completely, including their list. */
 	#complete: ReadonlyMap<string, HostCertificate> | undefined;
 	#list: string | undefined;
 	#map: string | undefined;
@@ -66,7 +69,8 @@ export class RouteFiles {
 		chmodSync(run, 0o700);
 		chmodSync(jail, 0o755);
 		if (this.#isJailed) linkInsideJail(jail, "limits.sock");
-		// The first check of the rendered file comes before the first map.
+
+		// Create these files, because the rendered file is first checked before any map has been written.
 		appendFileSync(this.paths.map, "", privately);
 		appendFileSync(this.paths.bans, "", privately);
 	}
@@ -91,13 +95,14 @@ export class RouteFiles {
 	async writeCertificates(byHost: ReadonlyMap<string, HostCertificate>): Promise<void> {
 		const certificates = certificateEntries(byHost).entries;
 		if (certificates === this.#complete) return;
+
 		this.#complete = undefined;
 		await inSlices(this.#writePairs(certificates), nodeClock);
 		await this.#writeList(certificates);
 		this.#complete = certificates;
 	}
 
-	/** These files are not synced, because they are written again after a crash. */
+	/** These files are not synced, because they are rewritten after a crash anyway. */
 	*#writePairs(certificates: ReadonlyMap<string, HostCertificate>): Steps<void> {
 		const temporary = join(this.paths.certificates, `.${process.pid}.tmp`);
 		for (const [filter, certificate] of certificates) {
@@ -113,9 +118,11 @@ export class RouteFiles {
 		const filters = [...certificates.keys()].sort();
 		const list = filters.map((filter) => `${this.certificateFile(filter)} ${filter}\n`).join("");
 		if (list === this.#list) return;
+
 		await writeFileAtomic(this.paths.certificateList, list, privately);
 		this.#list = list;
 		this.#written = new Map(certificates);
+
 		const kept = new Set(filters.map((filter) => this.certificateFile(filter)));
 		for (const name of readdirSync(this.paths.certificates)) {
 			const path = join(this.paths.certificates, name);

@@ -7,8 +7,9 @@ const pollMs = 100;
 const patienceMs = 15_000;
 
 /**
- * Resolves when no request waits for a route whose instances are gone, or after the default hold time. After a reload such a request
- * would stay with the old process, which gets no new servers. Resolves with whether it has waited. Errors: those of `ask`.
+ * Waits until no request is held for a route whose instances are gone, but at most for the default hold time. After a
+ * reload, such a request would stay with the old process, which gets no new servers. Returns whether it had to wait.
+ * Errors: those of `ask`.
  */
 export async function heldRequestsEnded(
 	snapshots: () => readonly (Snapshot | undefined)[],
@@ -18,20 +19,24 @@ export async function heldRequestsEnded(
 ): Promise<boolean> {
 	let hasWaited = false;
 	const endMs = clock.monotonicMs() + patienceMs;
+
 	while (!signal.aborted && clock.monotonicMs() < endMs) {
-		// The running process may have the backend under the name of its previous rules.
+		// Compare backends by number, because the running process may still have the name from the previous rules.
 		const holding = new Set<number | undefined>();
 		for (const { route, backend } of snapshots().flatMap((each) => [...(each?.backends.values() ?? [])])) {
 			if (!route?.isAvailable || route.redirectTo !== undefined || backend.servers.some(takesRequests)) continue;
-			// The link to a new machine needs this very reload, so waiting would only fail further requests.
+			// The link to a new machine needs this very reload, so waiting would only make more requests fail.
 			if (!route.claims.some(({ instance }) => instance.Link?.way === "down")) holding.add(numberOf(backend.name));
 		}
 		if (holding.size === 0) break;
+
 		const counters = parseCounters(await ask(countersCommand));
 		const busy = counters.filter(({ server, open }) => server === undefined && open > 0);
 		if (!busy.some(({ backend }) => holding.has(numberOf(backend)))) break;
+
 		hasWaited = true;
 		await pause(pollMs, clock, signal);
 	}
+
 	return hasWaited;
 }

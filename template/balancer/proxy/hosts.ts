@@ -1,7 +1,10 @@
 import { type CertificateState, ownTokenPrefixes } from "../certificates/index.ts";
 import type { RouteRecord } from "./route-record.ts";
 
-/** Groups the routes by host, for balancers whose files are ordered that way. A route of the other scheme redirects or refuses. */
+/**
+ * Groups the routes by host, for balancers whose configuration is organized that way. Under the other scheme, a route
+ * redirects or rejects requests.
+ */
 export function hostRecords(
 	routes: readonly RouteRecord[],
 	certificates: readonly { readonly Host: string }[],
@@ -14,6 +17,7 @@ export function hostRecords(
 		byHost.set(route.Host, own);
 		own.push(route);
 	}
+
 	const certificateOf = new Map(certificates.map((certificate) => [certificate.Host, certificate]));
 	return [...byHost].map(([Name, own]) => ({
 		Name,
@@ -21,7 +25,7 @@ export function hostRecords(
 		ChallengePrefixes: ownTokenPrefixes(state, Name),
 		Certificate: certificateOf.get(Name),
 		HTTP: onePerPath(own, "http"),
-		// A protected path must not be reached through a shorter one with HTTPS.
+		// A protected HTTP path must not be reachable through a shorter path over HTTPS.
 		HTTPS: onePerPath(
 			own.filter((route) => route.Scheme === "https" || route.Protected || !route.Available),
 			"https",
@@ -29,7 +33,7 @@ export function hostRecords(
 	}));
 }
 
-/** Returns the longest paths first. Of two routes with the same path, the one with this scheme stays. */
+/** Returns one route per path, longest path first. If two routes have the same path, the one with this scheme wins. */
 function onePerPath(routes: readonly RouteRecord[], scheme: string): readonly RouteRecord[] {
 	const pathOf = ({ WholePath, Path }: RouteRecord) => WholePath || Path;
 

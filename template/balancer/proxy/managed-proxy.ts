@@ -14,24 +14,24 @@ import { type Publication, RoutePublisher } from "./publisher.ts";
 
 /** The state that HAProxy or nginx should have. */
 export interface DesiredState extends Publication {
-	/** Whether it comes from the catalog, and not from saved routes. */
+	/** Whether the state comes from the catalog rather than from saved routes. */
 	readonly isLive: boolean;
-	/** Whether the proxy can get its ports. */
+	/** Whether the proxy's ports are free. */
 	readonly hasPorts: boolean;
-	/** When it changes without new input. */
+	/** The time at which the state changes even without new input. */
 	readonly expiresAtMs: number;
 }
 
 /** The process of HAProxy or nginx. */
 export interface ProxyProcess {
 	started(): boolean;
-	/** Starts it, or sends it its reload signal if files have changed. */
+	/** Starts the process, or sends it the reload signal if files have changed. */
 	rendered(changed: boolean): Promise<DiscoError | undefined>;
 }
 
 /**
- * Applies a desired state to HAProxy or nginx. Servers, routes and certificates go through HAProxy's Runtime API. The state
- * is also rendered into the configuration file, which is reloaded if anything else in it has changed.
+ * Applies a desired state to HAProxy or nginx. Servers, routes and certificates go through HAProxy's Runtime API. The
+ * state is also rendered into the configuration file, which is reloaded if anything else in it has changed.
  */
 export class ManagedProxy {
 	readonly files: ProxyFiles;
@@ -45,9 +45,12 @@ export class ManagedProxy {
 	#template: Template | undefined;
 	#loadedPorts: BoundPorts = new Map();
 	#desired: DesiredState | undefined;
-	/** The state of the rendered file. `due`: it is loaded after the next rendering, even if that changes nothing. */
+	/**
+	 * The state of the rendered file. `due` means that it will be loaded after the next rendering, even if that changes
+	 * nothing.
+	 */
 	#file: "unstarted" | "loaded" | "loading" | "due" | "refused" = "unstarted";
-	/** Returns false while the runner still renders data from before a wait. */
+	/** Returns false while the runner is still rendering the data from before a reload had to wait. */
 	#isRenderingFresh = () => true;
 	#reloadError: string | undefined;
 
@@ -63,7 +66,7 @@ export class ManagedProxy {
 		this.#partialCheck = new PartialCheck(dependencies.checkFile);
 	}
 
-	/** Returns the template of the configuration file such that it leaves out wrong partials. */
+	/** Wraps the template of the configuration file, so that it leaves out invalid partials. */
 	useTemplate(template: Template): Template {
 		this.#template = template;
 		return mendedTemplate(template, (text) => this.publisher.fileWork.run(() => this.#partialCheck.mended(text)));
@@ -86,7 +89,10 @@ export class ManagedProxy {
 		this.publisher.publish(desired, !hasRuntimeApi || hasNewPorts || this.difference(desired) !== undefined);
 	}
 
-	/** Describes what HAProxy gets only by a reload. The driver retries and reports the commands of the Runtime API. */
+	/**
+	 * Describes a change that is still waiting for a reload. Runtime API commands are not covered, because the driver
+	 * retries and reports them.
+	 */
 	difference({ snapshot }: DesiredState): string | undefined {
 		if (this.#reloadError !== undefined) return this.#reloadError;
 
@@ -97,7 +103,7 @@ export class ManagedProxy {
 		return this.#file === "due" ? "HAProxy has not loaded its new file" : undefined;
 	}
 
-	/** Called after each rendering. Starts the proxy, or reloads it if it needs the file. */
+	/** Called after each rendering. Starts the proxy, or reloads it if it needs the new file. */
 	async rendered(changed: boolean, process: ProxyProcess): Promise<DiscoError | undefined> {
 		const { driver } = this;
 		if (driver !== undefined && process.started()) {
@@ -126,7 +132,8 @@ export class ManagedProxy {
 
 		const isOutdated = mayWait && ((await driver.heldRequestsEnded()) || this.#desired?.snapshot !== snapshot);
 		if (isOutdated && this.#desired !== undefined) {
-			// The file has the servers from before the wait, and other containers may have their addresses by now.
+			// Render again, because the file lists the servers from before the wait, and other containers may have their
+			// addresses by now.
 			this.#file = "due";
 			this.#isRenderingFresh = this.publisher.repeat();
 			this.apply(this.#desired, false);
@@ -134,8 +141,9 @@ export class ManagedProxy {
 	}
 
 	/**
-	 * Checks the file in a separate process, because a failed reload does harm. It counts for mworker-max-reloads, and HAProxy 3.2
-	 * then replaces its listeners at the next reload, which resets waiting connections. Error: `HAPROXY_REFUSED`.
+	 * Checks the file in a separate process, because a failed reload is harmful. It counts toward mworker-max-reloads,
+	 * and HAProxy 3.2 then replaces its listeners on the next reload, which resets waiting connections. Error:
+	 * `HAPROXY_REFUSED`.
 	 */
 	async #check(): Promise<void> {
 		const text = await this.files.readRendered();
@@ -152,7 +160,7 @@ export class ManagedProxy {
 		this.#loadedPorts = ports;
 	}
 
-	/** Returns whether the work has succeeded. If not, the previous process continues, and the reconcile loop retries. */
+	/** Returns whether the work succeeded. If not, the previous process keeps running, and the reconcile loop retries. */
 	async #attempt(work: () => Promise<void>): Promise<boolean> {
 		try {
 			await this.publisher.fileWork.run(work);
@@ -177,17 +185,17 @@ export class ManagedProxy {
 	}
 
 	get partialFaults(): readonly PartialFault[] {
-		return this.#partialCheck.faults;
+		return this.#partialCheck.failures;
 	}
 
-	/** Why the proxy serves no route. */
+	/** The problem that keeps the proxy from serving any route. */
 	get outage(): ToolProblem | undefined {
 		const haproxy = this.driver?.status();
 		if (this.#file === "unstarted" || (haproxy !== undefined && haproxy.process === undefined))
 			return { Code: "balancer-down", Text: `${builtIns[this.#config.kind].title} has not started yet` };
 
 		if (!this.driver?.isSilent) return undefined;
-		return { Code: "balancer-down", Text: `HAProxy does not answer: ${haproxy?.error}` };
+		return { Code: "balancer-down", Text: `HAProxy is not responding: ${haproxy?.error}` };
 	}
 
 	async close(): Promise<void> {

@@ -8,11 +8,11 @@ import type { Route } from "../routes/types.ts";
 import { numberOf } from "./backends.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-/** The state of the HAProxy that gets the entries. */
+/** The state of the HAProxy process that will receive the entries. */
 export interface Loaded {
 	/** The names of its numbered backends. */
 	readonly backends: ReadonlyMap<number, string>;
-	/** Its present entries. */
+	/** Its current map entries. */
 	readonly entries: ReadonlyMap<string, string>;
 }
 
@@ -25,17 +25,20 @@ const plainKey = onceForEach(({ key }: Route) => key.replace("https:", "http:"))
 const challengeKey = onceForEach(({ host }: RouteAddress) => `http://${host}/.well-known/acme-challenge/`);
 
 /**
- * Returns the map that leads from the beginning of `SCHEME://HOST/PATH/` to a backend. Text after a colon is for the backend. A route whose
- * rules are not loaded yet keeps its former backend. If it is new and protected, it is unavailable, so that no shorter path answers for it.
+ * Builds the map from prefixes of `SCHEME://HOST/PATH/` to backends. In a value, any text after a colon is an argument
+ * for the backend. A route whose rules are not loaded yet keeps its previous backend. If such a route is new and
+ * protected, it is marked unavailable, so that no shorter path handles its requests.
  */
 export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPorts): ReadonlyMap<string, string> {
 	const { table, backends, certificates, link, inside } = snapshot;
 	const entries = new Map<string, string>();
+
 	for (const route of table.routes.values()) {
 		const { key, address, number } = route;
 		const value = entryOf(route, backends.get(number)?.backend.name, loaded, ports);
 		if (value !== undefined) entries.set(key, value);
 		if (address.scheme.startsWith("http") && guardsPaths(route)) entries.set(`guarded://${address.host}/`, "guarded");
+
 		if (address.scheme === "https") {
 			const plain = plainKey(route);
 			if (!table.routes.has(plain)) entries.set(plain, route.redirectTo === undefined ? "https" : (value ?? "https"));
@@ -44,10 +47,13 @@ export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPort
 			if (!table.routes.has(secure)) entries.set(secure, "unavailable");
 		}
 	}
+
 	for (const route of table.routes.values()) if (route.address.wholePath !== undefined) coverFinalSlash(route, entries);
+
 	if (inside !== undefined) addCallerEntries(entries, inside.access);
 	for (const name of link?.members ?? []) entries.set(`peer://${name}/`, "member");
 	for (const { name } of link?.deliveries.link_tcp ?? []) entries.set(`link://${name}/`, "known");
+
 	if (certificates.thumbprint === undefined) return entries;
 	const response = `acme:${certificates.thumbprint}`;
 	for (const { address } of table.routes.values()) {
@@ -55,15 +61,19 @@ export function mapEntries(snapshot: Snapshot, loaded: Loaded, ports: PublicPort
 		for (const prefix of ownTokenPrefixes(certificates, address.host))
 			entries.set(challengeKey(address) + prefix.toLowerCase(), response);
 	}
+
 	return entries;
 }
 
-/** Returns whether a route refuses requests that another spelling of their path might get past it. */
+/** Returns whether a route rejects requests that could otherwise bypass it with a different spelling of the path. */
 function guardsPaths({ options, isAvailable }: Route): boolean {
 	return !isAvailable || isProtected(options) || options.except !== undefined || options.leftToOthers !== undefined;
 }
 
-/** Applications treat `/admin` and `/admin/` alike, so a protected route for one of them also gets the other, which it refuses. */
+/**
+ * Applications treat `/admin` and `/admin/` alike, so a protected route for one of them also claims the other, and
+ * rejects it.
+ */
 function coverFinalSlash({ address, options, isAvailable }: Route, entries: Map<string, string>): void {
 	if (isAvailable && !isProtected(options)) return;
 
@@ -80,6 +90,7 @@ function entryOf(route: Route, wanted: string | undefined, loaded: Loaded, ports
 	const refusal = isHttp ? "unavailable" : "closed";
 	if (!route.isAvailable) return refusal;
 	if (redirectTo !== undefined) return `redirect:${publicUrl(redirectTo, ports)}`;
+
 	const name = loaded.backends.get(number);
 	const present = loaded.entries.get(key);
 	if (name !== undefined && (name === wanted || numberOf(present ?? "") === number)) return name;
@@ -91,7 +102,7 @@ export function publicUrl({ scheme, host, path }: RouteAddress, { httpPort, http
 	return `${scheme}://${host}${port === usual ? "" : `:${port}`}${path}`;
 }
 
-/** Returns the names of the numbered backends among these. */
+/** Returns the route backends among these names, by number. */
 export function numberedBackends(names: Iterable<string>): ReadonlyMap<number, string> {
 	const numbered = new Map<number, string>();
 	for (const name of names) {

@@ -6,7 +6,7 @@ interface Binding {
 	readonly frontend: string;
 }
 
-/** The TCP ports in the `bind` lines of HAProxy's file, each with one of its addresses. */
+/** The TCP ports in the `bind` lines of HAProxy's configuration, each with one of its addresses. */
 export type BoundPorts = ReadonlyMap<number, Binding>;
 
 export function boundPorts(text: string): BoundPorts {
@@ -27,8 +27,8 @@ export function boundPorts(text: string): BoundPorts {
 }
 
 /**
- * Returns why a port that a file adds cannot be opened. HAProxy must not try such a file, because it pauses all listeners of
- * the running process for two seconds while it waits for a port.
+ * Returns why a newly added port cannot be opened. HAProxy must not try to load such a file, because it pauses all
+ * listeners of the running process for two seconds while it waits for the port.
  */
 export async function newPortProblem(
 	wanted: BoundPorts,
@@ -38,7 +38,7 @@ export async function newPortProblem(
 ): Promise<string | undefined> {
 	for (const [port, { host, frontend }] of wanted) {
 		const failure = loaded.has(port) ? undefined : await listeningFailure(host, port);
-		// HAProxy may have permissions that this process lacks.
+		// Ignore other errors, because HAProxy may have permissions that this process lacks.
 		if (failure !== "EADDRINUSE") continue;
 
 		// A starting HAProxy may have read a newer file than the one that it was started for.
@@ -46,9 +46,9 @@ export async function newPortProblem(
 		const isOurs = isNewFrontend && (await hasFrontend(proxy, frontend));
 		if (isOurs) continue;
 		if (isOurs === undefined)
-			return `HAProxy keeps its old file, because it has not said whether it has the new port ${port}`;
+			return `HAProxy keeps its old configuration, because the new port ${port} is in use and HAProxy has not confirmed that it owns it`;
 
-		return `HAProxy keeps its old file, because another program has the new port ${port}`;
+		return `HAProxy keeps its old configuration, because another program is using the new port ${port}`;
 	}
 	return undefined;
 }

@@ -4,16 +4,18 @@ import { type Claim, withWarning } from "../routes/labels.ts";
 import { isPrivate, privateNetworks } from "../routes/private-names.ts";
 import { withPathsBelow } from "../routes/traefik-origins.ts";
 
-/** Every ejected template had these fields, so one without them was changed on purpose. */
+/** Every ejected template originally had these fields, so if one is missing, it was removed on purpose. */
 const firstFields =
 	/^(?:Allow|Auth|Users|AuthBackend|AuthPath|Limit\w+|Use|Rewrite|Protocol|Headers|Sticky|Compress|HoldSeconds)$/;
 
 /**
- * Returns a function that changes claims so that a template with this text can serve them safely. If it lacks a field that the built-in one uses, the claims that need
- * it are refused, or get a warning if it protects nothing. If it does not know private names, these get an allow list.
+ * Returns a function that adapts claims, so that the template `text` can serve them safely. If the template lacks a
+ * field that the built-in one uses, claims that need the field are refused, or only get a warning if the field protects
+ * nothing. If the template does not support private names, those get an allow list.
  */
 export function forTemplate(text: string, builtIn: string): (claims: readonly Claim[]) => readonly Claim[] {
 	if (text.startsWith(builtIn)) return (claims) => claims;
+
 	const [known, wanted] = [new Set(text.match(/(?<=\.)\w+/g)), new Set(builtIn.match(/(?<=\.)\w+/g))];
 	const ignored = allOptions.flatMap((option) =>
 		Object.entries(option.fields?.(undefined, emptyContext) ?? {})
@@ -26,14 +28,16 @@ export function forTemplate(text: string, builtIn: string): (claims: readonly Cl
 		const { address, options, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
 		if (options.callers !== undefined && !known.has("HasCallers"))
-			return { ...claim, problem: "the balancer's template knows no callers; eject it again" };
+			return { ...claim, problem: "the balancer's template does not support callers; eject the template again" };
+
 		let result = allow && isPrivate({ address, options }) ? { ...claim, options: { ...options, allow } } : claim;
 		for (const { key, fields, field, usual, refuses, changesAccess, label } of ignored) {
 			if (options[key] === undefined || JSON.stringify(fields?.(options[key], emptyContext)[field]) === usual) continue;
-			const lack = `needs .${field}, which the balancer's template lacks; eject it again`;
+			const lack = `needs .${field}, which the balancer's template lacks; eject the template again`;
 			if (refuses || changesAccess) return { ...claim, problem: `its protection ${lack}` };
 			result = withWarning(result, `${label === undefined ? "it" : `ROUTE_${label}`} ${lack}`);
 		}
+
 		return result;
 	};
 

@@ -2,20 +2,20 @@ import { failedPartialWord } from "../../functions/nested-template.ts";
 import { structureOf } from "../../haproxy/index.ts";
 import type { Template } from "../../runner/index.ts";
 
-/** A partial that the balancer's file lacks. */
+/** A partial that was left out of the balancer's configuration. */
 export interface PartialFault {
 	/** Name of its file. */
 	readonly name: string;
 	readonly reason: string;
-	/** The backends that refuse all requests instead; "all" if these are all with HTTP. */
+	/** The backends that reject all requests as a result; "all" means every HTTP backend. */
 	readonly closes: ReadonlySet<string> | "all";
-	/** Whether the balancer goes on with the text that the partial had before. */
+	/** Whether the balancer keeps using the partial's previous text. */
 	readonly keepsPrevious: boolean;
 }
 
-/** The place where the template has included a partial. */
+/** A section of the rendered file in which the template has included a partial. */
 interface Block {
-	/** The comment that begins it. */
+	/** The comment line that opens the block. */
 	readonly head: string;
 	readonly name: string;
 	/** Undefined for the partials that all routes share. */
@@ -26,9 +26,9 @@ interface Block {
 	readonly failure: string | undefined;
 }
 
-/** The replacement of a partial that the balancer refuses. */
+/** The substitute for a partial that the balancer rejects. */
 interface Replacement {
-	readonly by: "former" | "fallback";
+	readonly by: "previous" | "fallback";
 	readonly reason: string;
 }
 
@@ -40,15 +40,15 @@ const failurePattern = new RegExp(`^${failedPartialWord} (.*)$`, "m");
 const sharedOrder = ["global.tpl", "frontend.tpl", "backend.tpl"];
 
 /**
- * Takes wrong partials out of the balancer's file, so that they cost only the routes that they may protect. It finds them by letting the
- * balancer's program check the file with one partial after the other.
+ * Removes invalid partials from the balancer's configuration, so that they affect only the routes that they may
+ * protect. It finds them by adding the partials one at a time, and having HAProxy or nginx check the file after each.
  */
 export class PartialCheck {
-	/** Returns why the program refuses a file; undefined if it accepts it. */
+	/** Returns why the program rejects a file; undefined if the file is valid. */
 	readonly #refusal: (text: string) => Promise<string | undefined>;
 	#checked: string | undefined;
 	#replacements: Replacements = new Map();
-	/** The bodies of the shared partials in the last file, by their heads. Undefined before the first file. */
+	/** The bodies of the shared partials in the last file, by `head`. Undefined before the first file. */
 	#previous: ReadonlyMap<string, string> | undefined;
 	#faults: readonly PartialFault[] = [];
 
@@ -56,11 +56,11 @@ export class PartialCheck {
 		this.#refusal = refusal;
 	}
 
-	get faults(): readonly PartialFault[] {
+	get failures(): readonly PartialFault[] {
 		return this.#faults;
 	}
 
-	/** Returns the rendered text without its wrong partials. */
+	/** Returns the rendered text without its invalid partials. */
 	async mended(text: string): Promise<string> {
 		const blocks = [...text.matchAll(blockPattern)].map(blockOf);
 		const structure = blocks.length === 0 ? "" : structureOf(text);
@@ -68,31 +68,36 @@ export class PartialCheck {
 			this.#replacements = blocks.length === 0 ? new Map() : await this.#search(text, blocks);
 			this.#checked = structure;
 		}
+
 		const replacements = this.#replacements;
-		const mended = this.#composed(text, replacements);
+		const repaired = this.#composed(text, replacements);
 		const shared = blocks.filter(({ backend }) => backend === undefined);
 		this.#previous = new Map(shared.map((block) => [block.head, this.#bodyOf(block, replacements)]));
+
 		const faults = faultsOf(blocks, replacements);
 		if (faults.length > 0 || this.#faults.length > 0) this.#faults = faults;
-		return mended;
+		return repaired;
 	}
 
 	async #search(text: string, blocks: readonly Block[]): Promise<Replacements> {
 		const refusal = (replacements: Replacements) => this.#refusal(this.#composed(text, replacements));
 		if ((await refusal(new Map())) === undefined) return new Map();
+
 		const present = new Set(blocks.map(({ name }) => name));
 		const names = new Set([...sharedOrder.filter((name) => present.has(name)), ...present]);
 		const found = new Map<string, Replacement>([...names].map((name) => [name, { by: "fallback", reason: "" }]));
-		// The fault is in another part of the file, and the balancer will say where.
+		// If the file is invalid even without partials, the error is elsewhere, and the balancer will report where.
 		if ((await refusal(found)) !== undefined) return new Map();
+
 		for (const name of names) {
 			const shared = blocks.filter((block) => block.name === name && block.backend === undefined);
 			found.delete(name);
 			const reason = shared.find(({ failure }) => failure !== undefined)?.failure ?? (await refusal(found));
 			if (reason === undefined) continue;
-			// A typing error must not close all sites of a running balancer.
+
+			// Prefer the previous text, because a typo must not disable all sites of a running balancer.
 			const hasPrevious = shared.length > 0 && this.#previous && this.#replacements.get(name)?.by !== "fallback";
-			if (!hasPrevious || (await refusal(found.set(name, { by: "former", reason }))) !== undefined)
+			if (!hasPrevious || (await refusal(found.set(name, { by: "previous", reason }))) !== undefined)
 				found.set(name, { by: "fallback", reason });
 		}
 		return found;
@@ -107,13 +112,13 @@ export class PartialCheck {
 
 	#bodyOf({ head, name, backend, fallback, body, failure }: Block, replacements: Replacements): string {
 		const by = replacements.get(name)?.by;
-		if (by === "former") return this.#previous?.get(head) ?? "";
+		if (by === "previous") return this.#previous?.get(head) ?? "";
 		const isReplaced = by === "fallback" || (backend !== undefined && failure !== undefined);
 		return isReplaced ? `\t${fallback}\n` : body;
 	}
 }
 
-/** Returns a template whose complete texts pass through `mend`. */
+/** Returns a template that passes each complete rendering through `repair`. */
 export function mendedTemplate(template: Template, mend: (text: string) => Promise<string>): Template {
 	return {
 		name: template.name,
@@ -139,12 +144,14 @@ function faultsOf(blocks: readonly Block[], replacements: Replacements): readonl
 		const replacement = replacements.get(name);
 		const reason = replacement?.reason ?? failure;
 		if (reason === undefined) continue;
-		const keepsPrevious = replacement?.by === "former";
+
+		const keepsPrevious = replacement?.by === "previous";
 		const key = `${name} ${reason}`;
 		const fault = faults.get(key) ?? { name, reason, closes: new Set<string>(), keepsPrevious };
 		faults.set(key, fault);
 		if (keepsPrevious || fallback === "" || fault.closes === "all") continue;
 		fault.closes = backend === undefined ? "all" : fault.closes.add(backend);
 	}
+
 	return [...faults.values()];
 }

@@ -11,7 +11,10 @@ import type { ProxyFiles } from "./files.ts";
 import type { Snapshot } from "./snapshot.ts";
 import { type RoutesRecord, TemplateData } from "./template-data.ts";
 
-/** A change that HAProxy gets through its Runtime API reaches the files this much later, together with the next ones. */
+/**
+ * A change that HAProxy receives through its Runtime API is written to the files after this delay, together with any
+ * later changes.
+ */
 const relaxedMs = 500;
 const retryMs = 5_000;
 
@@ -20,20 +23,20 @@ interface Options {
 	readonly files: ProxyFiles;
 	readonly clock: Clock;
 	readonly log: Logger;
-	/** Writes no files. */
+	/** If true, no files are written. */
 	readonly passive: boolean;
 }
 
-/** What is published together. `saved` is undefined while the agent has not answered. */
+/** The data that is published together. `saved` is undefined until the agent has responded. */
 export interface Publication {
 	readonly snapshot: Snapshot;
 	readonly machine: MachineState;
 	readonly saved: (() => SavedRoutes) | undefined;
 }
 
-/** Writes the certificates of a snapshot to disk, and then gives it to the templates. */
+/** Writes a snapshot's certificates to disk, and then passes the snapshot to the templates. */
 export class RoutePublisher {
-	/** Everything that writes the balancer's files, or lets it read them. */
+	/** Serializes all work that writes the balancer's files or makes the balancer read them. */
 	readonly fileWork = new InOrder();
 	readonly #options: Options;
 	readonly #data: TemplateData;
@@ -61,21 +64,27 @@ export class RoutePublisher {
 		},
 	};
 
-	/** Returns the record for a rendering. `data` looks up the runner's copy, which may be older than the last publication. */
+	/**
+	 * Returns the record for a rendering. `data` looks up the runner's copy, which may be older than the last
+	 * publication.
+	 */
 	read<Value>(data: (dependency: Dependency) => Value): Value {
 		const record = data(this.#dependency);
 		this.#renderedRepetition = (record as { repetition: number } | undefined)?.repetition ?? 0;
 		return record;
 	}
 
-	/** `isUrgent`: the change takes effect only when the file has been rendered. */
+	/** `isUrgent` means that the change takes effect only once the file has been rendered. */
 	publish(publication: Publication, isUrgent: boolean): void {
 		this.#next = { ...publication, repetition: this.#repetition };
 		if (this.#timer !== undefined && (this.#timer.isUrgent || !isUrgent)) return;
 		this.#schedule(isUrgent ? 0 : relaxedMs, isUrgent);
 	}
 
-	/** Makes the templates render the next publication even if it changes nothing. Returns a test of whether they have. */
+	/**
+	 * Makes the templates render the next publication even if it changes nothing. Returns a function that reports whether
+	 * they have done so.
+	 */
 	repeat(): () => boolean {
 		const repetition = ++this.#repetition;
 		return () => this.#renderedRepetition >= repetition;
@@ -95,10 +104,11 @@ export class RoutePublisher {
 		const publication = this.#next;
 		if (publication === undefined) return;
 		this.#next = undefined;
+
 		try {
 			if (!passive) await files.writeCertificates(publication.snapshot.certificates.certificates);
 			this.#record = {
-				...this.#data.of(publication.snapshot, publication.machine),
+				...this.#data.build(publication.snapshot, publication.machine),
 				repetition: publication.repetition,
 			};
 			this.#version++;

@@ -24,6 +24,7 @@ export function routeRecord(backend: RouteBackend, route?: Route, context = empt
 	const { scheme = "", host = "", path = "", port = 0 } = route?.address ?? {};
 	const options =
 		route === undefined || optionsIn(route.options).length === 0 ? usualFields : fieldsOf(route.options, context);
+
 	return {
 		Backend: name,
 		Key: route?.key ?? "",

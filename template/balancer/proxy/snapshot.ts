@@ -8,11 +8,11 @@ import type { Route, RouteRecords, RouteTable } from "../routes/types.ts";
 import { backendOf, type RouteBackend, serversOf, spareName } from "./backends.ts";
 import type { Ejected } from "./ejected-servers.ts";
 
-/** Everything that the balancer should have at one moment. */
+/** The complete desired state of the balancer at one moment. */
 export interface Snapshot {
 	readonly table: RouteTable;
 	readonly context: OptionContext;
-	/** The backends in use, by number. Those of authentication services have no route. */
+	/** The backends in use, by number. Backends of forward auth services have no route. */
 	readonly backends: ReadonlyMap<number, { readonly route: Route | undefined; readonly backend: RouteBackend }>;
 	readonly certificates: CertificateState;
 	readonly link?: (LinkState & { readonly deliveries: Deliveries }) | undefined;
@@ -29,13 +29,14 @@ export interface SnapshotInput {
 	readonly inside?: InsideState | undefined;
 }
 
-/** The backends of unchanged routes stay the same objects as in `previous`. */
+/** Builds a snapshot. The backends of unchanged routes are the same objects as in `previous`. */
 export function snapshotOf(
 	{ table, users, instancesOf, certificates, link, inside, ejectedOf }: SnapshotInput,
 	previous: Snapshot | undefined,
 ): Snapshot {
 	const authBackends = new Map([...table.authServices].map(([service, number]) => [service, spareName(number)]));
 	const context = { users, authBackends };
+
 	const backends = new Map<number, { route: Route | undefined; backend: RouteBackend }>();
 	for (const route of table.routes.values()) {
 		const before = previous?.backends.get(route.number);
@@ -44,10 +45,12 @@ export function snapshotOf(
 		const isCurrent = isSame && before.backend.ejected === ejected;
 		backends.set(route.number, isCurrent ? before : { route, backend: backendOf(route, context, ejected) });
 	}
+
 	for (const [service, number] of table.authServices) {
 		const backend = { name: spareName(number), servers: serversOf(instancesOf(service), "http"), serverLine: "" };
 		backends.set(number, { route: undefined, backend });
 	}
+
 	const logins = [...table.authServices.keys()].flatMap(instancesOf);
 	return {
 		table,

@@ -18,7 +18,7 @@ import { publicUrl } from "./map-entries.ts";
 import { type RouteRecord, routeRecord } from "./route-record.ts";
 import type { Snapshot } from "./snapshot.ts";
 
-export type RoutesRecord = ReturnType<TemplateData["of"]>;
+export type RoutesRecord = ReturnType<TemplateData["build"]>;
 
 const certificateFields = onceForEach(({ source, notAfterMs, pem }: HostCertificate) => ({
 	Source: source,
@@ -26,7 +26,10 @@ const certificateFields = onceForEach(({ source, notAfterMs, pem }: HostCertific
 	Checksum: hash("sha256", pem.slice(0, pem.indexOf("-----END")), "hex").slice(0, 16),
 }));
 
-/** Makes the records that templates see. Those of unchanged backends stay the same objects, so that templates need not execute them again. */
+/**
+ * Builds the records that templates see. Records of unchanged backends stay the same objects, so that templates need
+ * not render them again.
+ */
 export class TemplateData {
 	readonly #config: RoutesConfig;
 	readonly #files: ProxyFiles;
@@ -38,11 +41,12 @@ export class TemplateData {
 		this.#files = files;
 	}
 
-	of(snapshot: Snapshot, machine: MachineState) {
+	build(snapshot: Snapshot, machine: MachineState) {
 		const length = this.#config.namesOnly ? 0 : snapshot.table.backendCount;
 		const backends = Array.from({ length }, (_, at) => this.#backend(at + 1, snapshot));
 		const routes = backends.filter(({ Address }) => Address !== "").sort((a, b) => (a.Key < b.Key ? -1 : 1));
 		const certificates = this.#certificates(snapshot);
+
 		let hosts: ReturnType<typeof hostRecords> | undefined;
 		return {
 			backends,
@@ -50,7 +54,7 @@ export class TemplateData {
 			certificates,
 			balancer: {
 				...balancerRecord(this.#config, machine, snapshot),
-				// HAProxy's template does not need these.
+				// This is computed lazily, because HAProxy's template does not need it.
 				get Hosts() {
 					hosts ??= hostRecords(routes, certificates, snapshot.certificates);
 					return hosts;
@@ -65,6 +69,7 @@ export class TemplateData {
 			this.#spares[number] ??= routeRecord({ name: spareName(number), servers: [], serverLine: "" });
 			return this.#spares[number];
 		}
+
 		const { route, backend } = used;
 		const redirectTo = route?.redirectTo && publicUrl(route.redirectTo, this.#config);
 		const record = this.#cache.get(backend) ?? routeRecord(backend, route, snapshot.context, redirectTo);
@@ -89,8 +94,10 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 	const { bind, httpPort, httpsPort, tcpPorts, trustedProxies, user, accessLog, partialsFolder } = config;
 	const { run, socket, map, certificateList, jail, bans } = routePaths(config.dataDir);
 	const { link, inside } = snapshot ?? {};
+	const routes = [...(snapshot?.table.routes.values() ?? [])];
 	const deliveries = (backend: keyof Deliveries) =>
 		sectionText({ backend, slots: 0, options: "", servers: link?.deliveries[backend] ?? [] });
+
 	return {
 		Bind: bind.map((address) => (address.includes(":") ? `[${address}]` : address)),
 		HTTPPort: httpPort,
@@ -104,7 +111,7 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		User: user ?? "",
 		AccessLog: accessLog !== "",
 		AccessLogFormat: accessLog,
-		// nginx cannot open a socket, such as that of systemd, as /dev/stdout.
+		// nginx cannot open /dev/stdout if it is a socket, as it is under systemd.
 		OutputIsSocket: machine?.outputIsSocket === true,
 		Partials: partials,
 		PartialsChecksum: checksum,
@@ -119,9 +126,9 @@ export function balancerRecord(config: RoutesConfig, machine?: MachineState, sna
 		Map: map,
 		CertificateList: certificateList,
 		Thumbprint: snapshot?.certificates.thumbprint ?? "",
-		ForwardsTLS: [...(snapshot?.table.routes.values() ?? [])].some(({ address }) => address.scheme === "tls"),
-		LimitsRates: [...(snapshot?.table.routes.values() ?? [])].some(({ options }) => options.limit !== undefined),
-		ReusesConnections: [...(snapshot?.table.routes.values() ?? [])].some(
+		ForwardsTLS: routes.some(({ address }) => address.scheme === "tls"),
+		LimitsRates: routes.some(({ options }) => options.limit !== undefined),
+		ReusesConnections: routes.some(
 			({ options }) => options.reuseConnections !== undefined || options.protocol !== undefined,
 		),
 		ChecksHtpasswd: [...(snapshot?.context.users.values() ?? [])].some(

@@ -8,7 +8,10 @@ type Types = Readonly<Record<string, go.GoType>>;
 
 const plainTypes: Types = { string: go.stringType, number: go.intType, boolean: go.boolType };
 
-/** Returns the type of records like this one. Its lists have texts, unless `others` has their type. */
+/**
+ * Derives a Go struct type from a sample record. Lists are taken to be lists of strings, unless `overrides` gives their
+ * type.
+ */
 function typeLike(name: string, record: object, others: Types = {}) {
 	const typeOf = (key: string, value: unknown) => others[key] ?? plainTypes[typeof value] ?? go.sliceOf(go.stringType);
 	return go.structType(name, Object.fromEntries(Object.entries(record).map((each) => [each[0], typeOf(...each)])));
@@ -18,7 +21,9 @@ const route = typeLike("routes.Route", routeRecord({ name: "", servers: [], serv
 	...Object.assign({}, ...allOptions.map(({ types }) => types)),
 	Servers: go.sliceOf(typeLike("routes.Server", { Name: "", Address: "", Port: 0, Weight: 0 })),
 });
+
 const certificate = typeLike("routes.Certificate", { Host: "", File: "", Source: "", NotAfter: "", Checksum: "" });
+
 const host = go.structType("routes.Host", {
 	Name: go.stringType,
 	NeedsCertificate: go.boolType,
@@ -27,21 +32,25 @@ const host = go.structType("routes.Host", {
 	HTTP: go.sliceOf(go.pointerTo(route)),
 	HTTPS: go.sliceOf(go.pointerTo(route)),
 });
+
 const settings = { ...balancerRecord(routesConfig({ config: "", "data-dir": "/" })), Hosts: [] };
 const balancer = typeLike("routes.Balancer", settings, {
 	TCPPorts: go.sliceOf(go.intType),
 	Hosts: go.sliceOf(host),
 	ErrorPages: go.sliceOf(typeLike("routes.ErrorPage", { Status: "", HTML: "" })),
 });
+
 const types = { "routes.Route": route, "routes.Certificate": certificate };
 
 /** Returns the functions `routes`, `certificates` and `balancer` (docs/reference/balancer.md). */
 export function templateFunctions(data: () => unknown) {
 	const read = () => data() as RoutesRecord | undefined;
 	const routes = (...words: string[]) => {
-		if (words.length > 0 && words.join() !== "backends") throw new Error('routes: the only argument is "backends"');
+		if (words.length > 0 && words.join() !== "backends")
+			throw new Error('routes: the only valid argument is "backends"');
 		return read()?.[words.length === 0 ? "routes" : "backends"] ?? [];
 	};
+
 	return {
 		routes: go.goFunc("func(...string) ([]*routes.Route, error)", routes, types),
 		certificates: go.goFunc("func() ([]*routes.Certificate, error)", () => read()?.certificates ?? [], types),

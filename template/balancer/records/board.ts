@@ -24,7 +24,10 @@ export interface BoardView {
 	readonly lock: "free" | "ours" | "taken";
 }
 
-/** The keys that the balancers share. One session holds this balancer's addresses and the lock, so that both end with its machine. */
+/**
+ * Coordinates the balancers through shared KV keys. A single session holds both this balancer's addresses and the lock,
+ * so that both are released when its machine fails.
+ */
 export class Board {
 	readonly #client: Client;
 	readonly #clock: Clock;
@@ -40,7 +43,7 @@ export class Board {
 		this.#ended = ended;
 	}
 
-	/** Keeps the session alive, and shows these addresses to the other balancers. */
+	/** Keeps the session alive, and publishes these addresses to the other balancers. */
 	async offer(offers: Offers): Promise<void> {
 		const { session, kv } = this.#client;
 		const nowMs = this.#clock.monotonicMs();
@@ -51,6 +54,7 @@ export class Board {
 			}
 			this.#renewedMs = nowMs;
 		}
+
 		const text = JSON.stringify(offers);
 		if (text !== this.#offered)
 			await kv.put(recordKeys.balancers + this.#session, text, { ...this.#call, acquire: this.#session });
@@ -64,10 +68,12 @@ export class Board {
 			waitMs,
 		});
 		this.#index = index;
+
 		const at = (key: string) => pairs.find(({ Key }) => Key === key);
 		const below = (prefix: string) => pairs.filter(({ Key }) => Key.startsWith(prefix));
 		const [own, ledger] = [at(recordKeys.balancers + this.#session), at(recordKeys.ledger)];
 		this.#offered = own && kvText(own);
+
 		const offered = (field: keyof Offers) =>
 			below(recordKeys.balancers)
 				.flatMap((pair) => (pair.Session ? listOf(parseObject(kvText(pair))[field]).map(String) : []))
@@ -89,21 +95,23 @@ export class Board {
 		await this.#client.kv.put(recordKeys.lock, "", { ...this.#call, release: this.#session });
 	}
 
-	/** Fails unless a majority of the servers confirms that this balancer holds the lock. */
+	/** Throws unless a quorum of servers confirms that this balancer holds the lock. */
 	async confirm(): Promise<void> {
 		const { value } = await this.#client.kv.get(recordKeys.lock, { ...this.#call, consistency: "consistent" });
 		if (value?.Session !== this.#session) throw lockLost();
 	}
 
-	/** Changes the ledger, and returns it. Fails like `confirm`. */
-	async note(change: (ledger: RecordLedger) => Partial<RecordLedger>): Promise<RecordLedger> {
+	/** Updates the ledger, and returns the new one. Throws like `confirm`. */
+	async updateLedger(change: (ledger: RecordLedger) => Partial<RecordLedger>): Promise<RecordLedger> {
 		const { kv } = this.#client;
 		const { value: pair } = await kv.get(recordKeys.ledger, { ...this.#call, consistency: "consistent" });
 		await this.confirm();
+
 		const stored = pair ? kvText(pair) : "";
 		const previous = parseLedger(stored);
 		const ledger = { ...previous, ...change(previous) };
 		const text = JSON.stringify(ledger);
+
 		if (text === stored || (await kv.put(recordKeys.ledger, text, { ...this.#call, cas: pair?.ModifyIndex ?? 0 })))
 			return ledger;
 		throw lockLost();
@@ -118,7 +126,7 @@ export class Board {
 			await this.#client.session.destroy(this.#session, { signal: AbortSignal.timeout(closeMs) });
 	}
 
-	/** An agent without a leader holds requests for longer than the session lives. */
+	/** The timeout is needed because an agent without a leader holds requests for longer than the session's TTL. */
 	get #call() {
 		return { signal: this.#ended, timeoutMs };
 	}

@@ -15,14 +15,17 @@ import { type Goal, RecordWriter, type WriterDependencies } from "./writer.ts";
 
 const stepMs = 100;
 const retryMs = 1_000;
-/** Docker allows 10 s for a stop, and HAProxy and the agent need some of them. */
+/** Docker allows 10 s for a stop, and HAProxy and the agent need part of that time. */
 const leaveMsMax = 4_000;
-/** Larger zones need more requests to be listed, so the pause between two rounds grows with the hosts. */
+/** Listing a larger zone takes more requests, so the pause between rounds grows with the number of hosts. */
 const pauseMsPerHost = 5;
-/** A holder whose provider fails for this long offers the lock to the others, because the fault may be its own. */
+/**
+ * If the provider keeps failing for this long, the holder releases the lock to the others, because the cause may be
+ * local.
+ */
 const yieldMs = 20_000;
 const abstainMs = 2_000;
-/** The agent may fail for this long without a problem, as it does during an election. */
+/** How long the agent may fail, as it does during an election, before that is reported as a problem. */
 const patienceMs = 10_000;
 const problemsMax = 10;
 
@@ -32,11 +35,14 @@ export interface KeeperDependencies extends Pick<WriterDependencies, "clock" | "
 	readonly client: Client;
 	readonly bind: readonly string[];
 	readonly isServing: () => boolean;
-	/** Returns undefined while the routes are not those of the catalog. */
+	/** Returns undefined while the routes do not come from the catalog. */
 	readonly table: () => RouteTable | undefined;
 }
 
-/** Offers this balancer's addresses for DNS, and keeps the records of all routes while it holds the lock (docs/recipes/dns-records.md). */
+/**
+ * Offers this balancer's addresses for DNS, and maintains the DNS records of all routes while it holds the lock
+ * (docs/recipes/dns-records.md).
+ */
 export class RecordKeeper {
 	readonly #settings: Settings;
 	readonly #deps: KeeperDependencies;
@@ -63,6 +69,7 @@ export class RecordKeeper {
 			resolver: new Resolver(),
 			hostsFile: "/etc/hosts",
 		});
+
 		this.#settings = settings;
 		this.#deps = deps;
 		this.#board = new Board(client, clock, signal);
@@ -73,7 +80,10 @@ export class RecordKeeper {
 		return this.#problems;
 	}
 
-	/** Resolves after the signal was aborted. The addresses then stay in DNS for 15 s, so that a successor can offer them again. */
+	/**
+	 * Resolves after the signal has been aborted. The addresses then stay in DNS for 15 s, so that a successor can offer
+	 * them again.
+	 */
 	async run(): Promise<void> {
 		const { clock, log, signal } = this.#deps;
 		while (!signal.aborted) {
@@ -81,18 +91,23 @@ export class RecordKeeper {
 			if (!signal.aborted) this.#report();
 			await pause(stepMs, clock, signal);
 		}
+
 		await this.#board
 			.close()
 			.catch((error: unknown) =>
-				log.warn(`failed to end the session for DNS records, which will expire: ${errorMessage(error)}`),
+				log.warn(`failed to destroy the session for DNS records, so it will expire instead: ${errorMessage(error)}`),
 			);
 	}
 
-	/** Takes this machine out of DNS before a planned stop. Resolves when that is done, is not possible, or takes too long. */
+	/**
+	 * Removes this machine from DNS before a planned stop. Resolves when that is done, turns out to be impossible, or
+	 * takes too long.
+	 */
 	async leave(): Promise<void> {
 		const { clock, log, signal } = this.#deps;
 		const untilMs = clock.monotonicMs() + leaveMsMax;
 		this.#isLeaving = true;
+
 		while (!signal.aborted && this.#canLeave()) {
 			if (clock.monotonicMs() >= untilMs)
 				return log.warn("this machine is still in DNS; the other balancers will remove it");
@@ -114,16 +129,20 @@ export class RecordKeeper {
 		await this.#board.offer(
 			this.#isLeaving ? { serving: [], leaving: own } : { serving: isServing() ? own : [], leaving: [] },
 		);
-		// A view that was read during a round may be older than that round's ledger.
+
+		// A view that was read during a round of writes may be older than that round's ledger.
 		const wasWriting = this.#isWriting;
 		const view = await this.#board.read();
 		this.#view = view;
+
 		const nowMs = clock.monotonicMs();
 		const addresses = this.#choice.next(view.offers, view.ledger, nowMs);
 		if (wasWriting) return;
+
 		const table = this.#deps.table();
 		this.#failingSinceMs =
 			view.lock === "ours" && this.#writer?.hasFailures ? (this.#failingSinceMs ?? nowMs) : undefined;
+
 		if (view.lock === "taken") {
 			this.#writer = undefined;
 			this.#faults.delete("write");
@@ -133,7 +152,7 @@ export class RecordKeeper {
 			this.#abstainsUntilMs = nowMs + abstainMs;
 			await this.#board.unlock();
 		} else {
-			// The session must be renewed while the provider is slow.
+			// Do not await the write, because the session must still be renewed while the provider is slow.
 			void this.#write({ names: this.#namesOf(table), addresses, adoptions: view.adoptions }, view);
 		}
 	}
@@ -167,7 +186,8 @@ export class RecordKeeper {
 				text: errorMessage(error),
 				sinceMs: this.#faults.get(kind)?.sinceMs ?? clock.monotonicMs(),
 			});
-			// Another balancer may change the records before this one reaches the servers again.
+			// Discard what is known, because another balancer may change the records before this one reaches the servers
+			// again.
 			if (kind === "read") [this.#view, this.#writer] = [undefined, undefined];
 			await pause(retryMs, clock, signal);
 		}
@@ -175,20 +195,23 @@ export class RecordKeeper {
 
 	#report(): void {
 		const { clock, log } = this.#deps;
+
 		const found: ToolProblem[] = [];
 		const fault = [...this.#faults.values()].find(({ sinceMs }) => clock.monotonicMs() - sinceMs >= patienceMs);
 		if (fault !== undefined)
 			found.push({
 				Code: "dns-records-failed",
-				Text: `failed to agree on DNS records with the other balancers: ${fault.text}`,
+				Text: `failed to coordinate DNS records with the other balancers: ${fault.text}`,
 			});
+
 		if (this.#own.length === 0 && this.#settings.addresses === undefined) {
 			found.push({
 				Code: "public-address-unknown",
-				Text: "this machine is not in the DNS records, because it listens at no public address",
-				Advice: "set DISCO_PUBLIC_ADDRESS to the address at which visitors reach it, or to none",
+				Text: "this machine is not in the DNS records, because it does not listen on a public address",
+				Advice: "set DISCO_PUBLIC_ADDRESS to the address at which visitors reach this machine, or to none",
 			});
 		}
+
 		const problems = [...found, ...(this.#writer?.problems() ?? [])].slice(0, problemsMax);
 		for (const { Text, Advice } of problems)
 			if (!this.#problems.some((previous) => previous.Text === Text))

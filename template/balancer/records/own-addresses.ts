@@ -8,7 +8,7 @@ const ipv6File = "/proc/net/if_inet6";
 /** Linux's flags for temporary, duplicate and deprecated addresses. */
 const unstableFlags = 0x01 | 0x08 | 0x20;
 
-/** Returns the first public address of each family at which the balancer listens. */
+/** Returns the first public address of each IP family on which the balancer listens. */
 export function ownAddresses(
 	bind: readonly string[],
 	all = machineAddresses(networkInterfaces()),
@@ -19,6 +19,7 @@ export function ownAddresses(
 		const address = ipAddressOf(Buffer.from(hex, "hex"));
 		return address && Number.parseInt(flags, 16) & unstableFlags ? formatIpAddress(address) : [];
 	});
+
 	const usable = all.filter((address) => isPublicAddress(address) && !unstable.includes(address));
 	return ["0.0.0.0", "::"].flatMap(
 		(any) => usable.find((each) => isIP(each) === isIP(any) && (bind.includes(any) || bind.includes(each))) ?? [],

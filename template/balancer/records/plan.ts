@@ -5,13 +5,16 @@ import { isIpv4 } from "./address-choice.ts";
 import type { Need } from "./names.ts";
 
 export interface HostPlan extends HostChange {
-	/** The records of others that are in the way. */
+	/** The conflicting records that this cluster did not create. */
 	readonly foreign: readonly DnsRecord[];
-	/** Whether the host has our mark after the change. */
+	/** Whether the host has our TXT marker after the change. */
 	readonly isOurs: boolean;
 }
 
-/** Compares the records of a host with what it needs. A record is ours only if the host has our mark, and we have used its address. */
+/**
+ * Compares a host's records with the ones that it needs. A record is ours only if the host has our TXT marker and we
+ * have used the record's address.
+ */
 export function planHost(
 	host: HostRecords,
 	{ need, adopts }: { readonly need: Need; readonly adopts: boolean },
@@ -23,15 +26,18 @@ export function planHost(
 	const isOurs = present.some(({ value }) => value === mark.value);
 	const own = present.filter(({ value }) => isOurs && (value === mark.value || Known.includes(value)));
 	const foreign = present.filter((record) => !own.includes(record));
+
 	const nothing = { host, remove: [], add: [], foreign: [], isOurs };
 	if (host.obstacle !== undefined || (need === "covered" && !host.exists)) return nothing;
-	// A proxied host stays, because a new record would show the machines' addresses when its route returns.
+	// A proxied host is kept, because a new record would expose the machines' addresses when the route returns.
 	if (need === "gone" && !own.some(({ isProxied }) => isProxied)) return { ...nothing, remove: own, isOurs: false };
+
 	const wanted = [mark, ...Addresses.map((value): DnsRecord => ({ name, type: isIpv4(value) ? "A" : "AAAA", value }))];
 	const remove = without(own, wanted);
 	const add = without(wanted, own);
 	if (foreign.length === 0 || adopts) return { ...nothing, remove: [...foreign, ...remove], add, isOurs: true };
-	// Our addresses continue to follow the machines next to added ones, but do not return after they were replaced.
+
+	// If foreign records were added next to ours, keep updating ours. If they have replaced ours, do not add ours back.
 	return { ...nothing, foreign, ...(own.some(({ type }) => type !== "TXT") && { remove, add }) };
 }
 

@@ -2,12 +2,15 @@ import { type Clock, pause } from "../../../lib/env/index.ts";
 import { batchesOf, type HostChange } from "../dns/host-records.ts";
 import { DnsError } from "../dns/provider.ts";
 
-/** Route 53 allows five requests a second, and Cloudflare four on average. */
+/** Route 53 allows five requests per second, and Cloudflare four on average. */
 const pauseMs = 300;
-/** Limits the search for the hosts because of which batches are refused. */
+/** Limits how often rejected batches are split to find the offending hosts. */
 const splitsMax = 16;
 
-/** Sends changes in batches, and returns why hosts were refused. It halves a refused batch, so that one host cannot block the others. */
+/**
+ * Sends changes in batches, and returns the reason for each host that the provider rejected. A rejected batch is split
+ * in half, so that one host cannot block the others.
+ */
 export async function sendChanges(
 	changes: readonly HostChange[],
 	send: (batch: readonly HostChange[]) => Promise<void>,
@@ -16,6 +19,7 @@ export async function sendChanges(
 	const refused = new Map<string, string>();
 	const batches = batchesOf(changes.filter(({ add, remove }) => add.length + remove.length > 0));
 	let splits = 0;
+
 	for (const [at, batch] of batches.entries()) {
 		if (at > 0) await pause(pauseMs, clock, signal);
 		try {
@@ -27,5 +31,6 @@ export async function sendChanges(
 			else for (const { host } of batch) refused.set(host.name, error.message);
 		}
 	}
+
 	return refused;
 }

@@ -13,12 +13,12 @@ import { sendChanges } from "./send-changes.ts";
 const namesMax = 5_000;
 const knownMax = 500;
 const nameLengthMax = 253;
-/** The time after which a host is read again, by its last result. */
-const againMs = { right: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
+/** How long to wait before a host is read again, depending on its last result. */
+const againMs = { correct: 300_000, foreign: 60_000, blocked: 60_000, failed: 15_000 };
 
 export interface WriterDependencies {
 	readonly provider: Pick<DnsProvider, "findZone"> & HostProvider;
-	readonly board: Pick<Board, "note" | "confirm" | "endAdoption">;
+	readonly board: Pick<Board, "updateLedger" | "confirm" | "endAdoption">;
 	readonly domains: readonly string[];
 	readonly clock: Clock;
 	readonly random: Random;
@@ -37,10 +37,13 @@ interface Result {
 	readonly reason?: string;
 }
 
-/** Makes the records at the provider equal to the goal, while this balancer holds the lock. It reads each host before it changes it. */
+/**
+ * Brings the provider's records in line with the goal while this balancer holds the lock. It reads each host's records
+ * before changing them.
+ */
 export class RecordWriter {
 	readonly #deps: WriterDependencies;
-	/** The last result of each host, and the goal that it was for. */
+	/** The last result for each host, and the goal that produced it. */
 	readonly #results = new Map<string, Result & { readonly key: string; readonly dueMs: number }>();
 
 	constructor(deps: WriterDependencies) {
@@ -51,21 +54,23 @@ export class RecordWriter {
 		return this.#having("failed").length > 0;
 	}
 
-	/** Returns one problem for each reason. */
+	/** Returns one problem per distinct reason. */
 	problems(): readonly ToolProblem[] {
 		const failed = new Map<string, string[]>();
 		const foreign: ToolProblem[] = [];
+
 		for (const [name, { kind, reason }] of this.#results) {
 			if (reason === undefined) continue;
 			if (kind === "foreign") {
 				foreign.push({
 					Code: "dns-record-foreign",
-					Text: `${name} has DNS records that this cluster did not create and does not change: ${reason}`,
+					Text: `${name} has DNS records that this cluster did not create and will not change: ${reason}`,
 					Advice: `to replace them, run: disco routes adopt ${name.startsWith("*") ? `'${name}'` : name}`,
 				});
 			} else if (failed.has(reason)) failed.get(reason)?.push(name);
 			else failed.set(reason, [name]);
 		}
+
 		const failures = [...failed].map(
 			([reason, [first, ...more]]): ToolProblem => ({
 				Code: "dns-records-failed",
@@ -75,13 +80,15 @@ export class RecordWriter {
 		return [...failures, ...foreign];
 	}
 
-	/** Handles the hosts that are due, and returns whether there were any. Fails if the lock cannot be confirmed. */
+	/** Updates the hosts that are due, and returns whether there were any. Throws if the lock cannot be confirmed. */
 	async update(goal: Goal, seen: RecordLedger): Promise<boolean> {
 		const { board, clock, random, domains } = this.#deps;
 		const { addresses, adoptions } = goal;
 		if (addresses.length === 0) return false;
+
 		const domainOf = (name: string) => withParents(name).find((each) => domains.includes(each));
 		const keyOf = (name: string) => [goal.names.get(name), adoptions.includes(name), addresses].join();
+
 		const all = new Set([...seen.Names, ...goal.names.keys()]);
 		for (const name of this.#results.keys()) if (!all.has(name)) this.#results.delete(name);
 		const due = [...all].filter((name) => {
@@ -89,20 +96,24 @@ export class RecordWriter {
 			return (last?.key !== keyOf(name) || last.dueMs <= clock.monotonicMs()) && domainOf(name) !== undefined;
 		});
 		if (due.length === 0 && addresses.join() === seen.Addresses.join()) return false;
-		const ledger = await board.note(({ Owner, Known }) => ({
+
+		const ledger = await board.updateLedger(({ Owner, Known }) => ({
 			Owner: Owner || Buffer.from(random.bytes(8)).toString("hex"),
 			Addresses: addresses,
 			Known: [...Known.filter((each) => !addresses.includes(each)), ...addresses].slice(-knownMax),
 		}));
+
 		const settle = (name: string, result: Result) => {
-			// Hosts become due together, because each round lists the whole zone.
+			// Align the due times, so that hosts become due together, because each round lists the whole zone.
 			const stepMs = againMs[result.kind];
 			const dueMs = (Math.floor(clock.monotonicMs() / stepMs) + 1) * stepMs;
 			this.#results.set(name, { ...result, key: keyOf(name), dueMs });
 		};
+
 		const fits = (name: string) => markName(name).length <= nameLengthMax;
 		for (const name of due)
 			if (!fits(name)) settle(name, { kind: "blocked", reason: "the name is too long for its TXT record" });
+
 		for (const domain of new Set(due.flatMap((name) => domainOf(name) ?? []))) {
 			const names = due.filter((name) => domainOf(name) === domain && fits(name));
 			try {
@@ -112,11 +123,12 @@ export class RecordWriter {
 				for (const name of names) settle(name, { kind: "failed", reason: error.message });
 			}
 		}
-		await board.note(() => ({
+
+		await board.updateLedger(() => ({
 			Foreign: this.#having("foreign").slice(0, namesMax),
 			...(!this.hasFailures && { Written: addresses }),
 		}));
-		for (const name of adoptions) if (this.#results.get(name)?.kind === "right") await board.endAdoption(name);
+		for (const name of adoptions) if (this.#results.get(name)?.kind === "correct") await board.endAdoption(name);
 		return true;
 	}
 
@@ -129,16 +141,19 @@ export class RecordWriter {
 		const { provider, board, log } = this.#deps;
 		const zone = await provider.findZone(domain);
 		if (zone === undefined) throw new DnsError(`the DNS provider has no zone for ${domain}`);
+
 		const plans = (await provider.readHosts(zone, names)).map((host) =>
 			planHost(host, { need: goal.names.get(host.name) ?? "gone", adopts: goal.adoptions.includes(host.name) }, ledger),
 		);
 		const namesWith = (isOurs: boolean) => plans.filter((plan) => plan.isOurs === isOurs).map(({ host }) => host.name);
-		// The ledger comes first, so that no record is forgotten if this machine fails now.
-		const noted = await board.note(({ Names }) => ({
+
+		// Update the ledger first, so that no record is forgotten if this machine fails now.
+		const noted = await board.updateLedger(({ Names }) => ({
 			Names: [...new Set([...Names, ...namesWith(true)])].slice(0, namesMax),
 		}));
 		const listed = new Set(noted.Names);
 		const hasRoom = ({ isOurs, host }: HostPlan) => !isOurs || listed.has(host.name);
+
 		const send = async (batch: readonly HostChange[]) => {
 			await board.confirm();
 			await provider.changeHosts(zone, batch);
@@ -146,8 +161,10 @@ export class RecordWriter {
 				log.info(`changed the DNS records of ${host.name}: added ${listText(add)}; removed ${listText(remove)}`);
 		};
 		const refused = await sendChanges(plans.filter(hasRoom), send, this.#deps);
+
 		const gone = new Set(namesWith(false).filter((name) => !refused.has(name)));
-		await board.note(({ Names }) => ({ Names: Names.filter((name) => !gone.has(name)) }));
+		await board.updateLedger(({ Names }) => ({ Names: Names.filter((name) => !gone.has(name)) }));
+
 		const full: Result = { kind: "blocked", reason: `the limit is ${namesMax} hosts; use a wildcard` };
 		return new Map(
 			plans.map((plan) => [plan.host.name, hasRoom(plan) ? resultOf(plan, refused.get(plan.host.name)) : full]),
@@ -162,7 +179,7 @@ export class RecordWriter {
 function resultOf({ host, foreign }: HostPlan, refusal: string | undefined): Result {
 	if (refusal !== undefined) return { kind: "failed", reason: refusal };
 	if (host.obstacle !== undefined) return { kind: "blocked", reason: host.obstacle };
-	return foreign.length > 0 ? { kind: "foreign", reason: listText(foreign) } : { kind: "right" };
+	return foreign.length > 0 ? { kind: "foreign", reason: listText(foreign) } : { kind: "correct" };
 }
 
 function listText(records: readonly DnsRecord[]): string {

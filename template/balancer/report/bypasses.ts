@@ -5,7 +5,9 @@ import { isProtected } from "../options/list.ts";
 import { isPrivate } from "../routes/private-names.ts";
 import type { Route, RouteTable } from "../routes/types.ts";
 
-/** Returns a warning for each protected path that another host of the same service leaves open, such as `www.`. */
+/**
+ * Returns a warning for each protected path that is unprotected on another host of the same service, such as `www.`.
+ */
 export const bypassWarnings = onceForEach(({ routes }: RouteTable): ReadonlyMap<Route, string> => {
 	const warnings = new Map<Route, string>();
 	const guarded = [...routes.values()].filter(({ address, options }) => address.path !== "" && isProtected(options));
@@ -23,7 +25,7 @@ export const bypassWarnings = onceForEach(({ routes }: RouteTable): ReadonlyMap<
 		if (open === undefined) continue;
 
 		const address = routeAddressText({ ...open.address, path });
-		warnings.set(route, `the same instance is open at ${address}; add that address to the protected route`);
+		warnings.set(route, `the same instance is unprotected at ${address}; add that address to the protected route`);
 	}
 	return warnings;
 });
@@ -32,7 +34,7 @@ function matches({ address }: Route, path: string): boolean {
 	return address.scheme.startsWith("http") && `${path}/`.startsWith(`${address.path}/`);
 }
 
-/** Returns whether a route passes this path on unchanged, for any client. */
+/** Returns whether a route forwards this path unchanged, for any client. */
 function isOpenAt(route: Route, path: string): boolean {
 	const { redirect, rewrite, exact, except = [] } = route.options;
 	const leadsElsewhere = (route.redirectTo ?? redirect ?? rewrite ?? exact) !== undefined;

@@ -9,7 +9,10 @@ import { type LocalRoutes, localRoutesFile } from "../../../lib/routes/local-rou
 
 const poll = { activeMs: 2_000, idleMs: 60_000 };
 
-/** Keeps the report in a file while `read` returns one. Resolves after the signal has been aborted. */
+/**
+ * Keeps the report in a file for as long as `read` returns one, and removes the file otherwise. Resolves after the
+ * signal has been aborted.
+ */
 export async function keepLocalView(
 	dataDir: string,
 	read: () => Omit<LocalRoutes, "Host"> | undefined,

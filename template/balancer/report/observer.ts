@@ -10,7 +10,7 @@ import { Reachability } from "./reachability.ts";
 import { routeReports } from "./report.ts";
 import { RouteDates } from "./route-dates.ts";
 
-/** How often new and unreachable instances are tried. */
+/** How often new and unreachable instances are probed. */
 const poll = { activeMs: 500, idleMs: 6_000 };
 
 interface Options {
@@ -25,13 +25,13 @@ interface Options {
 	readonly log: Logger;
 }
 
-/** Tries the instances, and reports the state of the routes. It logs problems that last. */
+/** Probes the instances, reports the state of the routes, and logs persistent problems. */
 export class RouteObserver {
 	readonly #options: Options;
 	readonly reachability = new Reachability();
 	readonly #dates = new RouteDates();
 	#cache: { readonly sources: readonly unknown[]; readonly reports: readonly RouteReport[] } | undefined;
-	/** In how many rounds in a row each problem was seen. */
+	/** The number of consecutive rounds in which each problem was seen. */
 	#rounds = new Map<string, number>();
 
 	constructor(options: Options) {
@@ -42,9 +42,11 @@ export class RouteObserver {
 		let probed: Snapshot | undefined;
 		let hasFailures = false;
 		const { clock, activity, traffic } = this.#options;
+
 		for (let roundAtMs = clock.monotonicMs(); ; ) {
 			await activity.pause(poll, signal, hasFailures);
 			if (signal.aborted) return;
+
 			const snapshot = this.#options.snapshot();
 			const isRound = clock.monotonicMs() - roundAtMs >= regularReadingMs(snapshot);
 			if (isRound) roundAtMs = clock.monotonicMs();
@@ -71,22 +73,23 @@ export class RouteObserver {
 
 	reports(): readonly RouteReport[] {
 		const { driver, traffic, clock } = this.#options;
-		const [snapshot, outage, partialFaults] = [
-			this.#options.snapshot(),
-			this.#options.outage(),
-			this.#options.partialFaults(),
-		];
+		const snapshot = this.#options.snapshot();
+		const outage = this.#options.outage();
+		const partialFaults = this.#options.partialFaults();
 		if (snapshot === undefined) return [];
+
 		const sources = [snapshot, outage, partialFaults, driver?.version, traffic.version];
 		if (this.#cache?.sources.every((source, at) => source === sources[at])) return this.#cache.reports;
+
 		const seen = { traffic, reachability: this.reachability, driver, outage, partialFaults, nowMs: clock.nowMs() };
 		this.#cache = { sources, reports: this.#dates.update(routeReports(snapshot, seen), seen.nowMs) };
 		return this.#cache.reports;
 	}
 
 	#logProblems(): void {
-		// The cause of an outage is logged once, and not for each route.
+		// The cause of an outage is logged once, not for each route.
 		if (this.#options.outage() !== undefined) return;
+
 		const lines = this.reports().flatMap(({ Address, Service, Problems, Warnings = [] }) =>
 			[...Problems, ...Warnings].map((problem) => `route ${Address || "without an address"} of ${Service}: ${problem}`),
 		);

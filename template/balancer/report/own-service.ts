@@ -11,10 +11,11 @@ import type { RoutesConfig } from "../../config/index.ts";
 
 type Dependencies = Readonly<{ client: Client; clock: Clock; log: Logger; signal: AbortSignal }>;
 
-/** Returns a function that starts a registration, and repeats it until it succeeds or a newer one replaces it. */
+/** Returns a function that starts a registration, and retries it until it succeeds or a newer one replaces it. */
 export function ownService(config: RoutesConfig, { client, clock, log, signal }: Dependencies): () => void {
 	const work = new InOrder();
 	let newest = 0;
+
 	async function attempt(turn: number, backoff: Backoff): Promise<void> {
 		try {
 			await work.run(async () => turn === newest && !signal.aborted && register(config, client));
@@ -23,16 +24,22 @@ export function ownService(config: RoutesConfig, { client, clock, log, signal }:
 			void backoff.wait(clock, signal).then(() => attempt(turn, backoff));
 		}
 	}
+
 	return () => void attempt(++newest, new Backoff({ firstMs: 1_000, maxMs: 60_000 }));
 }
 
-/** Registers the service `haproxy` with a tag for each name in its file, so that `api.haproxy.service.consul` resolves to it. */
+/**
+ * Registers the service `haproxy` with a tag for each backend name in its configuration, so that
+ * `api.haproxy.service.consul` resolves to it.
+ */
 async function register({ file, bind, httpPort: Port }: RoutesConfig, client: Client): Promise<void> {
 	const Tags = readFileSync(file, "utf8").match(/(?<=^backend )\S+(?=_backend\s*$)/gm) ?? [];
+
 	const own = Object.values(networkInterfaces()).flat();
 	const reachable = own.find((each) => each?.family === "IPv4" && !each.internal)?.address ?? "127.0.0.1";
 	const Address = bind.find((address) => address !== "0.0.0.0" && address !== "::") ?? reachable;
-	// The first probe may come before HAProxy listens.
+
+	// The first check may run before HAProxy is listening.
 	const times = { Interval: "2s", Timeout: "1s", FailuresBeforeCritical: 2, DeregisterCriticalServiceAfter: "1m" };
 	const Check = { Name: "HAProxy listens", TCP: hostPort(Address, Port), Status: "passing", ...times } as const;
 	await client.agent.registerService({ ID: `haproxy-${hostname()}`, Name: "haproxy", Tags, Address, Port, Check });

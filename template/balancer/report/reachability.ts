@@ -7,21 +7,24 @@ const timeoutMs = 2_000;
 const connectionsMax = 32;
 
 const reasons: Readonly<Record<string, string>> = {
-	ECONNREFUSED: "nothing listens there; the program must listen on this port, and not only on 127.0.0.1",
+	ECONNREFUSED: "nothing listens there; the program must listen on this port, and not just on 127.0.0.1",
 	EHOSTUNREACH:
-		"the host does not answer; a container in a macvlan or ipvlan network also needs a bridge network, which SERVICE_NETWORK can name",
+		"the host does not respond; a container in a macvlan or ipvlan network also needs a bridge network, which you can select with SERVICE_NETWORK",
 	ENETUNREACH: "the balancer has no route to this network",
 };
 
 /**
- * Finds out whether the balancer can connect to its servers. It tries each until it succeeds, and then only after HAProxy has failed, because
- * some programs log every connection.
+ * Checks whether the balancer can connect to its servers. It tries each server until a connection succeeds. After that,
+ * it tries again only if HAProxy has failed to connect, because some programs log every connection.
  */
 export class Reachability {
-	/** Why a connection failed, or nothing after a success. */
+	/** The reason why a connection failed, or an empty string after a success. */
 	#results = new Map<string, string>();
 
-	/** Returns undefined if the server was not tried yet, an empty text if it can be reached, and otherwise the reason. */
+	/**
+	 * Returns undefined if the server has not been tried yet, an empty string if it is reachable, and otherwise the
+	 * reason why it is not.
+	 */
 	of(server: Server): string | undefined {
 		return this.#results.get(keyOf(server));
 	}
@@ -34,11 +37,12 @@ export class Reachability {
 		const results = new Map<string, string>();
 		const due = new Map<string, Server>();
 		for (const server of servers) {
-			// Its successor can get the same name and address.
+			// Forget the result of a server in maintenance, because its successor can get the same name and address.
 			if (server.state === "maint") continue;
 			if (this.of(server) === "" && !failing.has(server.name)) results.set(keyOf(server), "");
 			else if (server.state === "ready") due.set(keyOf(server), server);
 		}
+
 		const waiting = due.entries();
 		const work = async () => {
 			for (const [key, server] of waiting) results.set(key, await connectionProblem(server));
@@ -53,12 +57,15 @@ const keyOf = onceForEach((server: Server) => `${server.name} ${endpointText(ser
 function connectionProblem({ address, port }: Server): Promise<string> {
 	return new Promise((resolve) => {
 		const socket = connect({ host: address, port, timeout: timeoutMs }).unref();
+
 		const end = (problem: string) => {
 			socket.destroy();
 			resolve(problem);
 		};
 		socket.on("connect", () => end(""));
-		socket.on("timeout", () => end("no answer; a firewall may be between them, or the balancer is not in its network"));
+		socket.on("timeout", () =>
+			end("no response; a firewall may be blocking the connection, or the balancer is not in the instance's network"),
+		);
 		socket.on("error", (error) => end(reasons[errorCode(error) ?? ""] ?? error.message));
 	});
 }

@@ -21,13 +21,13 @@ import type { TrafficWatch } from "../traffic/watch.ts";
 import { bypassWarnings } from "./bypasses.ts";
 import type { Reachability } from "./reachability.ts";
 
-/** What the balancer has observed. */
+/** The facts that the balancer has observed at runtime. */
 export interface Observations {
 	readonly traffic: Pick<TrafficWatch, "of" | "failure">;
 	readonly reachability: Pick<Reachability, "of">;
 	/** Undefined with nginx. */
 	readonly driver: Pick<RouteDriver, "hasBackend" | "leadsToInstances" | "certificateRefusal"> | undefined;
-	/** Why no route is served. */
+	/** The reason why no route is served at all. */
 	readonly outage: string | undefined;
 	readonly partialFaults: readonly PartialFault[];
 	readonly nowMs: number;
@@ -36,7 +36,7 @@ export interface Observations {
 interface Finding {
 	readonly cause: RouteCause;
 	readonly text: string;
-	/** Whether it keeps the route from answering. */
+	/** Whether it keeps the route from serving requests. */
 	readonly isFatal: boolean;
 }
 
@@ -47,7 +47,7 @@ const instanceCauses = {
 	draining: "no-instance",
 } as const;
 
-/** Returns the routes and the refused claims, failing ones first. */
+/** Returns reports for the routes and the refused claims, failing ones first. */
 export function routeReports(snapshot: Snapshot, seen: Observations): readonly RouteReport[] {
 	const reports = [...snapshot.table.routes.values()].map((route) => currentReport(route, snapshot, seen));
 	return [...reports, ...refusedReports(snapshot.table.refused)].sort(compareRoutes);
@@ -55,7 +55,7 @@ export function routeReports(snapshot: Snapshot, seen: Observations): readonly R
 
 const lastReports = new WeakMap<Route, { readonly facts: readonly unknown[]; readonly report: RouteReport }>();
 
-/** Returns the last report of a route if nothing that `routeReport` reads has changed. */
+/** Returns a route's report. It reuses the last one if nothing that `routeReport` reads has changed. */
 function currentReport(route: Route, snapshot: Snapshot, seen: Observations): RouteReport {
 	const { key, address, options, number } = route;
 	const { backends, certificates, inside } = snapshot;
@@ -63,12 +63,14 @@ function currentReport(route: Route, snapshot: Snapshot, seen: Observations): Ro
 	const backend = backends.get(number)?.backend;
 	if (backend === undefined || options.forwardAuth !== undefined || driver?.hasBackend(backend.name) === false)
 		return routeReport(route, snapshot, seen);
+
 	const facts: unknown[] = [backend, outage, partialFaults, inside?.problems.get(key), traffic.of(key)];
 	facts.push(traffic.failure(key), bypassWarnings(snapshot.table).get(route));
 	for (const server of backend.servers) facts.push(reachability.of(server), traffic.of(key, server.name));
 	const { scheme, host } = address;
 	if (scheme === "https")
 		facts.push(certificates.certificates.get(host), certificates.problems.get(host), driver?.certificateRefusal(host));
+
 	const last = lastReports.get(route);
 	if (last?.facts.every((fact, at) => fact === facts[at])) return last.report;
 	const report = routeReport(route, snapshot, seen);
@@ -81,6 +83,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 	const [isUsed, only] = [inUse(route), findPrimary(route.claims, route.primary)?.instance];
 	const { name = "", servers = [], ejected } = snapshot.backends.get(route.number)?.backend ?? {};
 	const bySuffix = new Map(servers.map((server) => [suffixOf(server.name), server]));
+
 	const instances = route.claims.map((claim): RouteInstanceReport => {
 		const suffix = serverSuffix(claim.instance);
 		const server = bySuffix.get(suffix);
@@ -93,13 +96,20 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 		}
 
 		const standsBy = report.State === "draining" && claim.instance.Status === "passing" && !isUsed(claim.instance);
-		// With ROUTE_PREFER, it is used as soon as it is needed.
+		// With ROUTE_PREFER, an instance on standby counts as ready, because it is used as soon as it is needed.
 		return standsBy && route.primary === undefined ? { ...report, State: "ready" } : report;
 	});
+
 	const ready = instances.filter(({ State, Reachable }) => State === "ready" && Reachable !== false).length;
 	const { Certificate, problem: certificateProblem, isUnusable = false } = certificateOf(route, snapshot, seen);
 	const failure = ready === 0 ? undefined : seen.traffic.failure(key);
 	const failureCause = failure?.evidence === "counts" ? "requests-failing" : "probes-failing";
+
+	const isAllDraining =
+		ready === 0 &&
+		instances.length > 0 &&
+		(route.primary === undefined || only !== undefined) &&
+		instances.every(({ Problem }) => Problem === "");
 	const found = [
 		finding("not-loaded", seen.outage, true),
 		partialFindings(route, name, seen.partialFaults),
@@ -117,27 +127,25 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 				ready === 0,
 			),
 		),
-		ready === 0 &&
-		instances.length > 0 &&
-		(route.primary === undefined || only !== undefined) &&
-		instances.every(({ Problem }) => Problem === "")
-			? finding("no-instance", "all instances are draining or have the weight 0", true)
-			: [],
+		isAllDraining ? finding("no-instance", "all instances are draining or have weight 0", true) : [],
 		finding("invalid", snapshot.inside?.problems.get(key), false),
 		loadingFinding(route, name, seen),
 		finding(failureCause, failure?.text, failure?.isDown === true),
 		finding("certificate", certificateProblem, isUnusable),
 		(options.auth ?? []).flatMap((list) => usersFinding(list, snapshot)),
 	].flat();
+
 	const findings = [...found.filter(({ isFatal }) => isFatal), ...found.filter(({ isFatal }) => !isFatal)];
 	const [first] = findings;
+
 	const warnings = [...new Set(route.claims.flatMap(({ warning }) => warning ?? []))];
 	const gaps = [describeDisagreement(route), bypassWarnings(snapshot.table).get(route)];
 	warnings.push(...gaps.filter((text) => text !== undefined));
 	if (only !== undefined && instances.length > 1)
 		warnings.push(
-			`only ${shortInstanceName(only)} is used, because the instances may have different data; ROUTE_BALANCE=true uses all`,
+			`only ${shortInstanceName(only)} is used, because the instances may have different data; set ROUTE_BALANCE=true to use all of them`,
 		);
+
 	const origins = route.claims.find((claim) => claim.options === options)?.origins;
 	const texts = optionsIn(options).flatMap((option) => {
 		const from = origins?.get(option.key)?.join(", ");
@@ -146,6 +154,7 @@ function routeReport(route: Route, snapshot: Snapshot, seen: Observations): Rout
 			.map((text) => (from ? `${text} (from ${from})` : text));
 	});
 	if (isPrivate(route)) texts.unshift("private networks only");
+
 	return {
 		Address: routeAddressText(address),
 		...(address.scope !== undefined && { Project: address.scope }),
@@ -173,10 +182,11 @@ function primaryFindings({ primary, claims }: Route): readonly Finding[] {
 	if (primary === undefined || claims.length === 0 || failsOver(claims)) return [];
 
 	const used = findPrimary(claims, primary);
-	if (used === undefined) return finding("no-instance", `its instance does not run, and ${describePin(primary)}`, true);
+	if (used === undefined)
+		return finding("no-instance", `its instance is not running, and ${describePin(primary)}`, true);
 
 	const strays = claims.filter((claim) => claim !== used && claim.options.weight !== 0);
-	const advice = 'remove it, give it ROUTE_WEIGHT=0, or use it with "disco routes move"';
+	const advice = 'remove it, give it ROUTE_WEIGHT=0, or switch to it with "disco routes move"';
 	return strays.flatMap(({ instance }) =>
 		finding("taken", `${shortInstanceName(instance)} is a second instance; ${advice}`, false),
 	);
@@ -187,26 +197,28 @@ function partialFindings(route: Route, backend: string, faults: readonly Partial
 	return faults.flatMap(({ name, reason, closes }) => {
 		const isClosed =
 			closes === "all" ? isHttp && (name !== "backend.tpl" || route.redirectTo === undefined) : closes.has(backend);
-		return finding("invalid", isClosed ? `the partial ${name} is wrong: ${reason}` : undefined, true);
+		return finding("invalid", isClosed ? `the partial ${name} is invalid: ${reason}` : undefined, true);
 	});
 }
 
-/** Returns the problems of the partials that no single route uses. */
+/** Returns the problems with shared partials, which do not belong to a particular route. */
 export function sharedPartialProblems(faults: readonly PartialFault[]): readonly ToolProblem[] {
 	return faults.flatMap(({ name, reason, closes, keepsPrevious }) => {
 		if (closes !== "all" && closes.size > 0) return [];
+
 		const effect = keepsPrevious
 			? "its previous version stays active until the balancer is restarted"
 			: closes === "all"
-				? "all routes with HTTP or HTTPS are disabled, because it may protect them"
+				? "all HTTP and HTTPS routes are disabled, because it may protect them"
 				: "the balancer runs without it";
-		return { Code: "partial-invalid", Text: `the partial ${name} is wrong: ${reason}; ${effect}` };
+		return { Code: "partial-invalid", Text: `the partial ${name} is invalid: ${reason}; ${effect}` };
 	});
 }
 
 function loginFinding(service: string, { backends, table }: Snapshot, seen: Observations): readonly Finding[] {
 	const servers = backends.get(table.authServices.get(service) ?? 0)?.backend.servers.filter(takesRequests);
 	if (servers === undefined || servers.some((server) => !seen.reachability.of(server))) return [];
+
 	const [first] = servers;
 	const text =
 		first === undefined
@@ -215,10 +227,10 @@ function loginFinding(service: string, { backends, table }: Snapshot, seen: Obse
 	return finding("login-service", text, true);
 }
 
-/** Until its new rules are loaded, a route can answer with its former ones. */
+/** Until its new rules are loaded, a route can keep serving with its previous ones. */
 function loadingFinding({ key, isAvailable }: Route, backend: string, { driver, outage }: Observations) {
 	if (driver === undefined || outage !== undefined || !isAvailable || driver.hasBackend(backend)) return [];
-	const text = "HAProxy has not loaded the rules of this route; if this lasts, its log says why";
+	const text = "HAProxy has not loaded the rules of this route; if this persists, check its log";
 	return finding("not-loaded", text, !driver.leadsToInstances(key));
 }
 
@@ -230,14 +242,16 @@ function usersFinding(auth: string, { context }: Snapshot): readonly Finding[] {
 
 function certificateOf({ address }: Route, { certificates }: Snapshot, { driver, nowMs }: Observations) {
 	if (address.scheme !== "https") return {};
+
 	const refusal = driver?.certificateRefusal(address.host);
 	const found = refusal === undefined ? certificates.certificates.get(address.host) : undefined;
+
 	return {
 		Certificate: {
 			Source: found?.source ?? "",
 			NotAfter: found === undefined ? "" : new Date(found.notAfterMs).toISOString(),
 		} as const,
-		// Browsers refuse a certificate that is not valid, so the site is down as if it had none.
+		// Browsers reject a certificate outside its validity period, so the site is down just as if it had none.
 		isUnusable: found === undefined || nowMs >= found.notAfterMs || nowMs < (found.notBeforeMs ?? 0),
 		problem:
 			refusal ??
@@ -257,28 +271,33 @@ function instanceReport(
 		...placeOf(claim),
 		Traffic: server === undefined ? noTraffic : seen.traffic.of(route.key, server.name),
 	};
+
 	if (problem !== undefined) return { ...base, State: "invalid", Problem: problem };
 	if (redirectTo !== undefined || (claim.options.redirect && !instance.Port))
 		return { ...base, State: "ready", Problem: "" };
 	if (instance.Status === "critical")
-		return { ...base, State: "critical", Problem: `its check "${instance.Failing}" fails` };
+		return { ...base, State: "critical", Problem: `its check "${instance.Failing}" is failing` };
 	if (instance.Link?.way === "down")
 		return { ...base, State: "ready", Reachable: false, Problem: `the link to ${instance.Node} does not work` };
+
 	if (server === undefined && instance.Port === 0 && instance.Meta[containerKey] !== undefined)
 		return { ...base, State: "invalid", Problem: "its port is not published, and this balancer has no link" };
+
 	if (!isProtectedBy(claim, route.options)) {
 		if (instance.Status === "maintenance") return { ...base, State: "draining", Problem: "" };
 		return {
 			...base,
 			State: "invalid",
-			Problem: "it gets no requests, because the route has other protection than its labels",
+			Problem: "it gets no requests, because the route's protection differs from what its labels require",
 		};
 	}
+
 	if (server === undefined) {
-		const [leftOut = "it has another ROUTE_PROTOCOL than the newest instance"] = instancesOf([instance]).leftOut;
+		const [leftOut = "its ROUTE_PROTOCOL differs from that of the newest instance"] = instancesOf([instance]).leftOut;
 		return { ...base, State: "invalid", Problem: leftOut.replace(/^.* is left out: /s, "") };
 	}
 	if (server.state !== "ready" || server.weight === 0) return { ...base, State: "draining", Problem: "" };
+
 	const why = seen.reachability.of(server);
 	if (why === undefined) return { ...base, State: "ready", Problem: "" };
 	return {
@@ -304,6 +323,7 @@ function refusedReports(claims: readonly Claim[]): readonly RouteReport[] {
 		groups.set(key, group);
 		group.claims.push(claim);
 	}
+
 	return [...groups.values()].map(({ address, claims: own }) => ({
 		Address: address,
 		...(own[0]?.address?.scope !== undefined && { Project: own[0].address.scope }),

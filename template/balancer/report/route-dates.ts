@@ -5,15 +5,15 @@ import { noTraffic } from "../traffic/tally.ts";
 interface Known {
 	readonly given: RouteReport;
 	readonly dated: RouteReport;
-	/** The responses since `ServedAt`, or since a later reading in which most requests failed. */
+	/** The number of responses since `ServedAt`, or since a later reading in which most requests failed. */
 	readonly responses: number;
 }
 
-/** Adds to each report when its problem began, and when the route last served visitors. */
+/** Adds two times to each report: when its problem began, and when the route last served visitors. */
 export class RouteDates {
 	#known = new Map<string, Known>();
 
-	/** Takes all reports. A report that has not changed gets the same object as before. */
+	/** Must be called with all reports. For an unchanged report, it returns the same object as before. */
 	update(reports: readonly RouteReport[], nowMs: number): readonly RouteReport[] {
 		const previous = this.#known;
 		const now = new Date(nowMs).toISOString();
@@ -32,13 +32,14 @@ export class RouteDates {
 function withDates(report: RouteReport, known: Known | undefined, now: string): Known {
 	const before = known?.dated;
 
-	// An outage continues when its cause changes, but an old warning or the wait for a certificate must not date a new one.
+	// An outage keeps its start time when its cause changes. But a new outage must not inherit the time of an old
+	// warning, or of the wait for a certificate.
 	const isOutage = report.State === "down" && before?.Cause !== "certificate";
 	const continues = before?.State === report.State && (isOutage || before.Cause === report.Cause);
 	const lasting = continues ? before.Since : undefined;
 	const [Since] = report.State === "ok" ? [] : [report.Since ?? now, lasting ?? now].sort();
 
-	// A broken site may still return 404, so it takes many 4xx responses to show that it serves.
+	// A broken site may still return 404, so it takes many 4xx responses to show that the site works.
 	const { finished, failed, clientErrors } = increase(before?.Traffic ?? noTraffic, report.Traffic);
 	const mostSucceed = finished > 2 * failed;
 	const responses = failed > 0 && !mostSucceed ? 0 : (known?.responses ?? 0) + finished - failed;

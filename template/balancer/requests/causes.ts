@@ -2,7 +2,7 @@ import { isPrivate } from "../routes/private-names.ts";
 import type { Route } from "../routes/types.ts";
 import type { LogLine } from "./log-line.ts";
 
-/** HAProxy's termination states. The first letter says who ended the request, and the second one in which phase. */
+/** HAProxy's termination states. The first letter indicates who ended the request, and the second in which phase. */
 const states: Readonly<Record<string, string>> = {
 	SC: "the instance refused the connection, or its TLS handshake failed",
 	sC: "the connection to the instance timed out",
@@ -11,15 +11,15 @@ const states: Readonly<Record<string, string>> = {
 	SD: "the application closed the connection before its response was complete",
 	SL: "the application closed the connection before its response was complete",
 	sD: "the application stalled during the transfer (ROUTE_TIMEOUT)",
-	sQ: "no instance became free in time",
+	sQ: "no instance became available in time",
 	PH: "the application's response is not valid HTTP, or its headers are too large; check ROUTE_PROTOCOL",
 	PD: "the body of the request or the response is not valid HTTP",
-	PC: "the balancer has reached its limit of connections",
-	CR: "the client left before its request was complete",
+	PC: "the balancer has reached its connection limit",
+	CR: "the client disconnected before its request was complete",
 	cR: "the client did not send its request in time",
-	CC: "the client left while the balancer was connecting to the instance",
-	CQ: "the client left while it was waiting for an instance",
-	CH: "the client left before the application responded",
+	CC: "the client disconnected while the balancer was connecting to the instance",
+	CQ: "the client disconnected while it was waiting for an instance",
+	CH: "the client disconnected before the application responded",
 	cH: "the client stopped sending its request",
 	R: "the balancer ran out of memory, sockets or ports",
 	I: "HAProxy had an internal error",
@@ -27,11 +27,14 @@ const states: Readonly<Record<string, string>> = {
 	K: "the balancer closed the connection, because the instance was removed or HAProxy was stopped",
 };
 
-/** States and statuses that mean something else if the instance is reached through the balancer of its machine. */
+/**
+ * Combinations of state and status that have a different meaning if the instance is reached through the balancer on its
+ * machine.
+ */
 const linkStates: Readonly<Record<string, string>> = {
-	"SC 503": "the balancer of the instance's machine refused the link",
+	"SC 503": "the balancer on the instance's machine refused the link",
 	"sC 503": "the link to the instance's machine timed out; check that port 8303 is open",
-	"PH 503": "the balancer of the instance's machine could not connect to the instance",
+	"PH 503": "the balancer on the instance's machine could not connect to the instance",
 	"SH 502": "the link or the application closed the connection without a response",
 };
 
@@ -39,48 +42,56 @@ const rules: Readonly<Record<string, string>> = {
 	banned: "the client is banned (disco routes bans)",
 	link: "the application closed the connection without a valid response",
 	unanswered: "the application closed the connection without a response",
-	password: "the password could not be verified: too many logins wait, or the balancer is restarting (ROUTE_AUTH)",
+	password:
+		"the password could not be verified: too many logins are waiting, or the balancer is restarting (ROUTE_AUTH)",
 	allow: "not in ROUTE_ALLOW",
 	login: "refused by the forward auth service (ROUTE_FORWARD_AUTH)",
 };
 
 const noRoute = "no route has this address";
 
-/** Returns why a request failed or was refused, or an empty text if it succeeded. */
+/** Returns why a request failed or was refused, or an empty string if it succeeded. */
 export function causeOf(line: LogLine, route: Route | undefined): string {
 	const { termination, status, server, backend, rule } = line;
+
 	if (rule === "login" && status < 400) return "";
 	if (rule === "login" && status >= 500)
 		return "the forward auth service failed or did not respond (ROUTE_FORWARD_AUTH)";
 	if (rule.startsWith("grpc-")) return `the application returned the gRPC status ${rule.slice("grpc-".length)}`;
 	if (rule !== "") return rules[rule] ?? `refused by the rule ${rule}`;
+
 	if (line.scheme === "https" && line.method === "" && status === 0)
-		return "the TLS handshake failed: no certificate has the name, or the client rejected it, left or does not speak TLS";
+		return "the TLS handshake failed: no certificate matches the name, or the client rejected the certificate, disconnected or does not speak TLS";
 	if (backend === "forbidden" || (backend === "closed" && line.isInside && route?.isAvailable !== false))
 		return "not in ROUTE_CALLERS";
 	if (backend === "unknown") return noRoute;
 	if (backend === "unavailable" || backend === "closed")
-		return route === undefined ? noRoute : "the route is not available; disco routes says why";
+		return route === undefined ? noRoute : "the route is not available; run disco routes to see why";
 	if (termination === "PR" || (termination.startsWith("L") && status >= 400)) return refusal(line, route);
+
 	if (server === "hold" || (server === "" && termination === "SC"))
 		return "the route has no instance that is healthy and accepts connections";
 	const linkCause = /\.link-[0-9a-f]{16}\./.test(server) ? linkStates[`${termination} ${status || 503}`] : undefined;
 	if (linkCause !== undefined) return linkCause;
-	// Clients end streams and downloads whenever they like, and either side ends a WebSocket.
+
+	// These are not failures: clients may close streams and downloads at any time, and either side may close a WebSocket.
 	if (/^(?:--|L.|[Cc][DL])$/.test(termination) || status === 101)
 		return status >= 500 ? "the application itself returned this status" : "";
 	return (
-		states[termination] ?? states[termination.charAt(0)] ?? `HAProxy ended the request in the state ${termination}`
+		states[termination] ??
+		states[termination.charAt(0)] ??
+		`HAProxy ended the request with termination state ${termination}`
 	);
 }
 
-/** Each option refuses with its own status. */
+/** Infers which option rejected a request from the status, because each option uses its own. */
 function refusal({ status, isOutsider, backend, method, scheme }: LogLine, route: Route | undefined): string {
 	if (method === "" && scheme !== "tcp") return "the request is not valid HTTP, or its headers are too large";
 	if (backend === "server_names") return "the client did not begin with a TLS handshake";
-	if (backend === "acme") return "the path is not that of an ACME challenge";
+	if (backend === "acme") return "the path is not an ACME challenge path";
 	if (isOutsider && route !== undefined && isPrivate(route))
 		return "the name is private, and the client is not in a private network";
+
 	const { auth, except, leftToOthers, bodyMax, limit, use } = route?.options ?? {};
 	const reasons: readonly (readonly [number, unknown, string])[] = [
 		[400, true, "the host or the path is malformed or ambiguous"],
@@ -90,8 +101,9 @@ function refusal({ status, isOutsider, backend, method, scheme }: LogLine, route
 		[411, bodyMax, "a large body needs a Content-Length (ROUTE_BODY_MAX)"],
 		[413, bodyMax, "the body is larger than ROUTE_BODY_MAX"],
 		[429, limit, "the client exceeded ROUTE_LIMIT"],
-		[503, auth ?? use, "a list of users or a partial is missing or invalid; disco routes says which"],
+		[503, auth ?? use, "a user list or a partial is missing or invalid; run disco routes to see which"],
 	];
+
 	return (
 		reasons.find(([own, option]) => own === status && option !== undefined)?.[2] ??
 		"refused by a partial or by your template"

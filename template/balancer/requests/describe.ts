@@ -10,7 +10,7 @@ import type { LogLine } from "./log-line.ts";
 
 export type OwnRequest = BalancerLog["Requests"][number];
 
-/** Adds the route, the instance and the cause to a line. */
+/** Turns a log line into a request record, adding the route, the instance and the cause. */
 export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): OwnRequest {
 	const route = snapshot && routeOf(line, snapshot);
 	return {
@@ -29,7 +29,10 @@ export function describeRequest(line: LogLine, snapshot: Snapshot | undefined): 
 	};
 }
 
-/** A request that was refused before it reached a route's backend is looked up by its address. */
+/**
+ * Finds the route of a log line. A request that was rejected before it reached a route's backend is looked up by its
+ * address.
+ */
 function routeOf(
 	{ backend, scheme, host, path, port, isInside }: LogLine,
 	{ backends, table: { routes } }: Snapshot,
@@ -37,13 +40,15 @@ function routeOf(
 	const number = numberOf(backend);
 	if (number !== undefined) return backends.get(number)?.route;
 	if (backend === "unknown" || backend.endsWith("_backend")) return undefined;
+
 	if (isInside || backend === "forbidden") {
-		// Several projects may have the address. It is then unknown which one the client meant.
+		// Several projects may use the same address. In that case, it is unknown which one the client meant.
 		const meant = [...routes.values()].filter(
 			({ address }) => address.scope !== undefined && address.port === port && (isInside || address.host === host),
 		);
 		return meant.length === 1 ? meant[0] : undefined;
 	}
+
 	if (scheme !== "tcp")
 		return matchRoute(
 			routes,

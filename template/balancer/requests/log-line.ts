@@ -5,9 +5,11 @@ export interface LogLine {
 	readonly termination: string;
 	readonly backend: string;
 	readonly server: string;
-	/** The rule that has refused the request, if the status does not identify it: `banned`, or the value of `txn.refused`. */
+	/**
+	 * The rule that rejected the request, if the status does not identify it: `banned`, or the value of `txn.refused`.
+	 */
 	readonly rule: string;
-	/** Whether a client from outside has asked for a private name. */
+	/** Whether a client outside the private networks requested a private name. */
 	readonly isOutsider: boolean;
 	/** Whether it is a connection to `tcp://NAME.internal`. */
 	readonly isInside: boolean;
@@ -17,21 +19,22 @@ export interface LogLine {
 	readonly host: string;
 	readonly method: string;
 	readonly path: string;
-	/** 0 except for connections. */
+	/** The port of a TCP connection; 0 for HTTP requests. */
 	readonly port: number;
-	/** The open requests of the backend; 0 if the template does not send it. */
+	/** The number of open requests in the backend; 0 if the template does not send it. */
 	readonly backendOpen: number;
 }
 
 const pathLengthMax = 200;
 const methodLengthMax = 20;
 
-/** Returns undefined for other lines, such as HAProxy's notices. */
+/** Parses a request record. Returns undefined for other lines, such as HAProxy's notices. */
 export function parseLogLine(line: string): LogLine | undefined {
 	const [, time = "", record = "", open = 0] =
 		/^<\d+>1 (\S+) \S+ \S+ \S+ \S+ \[disco r="((?:[^"\\]|\\.)*)(?:" open="(\d+))?/.exec(line) ?? [];
 	const fields = record.split(" ").map((field) => (/^(?:-|<BADREQ>|<NOSRV>)$/.test(field) ? "" : field));
 	if (fields.length < 12 || Number.isNaN(Date.parse(time))) return undefined;
+
 	const at = (position: number) => fields[position] ?? "";
 	const count = (position: number) => Math.max(Number(at(position)) || 0, 0);
 	const isConnection = at(10) === "tcp";
@@ -41,6 +44,7 @@ export function parseLogLine(line: string): LogLine | undefined {
 				.replace(/\?.*/, "")
 				.replaceAll(/\\(.)/g, "$1")
 				.replaceAll(/#(?=[0-9A-F]{2})/g, "%");
+
 	return {
 		time: new Date(time).toISOString(),
 		client: at(0),
@@ -61,7 +65,7 @@ export function parseLogLine(line: string): LogLine | undefined {
 	};
 }
 
-/** Writes bytes other than visible ASCII as in a URL, so that no reader of the log gets control characters. */
+/** Percent-encodes all bytes other than visible ASCII, so that no control characters reach readers of the log. */
 function printable(text: string): string {
 	return text.replaceAll(/[^!-~]/g, (byte) => `%${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, "0")}`);
 }

@@ -6,15 +6,15 @@ import { loggedRequestsMax } from "../../../lib/api/index.ts";
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 
-/** Limits the processor time that a flood of failing requests takes from the balancer. The newest lines are kept. */
+/** Limits the CPU time that a flood of failing requests can cost the balancer. The newest lines are kept. */
 const linesPerSecondMax = 2_000;
 const lineLengthMax = 4_096;
-/** A small read is followed by a pause, so that a flood arrives in few pieces. */
+/** After a small read, the socket is paused briefly, so that a flood arrives in fewer, larger chunks. */
 const [smallBytes, gatherMs] = [32_768, 5];
 
 interface Options {
 	readonly path: string;
-	/** A short name that no other balancer has. */
+	/** A short name that is unique among balancers. */
 	readonly id: string;
 	readonly clock: Clock;
 	readonly log: Logger;
@@ -25,7 +25,7 @@ interface Options {
 	readonly onConnections?: () => void;
 }
 
-/** The socket to which HAProxy's processes send their lines. Two balancers may share its folder for a while. */
+/** The socket to which HAProxy's processes send their log lines. Two balancers may share its directory for a while. */
 export class LogSocket {
 	readonly #options: Options;
 	readonly #connections = new Set<Socket>();
@@ -38,18 +38,22 @@ export class LogSocket {
 		this.#options = options;
 	}
 
-	/** Opens the socket. Later calls open it again if another balancer has replaced it, and no HAProxy is connected any more. */
+	/**
+	 * Opens the socket. Later calls reopen it if another balancer has replaced it and no HAProxy is connected anymore.
+	 */
 	async ensure(): Promise<void> {
 		const { path, id } = this.#options;
 		if (this.#connections.size > 0) return;
 		if (this.#inode !== undefined && statSync(path, { throwIfNoEntry: false })?.ino === this.#inode) return;
+
 		this.#server?.close();
-		// Closing a server removes the path at which it was opened, which must not be a successor's socket.
+		// Listen on a temporary path, because closing a server removes its path, which by then may be a successor's socket.
 		const own = join(dirname(path), `${id}.sock`);
 		this.#server = createServer((socket) => this.#read(socket));
 		this.#server.on("error", (error) => this.#options.log.debug(`routes: request log: ${error.message}`));
 		await once(this.#server.listen(own), "listening");
-		// HAProxy connects as another user. The folder above its jail keeps all others out.
+
+		// HAProxy connects as another user. The parent directory of its jail keeps all other users out.
 		chmodSync(own, 0o666);
 		this.#inode = statSync(own).ino;
 		renameSync(own, path);
@@ -58,6 +62,7 @@ export class LogSocket {
 	#read(socket: Socket): void {
 		const { clock, log, onMissed, onConnections } = this.#options;
 		let rest = "";
+
 		this.#connections.add(socket);
 		onConnections?.();
 		socket.on("close", () => {
@@ -65,12 +70,15 @@ export class LogSocket {
 			onConnections?.();
 		});
 		socket.on("error", (error) => log.debug(`routes: request log: ${error.message}`));
+
 		socket.setEncoding("latin1").on("data", (text: string) => {
 			const lines = (rest + text).split("\n");
 			rest = (lines.pop() ?? "").slice(0, lineLengthMax);
+
 			if (this.#waiting.length + lines.length > loggedRequestsMax) onMissed();
 			this.#waiting = this.#waiting.concat(lines).slice(-loggedRequestsMax);
 			if (this.#nextDelivery === undefined) this.#deliver();
+
 			if (text.length >= smallBytes) return;
 			socket.pause();
 			clock.after(gatherMs, () => socket.resume());

@@ -2,21 +2,27 @@ import { type BalancerLog, type BalancerQuestion, loggedRequestsMax } from "../.
 import { parseRouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
 import type { OwnRequest } from "./describe.ts";
 
-/** The agent refuses answers above 1 MiB. */
+/** The agent rejects responses larger than 1 MiB. */
 const responseBytesMax = 900_000;
 
 interface Entry {
 	readonly number: number;
-	/** The request as JSON, because parts of a line would keep the whole line in memory, with its query string. */
+	/**
+	 * The request is stored as JSON, because substrings would keep the whole log line in memory, including its query
+	 * string.
+	 */
 	readonly json: string;
 }
 
-/** The last requests of one balancer. Successful ones have their own list, so that they do not push failures out. */
+/**
+ * The most recent requests of one balancer. Successful requests have their own list, so that they do not push out
+ * failures.
+ */
 export class RecentRequests {
 	readonly #failed: Entry[] = [];
 	readonly #successful: Entry[] = [];
 	#last = 0;
-	/** The number of the newest request that is no longer known. */
+	/** The number of the newest request that has been dropped. */
 	#lost = 0;
 
 	add(request: OwnRequest): void {
@@ -47,6 +53,7 @@ export class RecentRequests {
 		const entries = [...this.#failed, ...(Follow && continues ? this.#successful : [])].filter(
 			({ number }) => number > After,
 		);
+
 		const found: OwnRequest[] = [];
 		let [bytes, isCut] = [0, false];
 		for (const { json } of entries.sort((a, b) => b.number - a.number)) {
@@ -57,6 +64,7 @@ export class RecentRequests {
 			if (isCut) break;
 			found.push(request);
 		}
+
 		return { Requests: found.reverse(), Last: this.#last, HasGap: continues && (isCut || this.#lost > After) };
 	}
 }
@@ -65,6 +73,7 @@ function addressTest(address: string): (request: OwnRequest) => boolean {
 	if (address === "") return () => true;
 	const { host, path, port } = parseRouteAddress(address);
 	if (port !== 0) return ({ Host }) => Host === `:${port}`;
+
 	return ({ Host, Path }) =>
 		(Host === host || wildcardOf(Host) === host) && (path === "" || `${Path.toLowerCase()}/`.startsWith(`${path}/`));
 }

@@ -19,12 +19,12 @@ import { LogSocket } from "./log-socket.ts";
 import { RecentRequests } from "./recent-requests.ts";
 import { symptomOf } from "./symptoms.ts";
 
-/** Successful requests are logged for this long after the last question of a follower. */
+/** Successful requests are logged for this long after the last question from a client that follows the log. */
 const followMs = 6_000;
 const tickMs = 500;
 const socketPoll = { activeMs: tickMs, idleMs: 6_000 };
 const idleMs = 100;
-/** The pause after a refusal doubles up to this, because the agent logs each one. */
+/** The pause after a rejected call doubles up to this limit, because the agent logs each rejection. */
 const refusedMsMax = 30_000;
 const turnTimeoutMs = 15_000;
 
@@ -35,16 +35,19 @@ interface Dependencies {
 	readonly random: Random;
 	readonly log: Logger;
 	readonly signal: AbortSignal;
-	/** Undefined for nginx, which answers that it has no log. */
+	/** Undefined for nginx, in which case the balancer reports that it has no log. */
 	readonly driver: RouteDriver | undefined;
 	readonly snapshot: () => Snapshot | undefined;
 	readonly traffic: TrafficWatch;
 	readonly reachability: Reachability;
-	/** Returns whether the template has the lines for the log, and those for bans. */
+	/** Returns whether the template contains the lines for the request log, and those for bans. */
 	readonly abilities: () => Pick<BalancerLog, "Logs" | "Bans">;
 }
 
-/** Keeps the requests that HAProxy logs, and answers the questions of `disco routes log`, which arrive through the leader. */
+/**
+ * Stores the requests that HAProxy logs, and responds to questions from `disco routes log`, which arrive through the
+ * leader.
+ */
 export class RequestLog {
 	readonly #config: RoutesConfig;
 	readonly #deps: Dependencies;
@@ -52,7 +55,7 @@ export class RequestLog {
 	readonly #socket: LogSocket;
 	readonly #recent = new RecentRequests();
 	#followsUntilMs = Number.NEGATIVE_INFINITY;
-	/** The process of HAProxy that logs all requests. */
+	/** The PID of the HAProxy process that is currently logging all requests. */
 	#followed: number | undefined;
 	#socketError: string | undefined;
 
@@ -60,13 +63,14 @@ export class RequestLog {
 		this.#config = config;
 		this.#deps = deps;
 		this.#id = Buffer.from(deps.random.bytes(6)).toString("hex");
+
 		const path = join(routePaths(config.dataDir).jail, "requests.sock");
 		this.#socket = new LogSocket({
 			...deps,
 			path,
 			id: this.#id,
 			onLine: (line) => this.#take(line),
-			// This is the first sign of an HAProxy that has exited, or that another program has reloaded.
+			// This is the first sign that HAProxy has exited, or that another program has reloaded it.
 			onConnections: () => deps.activity.notify(),
 			onMissed: () => this.#recent.missed(),
 		});
@@ -87,6 +91,7 @@ export class RequestLog {
 			if (/ \d+ events? dropped$/.test(text)) this.#recent.missed();
 			return;
 		}
+
 		const request = describeRequest(line, this.#deps.snapshot());
 		this.#deps.traffic.requestLogged(line, symptomOf(line));
 		if (request.Cause !== "" || this.#isFollowed) this.#recent.add(request);
@@ -95,6 +100,7 @@ export class RequestLog {
 	async #listen(): Promise<void> {
 		const { driver, activity, log, signal } = this.#deps;
 		if (driver === undefined) return;
+
 		while (!signal.aborted) {
 			await this.#socket.ensure().catch((error: unknown) => {
 				const text = `routes: failed to open the socket of the request log: ${errorMessage(error)}`;
@@ -112,6 +118,7 @@ export class RequestLog {
 		const wanted = this.#isFollowed ? driver?.status().process?.pid : undefined;
 		if (!this.#isFollowed) this.#recent.forgetSuccessful();
 		if (driver === undefined || wanted === this.#followed) return;
+
 		const command = `experimental-mode on; set var proc.follow int(${wanted === undefined ? 0 : 1})`;
 		try {
 			const response = (await driver.ask(command)).trim();
@@ -119,7 +126,7 @@ export class RequestLog {
 			this.#followed = wanted;
 		} catch (error) {
 			if (!(error instanceof DiscoError)) throw error;
-			// The driver warns if HAProxy does not answer, and the next tick tries again.
+			// The driver already warns if HAProxy does not reply, and the next tick retries.
 			log.debug(`routes: request log: ${error.message}`);
 		}
 	}
@@ -128,17 +135,19 @@ export class RequestLog {
 		const { client, clock, log, signal } = this.#deps;
 		const idle: BalancerTurn = { Balancer: this.#id };
 		const refusals = new Backoff({ firstMs: 2 * tickMs, maxMs: refusedMsMax });
+
 		for (let turn = idle; !signal.aborted; ) {
 			try {
 				const askedMs = clock.monotonicMs();
 				const question = await client.consumers.balancerTurn(turn, { signal, timeoutMs: turnTimeoutMs });
 				turn = question === null ? idle : { ...idle, Question: question.ID, Log: await this.#answer(question) };
 				refusals.reset();
-				// An agent that is stopping does not wait for a question.
+				// An agent that is stopping returns immediately instead of waiting for a question.
 				if (question === null && clock.monotonicMs() - askedMs < tickMs) await pause(idleMs, clock, signal);
 			} catch (error) {
-				// Consul and older agents lack the endpoint. Readers learn which balancers do not answer.
-				log.debug(`routes: failed to offer the request log: ${errorMessage(error)}`);
+				// Consul and older agents lack this endpoint. Debug level is enough, because readers see which balancers do not
+				// respond.
+				log.debug(`routes: failed to serve the request log: ${errorMessage(error)}`);
 				const isRefused = error instanceof HttpStatusError && !/leader/i.test(error.message);
 				turn = idle;
 				if (!isRefused) refusals.reset();
@@ -167,7 +176,7 @@ export class RequestLog {
 		const masterSocket = routePaths(this.#config.dataDir).master;
 		return answerTraffic(question, { traffic, reachability, snapshot: snapshot(), masterSocket, clock }).catch(
 			(error: unknown) => {
-				// The reader learns that this balancer's traffic is unknown.
+				// The reader is told that this balancer's traffic is unknown.
 				log.debug(`routes: failed to read the traffic: ${errorMessage(error)}`);
 				return undefined;
 			},

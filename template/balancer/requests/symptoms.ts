@@ -1,10 +1,10 @@
 import type { Symptom } from "../traffic/symptom.ts";
 import type { LogLine } from "./log-line.ts";
 
-/** A client that leaves earlier has probably just clicked on another link. */
+/** A client that disconnects sooner than this has probably just clicked another link. */
 const patienceMs = 1_000;
 
-/** Returns undefined for a success, a refusal, and a failure that the client has caused. */
+/** Classifies a failed request. Returns undefined for a success, a rejection, or a failure caused by the client. */
 export function symptomOf({ termination, status, server, rule, method, durationMs }: LogLine): Symptom | undefined {
 	const hasWaited = durationMs >= patienceMs;
 	if (rule === "login") return status >= 500 || (termination === "CR" && hasWaited) ? "login-failed" : undefined;
@@ -19,7 +19,8 @@ export function symptomOf({ termination, status, server, rule, method, durationM
 	if (status >= 500 || /^(?:[Ss][CH]|PH)$/.test(termination)) return "failed";
 	if (status < 200 || status >= 400) return undefined;
 
-	// HAProxy has the same state for a complete response that leaves the request's body unread, so only a GET is certain.
+	// HAProxy reports the same state for a complete response that leaves the request body unread, so truncation is
+	// certain only for a GET.
 	const isTruncated = termination === "SD" && method === "GET";
 	return isTruncated || rule.startsWith("grpc-") ? "failed-late" : undefined;
 }

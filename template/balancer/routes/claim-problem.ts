@@ -2,7 +2,7 @@ import { optionsIn, worksWithNginx } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 import type { RouteRecords, RouteSettings } from "./types.ts";
 
-/** Returns the claim with a problem if it needs something that this balancer does not have. */
+/** Adds a problem to the claim if it needs something that this balancer does not have. */
 export function checkedClaim(claim: Claim, users: RouteRecords["users"], settings: RouteSettings): Claim {
 	const problem = claim.problem === undefined ? lackOf(claim, users, settings) : undefined;
 	return problem === undefined ? claim : { ...claim, problem };
@@ -15,19 +15,25 @@ function lackOf(
 ) {
 	const used = optionsIn(options);
 	if (used.length === 0 && address?.scheme.startsWith("http")) return undefined;
+
 	const lonely = used.find(({ needs }) => needs !== undefined && !used.some(({ label }) => label === needs));
 	if (lonely !== undefined) return `ROUTE_${lonely.label} is set, but ROUTE_${lonely.needs} is missing`;
+
 	const misplaced = address?.scheme.startsWith("http") ? undefined : used.find(({ worksWithTcp }) => !worksWithTcp);
 	if (misplaced?.key === "use")
-		return `no set is named ${options.use?.[0]}, and partials do not work with ${address?.scheme}://`;
+		return `there is no set named ${options.use?.[0]}, and partials do not work with ${address?.scheme}://`;
 	if (misplaced !== undefined) return `ROUTE_${misplaced.label} does not work with ${address?.scheme}://`;
+
 	if (kind === "nginx") {
-		// The value 0 switches an option off.
+		// The value 0 turns an option off.
 		const label = used.find((option) => options[option.key] !== 0 && !worksWithNginx(option))?.label;
 		const what = address?.scheme.startsWith("http") ? label && `ROUTE_${label}` : `${address?.scheme}://`;
-		if (what !== undefined) return `${what} needs HAProxy, and the balancer is nginx`;
+		if (what !== undefined) return `${what} needs HAProxy, but the balancer is nginx`;
 	}
+
 	if (address?.scheme === "tcp" && address.host === "" && !tcpPorts.includes(address.port))
 		return `port ${address.port} is not among the balancer's -tcp-ports`;
-	return used.flatMap(({ key, lack }) => lack?.(options[key], { users, partials, kind }) ?? [])[0];
+	return used.flatMap(
+		({ key, unmetRequirement }) => unmetRequirement?.(options[key], { users, partials, kind }) ?? [],
+	)[0];
 }

@@ -1,9 +1,11 @@
-/** Decides from the records of `disco deploy` which containers may get requests (docs/internals/deploy.md). Pure. */
+/**
+ * Decides which containers may get requests, based on the records of `disco deploy` (docs/internals/deploy.md). Pure.
+ */
 import type { Gates } from "../../../lib/catalog/deployments.ts";
 
-/** The part that a container has in a deployment. */
+/** A container's role in a deployment. */
 export interface Gate {
-	/** Is the same for all versions of a service, on all hosts. */
+	/** The group is the same for all versions of a service, on all hosts. */
 	readonly Group: string;
 	readonly Role: "serves" | "waits" | "held";
 }
@@ -29,7 +31,7 @@ export class GateIndex {
 		}
 	}
 
-	/** Returns undefined for a container that no deployment concerns. */
+	/** Returns undefined for a container that is not part of a deployment. */
 	gate(container: string, node: string): Gate | undefined {
 		const own = normalize(`${container}@${node}`);
 		const unnumbered = own.replace(/-\d+@/, "@");
@@ -46,8 +48,8 @@ export class GateIndex {
 }
 
 /**
- * Returns a test for the containers of a route that get no requests. A container that waits is used as soon as no serving
- * one is usable, so that a record which a killed command has left cannot keep a site down.
+ * Returns a predicate for the containers of a route that must get no requests. A waiting container is used as soon as
+ * no serving container is usable, so that a record left behind by a killed command cannot keep a site down.
  */
 export function standsByAmong(usable: readonly (Gate | undefined)[]): (gate: Gate | undefined) => boolean {
 	const served = new Set(usable.flatMap((gate) => (gate?.Role === "serves" ? gate.Group : [])));

@@ -3,7 +3,7 @@ import type { RouteLabels } from "../options/parse.ts";
 
 const fabioPrefix = "urlprefix-";
 
-/** fabio's weights are shares of 1. */
+/** fabio's weights are fractions of 1. */
 const shareFactor = 100;
 
 /** Translates fabio's tags, such as `urlprefix-example.com/api strip=/api`. */
@@ -15,10 +15,12 @@ function translated(tag: string): RouteLabels {
 	const [target = "", ...words] = tag.trim().slice(fabioPrefix.length).split(/\s+/);
 	const given = new Map(words.map((word) => [word.replace(/=.*/, ""), word.replace(/^[^=]*=?/, "")]));
 	const protocol = given.get("proto") ?? "http";
+
 	const [, host = "", port, path = ""] = /^([^/:]*)(?::(\d+))?(\/.*)?$/.exec(target) ?? [];
 	const scheme = port === "443" ? "https" : "http";
-	const addresses =
-		protocol !== "tcp" ? `${scheme}://${host}${path}` : host === "" ? `tcp://:${port}` : `tls://${host}`;
+	const tcpAddress = host === "" ? `tcp://:${port}` : `tls://${host}`;
+	const addresses = protocol === "tcp" ? tcpAddress : `${scheme}://${host}${path}`;
+
 	const labels: RouteLabels = { prefix: "route", addresses, options: new Map() };
 	for (const [name, value] of given) {
 		const option = optionOf(name, value, path);
@@ -28,9 +30,10 @@ function translated(tag: string): RouteLabels {
 	return labels;
 }
 
-/** Returns our option, nothing if none is needed, or undefined if we have none. */
+/** Returns the equivalent disco option, an empty array if none is needed, or undefined if there is no equivalent. */
 function optionOf(name: string, value: string, path: string): [string, string] | [] | undefined {
 	const withoutSlash = (text: string) => text.replace(/\/$/, "");
+
 	switch (name) {
 		case "strip":
 			return withoutSlash(value) === withoutSlash(path) ? ["rewrite", "/"] : undefined;

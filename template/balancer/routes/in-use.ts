@@ -3,7 +3,7 @@ import { findPrimary } from "./primary.ts";
 import { isProtectedBy } from "./protection.ts";
 import type { Route } from "./types.ts";
 
-/** Returns a test for the instances of a route that may get new requests. The others stand by. */
+/** Returns a predicate for the instances of a route that may get new requests. The others are on standby. */
 export function inUse(route: Route): (instance: RouteInstance) => boolean {
 	const only = findPrimary(route.claims, route.primary)?.instance;
 	if (route.primary !== undefined) return (instance) => instance === only;

@@ -4,31 +4,37 @@ import { replacementReason } from "../../../lib/catalog/deployments.ts";
 import { type ServiceInstanceRecord, worstStatus } from "../../dependencies/index.ts";
 import type { Gate } from "./deployment-gates.ts";
 
-/** An instance of a service, as routes need it. */
+/** A service instance, with the fields that routes need. */
 export interface RouteInstance
 	extends Pick<ServiceInstanceRecord, "Node" | "ID" | "Name" | "Address" | "Port" | "Status" | "Weights" | "Tags"> {
 	readonly Meta: Readonly<Record<string, string>>;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;
-	/** Name of the first check that does not pass; empty if all do. */
+	/** The name of the first check that is not passing; empty if all are passing. */
 	readonly Failing: string;
-	/** Its agent waits for the registrator. `Status` leaves that check out, because `trusted` may know better. */
+	/**
+	 * Its agent is waiting for the registrator to confirm it. `Status` ignores that check, because `trusted` may have
+	 * better information.
+	 */
 	readonly IsUnconfirmed?: true;
 	/** `disco deploy` is about to stop it, so that even sticky sessions must move. */
 	readonly IsReplaced?: true;
-	/** Its part in a deployment. */
+	/** Its role in a deployment. */
 	readonly Gate?: Gate;
-	/** The result of its other checks while Docker's health check says `starting`. */
+	/** The result of its other checks. Set while Docker's health check reports `starting`. */
 	readonly OnceStarted?: Pick<RouteInstance, "Status" | "Failing">;
 	/** `disco deploy` has seen its health command pass, so `starting` does not count. */
 	readonly HasStarted?: true;
-	/** The result of its other checks while gossip has declared its agent failed. */
+	/** The result of its other checks. Set while gossip considers its agent failed. */
 	readonly WithoutAgent?: Pick<RouteInstance, "Status" | "Failing">;
-	/** Only containers have this, and only at a balancer with a link. */
+	/** Set only for containers, and only on a balancer with an mTLS link. */
 	readonly Link?: InstanceLink;
 }
 
-/** How this balancer reaches a container. If the link to its machine does not work, that is its published port, or nothing. */
+/**
+ * How this balancer reaches a container. If the link to the container's machine is down, it uses the published port, or
+ * cannot reach it at all.
+ */
 export type InstanceLink =
 	| { readonly way: "local" | "published" | "down" }
 	| {
@@ -46,6 +52,7 @@ function healthOf(checks: ServiceEntry["Checks"]): Pick<RouteInstance, "Status" 
 export function routeInstance({ Node: node, Service: service, Checks: all }: ServiceEntry): RouteInstance {
 	const checks = all.filter(({ CheckID }) => !CheckID.startsWith(unconfirmedPrefix));
 	const own = checks.filter(({ CheckID, Status }) => CheckID !== "serfHealth" || Status === "passing");
+
 	return {
 		Node: node.Node,
 		ID: service.ID,
@@ -65,7 +72,9 @@ export function routeInstance({ Node: node, Service: service, Checks: all }: Ser
 	};
 }
 
-/** Returns `CONTAINER@NODE`, or `ID@NODE` outside Docker. This name survives restarts, updates and a new service name. */
+/**
+ * Returns `CONTAINER@NODE`, or `ID@NODE` outside Docker. This name survives restarts, updates and a new service name.
+ */
 export function instanceName({ Node, ID, Meta }: Pick<RouteInstance, "Node" | "ID" | "Meta">): string {
 	const container = Meta[containerKey]?.split(":").at(-1);
 	return `${container ?? ID}@${Node}`;

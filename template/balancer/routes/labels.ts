@@ -9,10 +9,10 @@ import { fabioLabels } from "./fabio.ts";
 import type { RouteInstance } from "./instance.ts";
 import { withWholePath } from "./traefik-origins.ts";
 
-/** The wish of an instance to serve one address. */
+/** An instance's request to serve one address. */
 export interface Claim {
 	readonly instance: RouteInstance;
-	/** Undefined if the label has no valid one. */
+	/** Undefined if the label contains no valid address. */
 	readonly address: RouteAddress | undefined;
 	readonly options: RouteOptions;
 	/** The sets and labels from which each option came; absent if no set applies. */
@@ -23,18 +23,18 @@ export interface Claim {
 	readonly redirectTo?: RouteAddress;
 	/** Why the instance cannot serve the address. */
 	readonly problem?: string;
-	/** Whether the problem is a reservation for other services. */
+	/** Whether the problem is that the host is reserved for other services. */
 	readonly isReserved?: true;
-	/** Names labels that were not translated, but do not close the route. */
+	/** Lists labels that were not translated, but that do not disable the route. */
 	readonly warning?: string;
 }
 
-/** Returns the claim with a further warning. */
+/** Returns the claim with an additional warning. */
 export function withWarning(claim: Claim, text: string): Claim {
 	return { ...claim, warning: claim.warning === undefined ? text : `${claim.warning}; ${text}` };
 }
 
-/** Returns what the labels of an instance ask for. */
+/** Turns an instance's labels into claims. */
 export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): readonly Claim[] {
 	const routes = [...labelsOf(instance.Meta), ...(readsFabioTags ? fabioLabels(instance.Tags) : [])];
 	const claims = routes.map((labels) => {
@@ -45,56 +45,69 @@ export function claimsOf(instance: RouteInstance, readsFabioTags: boolean): read
 			.map((claim) => (order ? { ...claim, order } : claim));
 		return warning ? own.map((claim) => ({ ...claim, warning: showInvisible(warning) })) : own;
 	});
-	// If it is unknown which address the options should protect, another route of the instance may lead there.
+
+	// If a route with protective options has no valid address, it is unknown what they should protect. All routes of the
+	// instance are then disabled, because any of them may lead to the same content.
 	const lost = claims
 		.flatMap((own, at) => (mayProtect(routes[at] as RouteLabels) ? own : []))
 		.find(({ address }) => address === undefined)?.problem;
 	return claims.flat().map((claim) => (lost === undefined ? claim : { problem: lost, ...claim }));
 }
 
+/** Groups the route labels in an instance's Meta by route. */
 function labelsOf(meta: RouteInstance["Meta"]): readonly RouteLabels[] {
 	const routes = new Map<string, RouteLabels>();
 	for (const [key, value] of Object.entries(meta)) {
 		const { prefix, name, meant } = labelOf(key) ?? {};
 		if (prefix === undefined) continue;
+
 		const labels: RouteLabels = routes.get(prefix) ?? { prefix, addresses: undefined, options: new Map() };
 		routes.set(prefix, labels);
-		if (meant !== undefined) labels.problem ??= `${showInvisible(key.toUpperCase())} is not a label; write ${meant}`;
+		if (meant !== undefined)
+			labels.problem ??= `${showInvisible(key.toUpperCase())} is not a valid label; use ${meant}`;
+
 		const previous = name === undefined ? labels.addresses : labels.options.get(name);
 		if (previous !== undefined && previous !== value) labels.problem = `${key.toUpperCase()} is set twice`;
 		if (name === undefined) labels.addresses = value;
-		// The registrator says this way why it could not translate a label.
+		// The registrator uses this label to report why it could not translate another one.
 		else if (name === "problem") labels.problem = showInvisible(value) || `${key.toUpperCase()} is set`;
 		else labels.options.set(name, value);
 	}
+
 	return [...routes.values()];
 }
 
 /**
- * Splits a key into its route and its option. A key that is almost a label, such as `route2_allow` or `route.allow`, also has the label
- * that was probably meant. Keys such as `router` and `route53_zone` have nothing to do with routes.
+ * Splits a key into its route prefix and its option name. For a key that is almost a label, such as `route2_allow` or
+ * `route.allow`, it also returns the label that was probably meant. Unrelated keys, such as `router` and
+ * `route53_zone`, return undefined.
  */
 function labelOf(key: string): { prefix: string; name: string | undefined; meant?: string } | undefined {
 	const text = key.toLowerCase().replaceAll("-", "_");
 	const [, prefix, name] = /^(route(?:_\d+)?)(?:_(.*))?$/.exec(text) ?? [];
 	if (prefix !== undefined) return { prefix, name };
+
 	const [found, number, rest] = /^routes?[\W_]*(\d+)?[\W_]*(.+)?$/.exec(text) ?? [];
 	const option = rest?.replaceAll(/\W/g, "_");
 	if (found === undefined || number === "53") return undefined;
 	const isNear = option === undefined ? number !== undefined : optionNamed(option) !== undefined;
 	if (!isNear) return undefined;
+
 	const meant = ["route", number, option].filter((part) => part !== undefined).join("_");
-	// Its own prefix keeps it apart from the route with the right spelling, which it must not change in silence.
+	// A separate prefix keeps it apart from the correctly spelled route, which it must not change silently.
 	return { prefix: `routes${number ?? ""}`, name: option, meant: meant.toUpperCase() };
 }
 
 function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Claim[] {
 	const name = labels.prefix.toUpperCase();
 	const refused = (problem: string, address?: RouteAddress): Claim => ({ instance, address, options: {}, problem });
-	if (labels.addresses === undefined) return [refused(labels.problem ?? `${name} is missing, but it has options`)];
+	if (labels.addresses === undefined)
+		return [refused(labels.problem ?? `${name} is missing, but options are set for it`)];
+
 	const texts = attempt(() => listOf(labels.addresses ?? ""));
 	if (typeof texts === "string") return [refused(`${name}: ${texts}`)];
 	const options = labels.problem ?? attempt(() => parseOptions(labels));
+
 	const claims = texts.map((text): Claim => {
 		const address = attempt(() => parseRouteAddress(text));
 		if (typeof address === "string") return refused(`${name}: ${address}`);
@@ -108,19 +121,22 @@ function routeClaims(instance: RouteInstance, labels: RouteLabels): readonly Cla
 function redirectClaims(claims: readonly Claim[]): readonly Claim[] {
 	const [{ instance, address, options }] = claims as [Claim];
 	if (address === undefined || options.redirectFrom === undefined) return [];
+
+	const findObstacle = (host: string) => {
+		if (address.host.startsWith("*")) return `${routeAddressText(address)} is a wildcard`;
+		return claims.some((other) => other.address?.host === host) ? "the route itself uses this host" : undefined;
+	};
+
 	return options.redirectFrom.map((host) => {
 		const claim = { instance, address: { ...address, host, path: "" }, options: {}, redirectTo: address };
-		const why = address.host.startsWith("*")
-			? `${routeAddressText(address)} is a wildcard`
-			: claims.some((other) => other.address?.host === host)
-				? "the route itself has this host"
-				: undefined;
-		return why === undefined
+		const obstacle = findObstacle(host);
+		return obstacle === undefined
 			? claim
-			: { instance, address: undefined, options: {}, problem: `${host} is not redirected: ${why}` };
+			: { instance, address: undefined, options: {}, problem: `${host} is not redirected: ${obstacle}` };
 	});
 }
 
+/** Returns a problem if a `tcp://` or `tls://` route has an option that works only with HTTP. */
 function connectionProblem({ scheme }: RouteAddress, { prefix, options }: RouteLabels): string | undefined {
 	if (scheme === "http" || scheme === "https") return undefined;
 	const name = [...options.keys()].find((option) => option !== "use" && !optionNamed(option)?.worksWithTcp);
@@ -131,7 +147,7 @@ function mayProtect({ options, problem }: RouteLabels): boolean {
 	return problem !== undefined || [...options.keys()].map(optionNamed).some((option) => !option || option.refuses);
 }
 
-/** Returns the result, or why the label is invalid. */
+/** Returns the result of `read`, or the error message if the label is invalid. */
 function attempt<Value extends object>(read: () => Value): Value | string {
 	try {
 		return read();

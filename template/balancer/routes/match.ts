@@ -1,8 +1,10 @@
-/** Finds the route of a request as HAProxy's lookup in the map does, for `disco routes URL` and the request log. */
+/** Finds a request's route the same way as HAProxy's map lookup, for `disco routes URL` and the request log. */
 import { type RouteAddress, wildcardOf } from "../../../lib/routes/index.ts";
 import { keyOf } from "./table.ts";
 
-/** Returns a request's path as the lookup sees it: decoded, in lower case, and without parameters or repeated slashes. */
+/**
+ * Returns a request's path as the lookup sees it: decoded, in lower case, and without parameters or repeated slashes.
+ */
 export function lookupPath(path: string): string {
 	const decoded = path
 		.replace(/\/(?:\.(?:\/|$))+/g, "/")
@@ -15,8 +17,8 @@ export function lookupPath(path: string): string {
 }
 
 /**
- * Returns the first route that matches. An exact host beats a wildcard, then a longer path wins, and then an earlier
- * scheme. `routes` is indexed by `keyOf`, and the path comes from `lookupPath`.
+ * Returns the best matching route. An exact host beats a wildcard, then the longer path wins, and then the earlier
+ * scheme. `routes` is keyed by `routeMapKey`, and the path must come from `lookupPath`.
  */
 export function matchRoute<Route>(
 	routes: ReadonlyMap<string, Route>,

@@ -1,7 +1,7 @@
-/** Number of backends that are added beyond the needed ones. New routes take them without a reload. */
+/** The number of extra backends, which new routes can take without a reload. */
 const spareBackends = 32;
 
-/** Hands out the numbers of backends. A key keeps its number, and a number that becomes free waits for the next table. */
+/** Assigns backend numbers. A key keeps its number, and a freed number is not reused until the next table. */
 export class BackendNumbers {
 	readonly #previous: ReadonlyMap<string, number>;
 	readonly #taken: Set<number>;
@@ -14,7 +14,7 @@ export class BackendNumbers {
 		this.#count = count;
 	}
 
-	/** Call it once for each key. */
+	/** Returns the number for a key. Call it only once per key. */
 	of(key: string): number {
 		const kept = this.#previous.get(key);
 		if (kept !== undefined) return kept;

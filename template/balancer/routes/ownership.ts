@@ -7,10 +7,16 @@ import { describePin } from "./primary.ts";
 import { routerIdentity } from "./traefik-origins.ts";
 import type { Departure, Owner, Primary, Route, RouteRecords } from "./types.ts";
 
-/** The part of the hold time after which a new service gets an address, so that it still serves the requests that were held first. */
+/**
+ * The share of the hold time after which a new service takes over an address. It is below 1, so that the new service
+ * can still serve the oldest held requests.
+ */
 const newcomerShare = 0.8;
 
-/** Returns what a service owns. All schemes of a host and path belong together, so that nobody can take only the plain HTTP. */
+/**
+ * Returns an address's place, which is the unit that a service owns. All schemes of a host and path share one place, so
+ * that another service cannot take over just plain HTTP.
+ */
 export function placeOf({ host, path, port, scope, wholePath }: RouteAddress): string {
 	const owned = wholePath === "/" ? wholePath : path;
 	return `${host}${scope === undefined ? "" : `@${scope}`}${port === 0 ? owned : `:${port}`}`;
@@ -20,7 +26,9 @@ export function hostOfPlace(place: string): string {
 	return place.replace(/[/:@].*/, "");
 }
 
-/** Returns the host or wildcard whose reservation keeps the service from this host; undefined if the service may use it. */
+/**
+ * Returns the host or wildcard whose reservation bars the service from this host; undefined if the service may use it.
+ */
 export function reservationAgainst(
 	service: string,
 	host: string,
@@ -30,7 +38,7 @@ export function reservationAgainst(
 	return reserved.get(name)?.includes(service) === false ? name : undefined;
 }
 
-/** Returns until when a route without instances holds requests, and no other service may take it. */
+/** Returns the time until which a route without instances holds requests. Until then, no other service may take it. */
 export function holdsUntilMs(
 	{ vacantSinceMs, options }: Pick<Route, "vacantSinceMs" | "options">,
 	nowMs: number,
@@ -39,8 +47,8 @@ export function holdsUntilMs(
 }
 
 /**
- * Returns the service whose claims get a place; undefined if it stays without instances. `keeper` is the recorded owner if it may still
- * use the host, and `previous` a route of the place in the last table.
+ * Returns the service whose claims win a place; undefined if the place stays without instances. `keeper` is the
+ * recorded owner, if it may still use the host. `previous` is one of the place's routes in the last table.
  */
 export function ownerAmong(
 	claims: readonly Claim[],
@@ -49,7 +57,7 @@ export function ownerAmong(
 	nowMs: number,
 ): string | undefined {
 	if (claims.some(({ instance }) => instance.Name === keeper)) return keeper;
-	// This balancer has given the place to another service, and has not recorded that yet.
+	// This balancer has already given the place to another service, but has not recorded that yet.
 	if (claims.some(({ instance }) => instance.Name === previous?.service)) return previous?.service;
 
 	const isHeld = keeper !== undefined && nowMs < holdsUntilMs(previous ?? { vacantSinceMs: nowMs, options: {} }, nowMs);
@@ -59,8 +67,8 @@ export function ownerAmong(
 }
 
 /**
- * Returns the claims of a place's owner, followed by those of other services with the same router of Traefik and the same
- * options, and by those of a version with another name that is being deployed.
+ * Returns the claims of a place's owner. They are followed by the claims of other services that have the same Traefik
+ * router and the same options, or that are a renamed version being deployed.
  */
 export function claimsOfOwner(claims: readonly Claim[], owner: string | undefined): readonly Claim[] {
 	const own = claims.filter(({ instance }) => instance.Name === owner);
@@ -79,7 +87,10 @@ export function claimsOfOwner(claims: readonly Claim[], owner: string | undefine
 	return [...own, ...joined];
 }
 
-/** Returns the claims that may take a route which still holds requests, because an update seems to have renamed its service. */
+/**
+ * Returns the claims that may take over a route that still holds requests, because an update seems to have renamed its
+ * service.
+ */
 function successors(claims: readonly Claim[], route: Route | undefined, nowMs: number): readonly Claim[] {
 	if (route === undefined) return [];
 	const { instances, routers, groups, rivals } = departureOf(route, claims);
@@ -99,7 +110,7 @@ export function newcomerTakesOverAtMs(route: Route, nowMs: number): number {
 	return sinceMs + (holdsUntilMs(route, nowMs) - sinceMs) * newcomerShare;
 }
 
-/** Returns the departure of a route that has lost its instances. `waiting` has the claims of other services. */
+/** Describes the situation in which a route lost its instances. `waiting` contains the claims of other services. */
 export function departureOf(route: Route, waiting: readonly Claim[]): Departure {
 	if (route.departure !== undefined) return route.departure;
 	return {
@@ -110,17 +121,17 @@ export function departureOf(route: Route, waiting: readonly Claim[]): Departure 
 	};
 }
 
-/** Error: `ROUTE_INVALID`. */
+/** Returns the address in an owner's record. Error: `ROUTE_INVALID`. */
 export function ownedAddress({ Address, Project }: Owner): RouteAddress {
 	return { ...parseRouteAddress(Address), ...(Project !== undefined && { scope: Project }) };
 }
 
-/** Returns why another service does not get the owner's address, and when it would. */
+/** Explains why another service does not get the owner's address, and when it would. */
 export function describeRival(owner: string, route: Route | undefined, pinned: Primary | undefined): string {
 	const reason = `the service ${owner} had this address first`;
 	if (pinned !== undefined) return `${reason}, and ${describePin(pinned)}`;
 
-	const risk = `${reason}, but this one takes it if ${owner} stops for ${route?.options.hold ?? holdSecondsDefault} s`;
+	const risk = `${reason}, but this service takes it over if ${owner} stops for ${route?.options.hold ?? holdSecondsDefault} s`;
 	// A reservation needs a host, and would also apply to the internal names of other projects.
 	if (!route?.address.host || route.address.scope !== undefined) return risk;
 	return `${risk}; "disco routes reserve ${route.address.host} ${owner}" prevents that`;

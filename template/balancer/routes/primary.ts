@@ -1,4 +1,6 @@
-/** `tcp://NAME.internal` is often a database, whose instances have different data. These functions choose the one that all machines use. */
+// `tcp://NAME.internal` is often a database, whose instances have different data. These functions choose the primary:
+// the one instance that all machines use.
+
 import { isDeepStrictEqual } from "node:util";
 import { containerKey } from "../../../lib/catalog/container-instances.ts";
 import type { RouteInstance } from "./instance.ts";
@@ -26,14 +28,17 @@ export function pinnedPrimary(claims: readonly Claim[], recorded: Owner | undefi
 	return staysPrimary ? primary : undefined;
 }
 
-/** Returns the instance that was registered first, which is the primary while none is pinned. */
+/** Returns the instance that was registered first, which is the primary as long as none is pinned. */
 export function firstPrimary(claims: readonly Claim[]): Primary | undefined {
 	const instances = claims.flatMap(({ instance, options }) => (options.weight === 0 ? [] : instance));
 	const [oldest] = instances.sort((a, b) => a.CreateIndex - b.CreateIndex || (a.ID < b.ID ? -1 : 1));
 	return oldest && asPrimary(oldest);
 }
 
-/** Returns the primary to record for a route with instances. One that has never worked has no data to protect. */
+/**
+ * Returns the primary to record for a route with instances. An instance that has never worked is not recorded, because
+ * it has no data to protect.
+ */
 export function primaryToRecord({ claims, primary }: Route, pinned: Primary | undefined): Primary | undefined {
 	if (primary === undefined || failsOver(claims)) return undefined;
 	if (pinned !== undefined) return pinned;
@@ -43,5 +48,5 @@ export function primaryToRecord({ claims, primary }: Route, pinned: Primary | un
 }
 
 export function describePin({ Name, Node }: Primary): string {
-	return `the name stays with ${Name}@${Node} until that container or machine is removed; "disco routes move" changes that`;
+	return `the name stays with ${Name}@${Node} until that container or machine is removed; use "disco routes move" to change that`;
 }

@@ -30,7 +30,10 @@ export function isPrivate({ address: { host }, options }: Pick<Route, "address" 
 	);
 }
 
-/** Returns the clients that may use private names: private networks, the machine's own addresses, and the networks of its containers. */
+/**
+ * Returns the networks that may use private names: private ranges, the machine's own addresses, and the networks of its
+ * containers.
+ */
 export function privateNetworks(interfaces: Interfaces): readonly string[] {
 	const own = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
 		addresses

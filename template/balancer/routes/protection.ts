@@ -1,6 +1,7 @@
 /**
- * The instances of a route share one backend, and so one set of rules. If their labels differ, these functions decide which protection the
- * route has, and which instances may serve behind it: no instance gets a request that its own labels would refuse.
+ * The instances of a route share one backend, and therefore one set of rules. If their labels differ, these functions
+ * decide which protection the route has, and which instances may serve behind it. No instance ever gets a request that
+ * its own labels would reject.
  */
 
 import { isDeepStrictEqual } from "node:util";
@@ -15,7 +16,7 @@ type Option = (typeof allOptions)[number];
 /** `ROUTE_HTTPS_ONLY` is left out, because it has already changed the addresses of its own instance. */
 const isProtection = ({ refuses, key }: Option) => refuses !== undefined && key !== "httpsOnly";
 
-/** Returns whether `applied` refuses everything that `wanted` refuses through this option. */
+/** Returns whether, for this option, `applied` rejects everything that `wanted` rejects. */
 function enforces(applied: RouteOptions, wanted: RouteOptions, { key, add }: Option): boolean {
 	if (wanted[key] === undefined || isDeepStrictEqual(applied[key], wanted[key])) return true;
 	if (applied[key] === undefined || add === undefined) return false;
@@ -23,8 +24,8 @@ function enforces(applied: RouteOptions, wanted: RouteOptions, { key, add }: Opt
 }
 
 /**
- * Returns the options of the deciding claim, with every protection that one of the others adds. If two values of one option conflict, the
- * earlier claim wins: requiring both could lock everybody out during a rolling update.
+ * Returns the options of the deciding claim, plus every protection that the other claims add. If two values of an
+ * option conflict, the earlier claim wins, because requiring both could lock out all clients during a rolling update.
  */
 export function mergeProtection(deciding: Claim, others: readonly Claim[]): RouteOptions {
 	let merged = deciding.options;
@@ -34,7 +35,7 @@ export function mergeProtection(deciding: Claim, others: readonly Claim[]): Rout
 			const isStricter = enforces(options, merged, option) && !enforces(merged, options, option);
 			if (!isStricter) continue;
 
-			// The headers for one login service mean nothing to another.
+			// The headers for one forward auth service mean nothing to another.
 			const parent = allOptions.find(({ label }) => label !== undefined && label === option.needs);
 			if (parent !== undefined && !enforces(merged, options, parent)) continue;
 
@@ -45,7 +46,7 @@ export function mergeProtection(deciding: Claim, others: readonly Claim[]): Rout
 	return merged;
 }
 
-/** Returns whether a backend with these options refuses all that the claim's own labels refuse. */
+/** Returns whether a backend with these options rejects everything that the claim's own labels reject. */
 export function isProtectedBy(claim: Claim, applied: RouteOptions): boolean {
 	if (claim.options === applied) return true;
 
@@ -53,12 +54,15 @@ export function isProtectedBy(claim: Claim, applied: RouteOptions): boolean {
 	return wanted.every((option) => enforces(applied, claim.options, option)) && !opensPrivateName(claim, applied);
 }
 
-/** An allow list replaces the rule for private names, so it can admit more clients than no list. */
+/** An allow list replaces the rule for private names, so it can admit more clients than having no list does. */
 function opensPrivateName({ address, options }: Claim, applied: RouteOptions): boolean {
 	return address !== undefined && isPrivate({ address, options }) && !isPrivate({ address, options: applied });
 }
 
-/** Returns whether a backend with these options protects the claim, and also sends its requests in the form that it asks for. */
+/**
+ * Returns whether a backend with these options protects the claim, and also forwards requests in the form that the
+ * claim expects.
+ */
 export function canServeWith(claim: Claim, applied: RouteOptions): boolean {
 	const forms = allOptions.filter(({ changesAccess, refuses }) => changesAccess && refuses === undefined);
 	return isProtectedBy(claim, applied) && forms.every(({ key }) => isDeepStrictEqual(claim.options[key], applied[key]));

@@ -4,12 +4,12 @@ import { type Claim, withWarning } from "./labels.ts";
 import { placeOf } from "./ownership.ts";
 import { routersBehind } from "./traefik-origins.ts";
 
-/** Applies `ROUTE_HTTPS_ONLY`, and what the import has found out about Traefik's entry points. */
+/** Applies `ROUTE_HTTPS_ONLY`, and the facts that the import has learned about Traefik's entry points. */
 export function withSchemes(claims: readonly Claim[]): readonly Claim[] {
 	return withPlainHttp(withHttps(claims));
 }
 
-/** Serves plain HTTP for the routers at both entry points, if Traefik is known to have done so. */
+/** Also serves plain HTTP for routers that use both entry points, if Traefik is known to have done so. */
 function withPlainHttp(claims: readonly Claim[]): readonly Claim[] {
 	const isConcerned = ({ address, warning, problem, options }: Claim) =>
 		address?.scheme === "https" &&
@@ -40,17 +40,19 @@ function withoutWarnings({ warning = "", ...claim }: Claim, texts: readonly stri
 	return left === "" ? claim : withWarning(claim, left);
 }
 
-/** Redirects the claims for plain HTTP, or gives them the TLS of Traefik's entry point. */
+/** Redirects plain HTTP claims to HTTPS, or adds the TLS that Traefik's entry point provided. */
 function withHttps(claims: readonly Claim[]): readonly Claim[] {
 	const isConcerned = ({ address, problem, options }: Claim) =>
 		address?.scheme === "http" && problem === undefined && (options.httpsOnly || options.traefik?.includes("tls"));
 	if (!claims.some(isConcerned)) return claims;
+
 	const securePlaces = new Set(claims.flatMap(({ address }) => (address?.scheme === "https" ? placeOf(address) : [])));
 	return claims.flatMap((claim) => {
 		if (claim.address === undefined || !isConcerned(claim)) return claim;
+
 		const own = variantsOf(claim, claim.address);
 		const plain = claim.options.httpsOnly ? [] : [own.plain];
-		// A route with HTTPS redirects HTTP by itself.
+		// An HTTPS route already redirects HTTP.
 		if (securePlaces.has(placeOf(claim.address))) return plain;
 		if (own.secure !== undefined) return [...plain, own.secure];
 		return claim.options.httpsOnly ? own.redirect : claim;
@@ -64,8 +66,9 @@ function variantsOf(claim: Claim, address: RouteAddress) {
 		claim,
 		routers.map(({ router }) => plainHttpWarning(router.name)),
 	);
+
 	const secure = { ...address, scheme: "https" } as const;
-	const lack = "ROUTE_HTTPS_ONLY redirects it, but no route has this address with HTTPS";
+	const lack = "ROUTE_HTTPS_ONLY redirects it, but no route serves this address over HTTPS";
 	return {
 		plain,
 		secure: hasTls ? { ...plain, address: secure } : undefined,

@@ -2,7 +2,7 @@ import { standsByAmong } from "./deployment-gates.ts";
 import type { RouteInstance } from "./instance.ts";
 import type { Claim } from "./labels.ts";
 
-/** Returns a test for the instances that `disco deploy` keeps out of a backend with these claims. */
+/** Returns a predicate for the instances that `disco deploy` keeps out of a backend with these claims. */
 export function inStandby(claims: readonly Claim[]): (instance: RouteInstance) => boolean {
 	const usable = claims.filter(
 		({ instance: { Status, Link }, problem }) =>

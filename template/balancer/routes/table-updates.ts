@@ -4,7 +4,7 @@ import { hostOfPlace, placeOf } from "./ownership.ts";
 import { buildTable, numbersOf, type TableInput } from "./table.ts";
 import type { Owner, Route, RouteTable } from "./types.ts";
 
-/** The input of a table. `numbers` and `backendCount` are used only for the first one. */
+/** The input for a table. `numbers` and `backendCount` are used only for the first table. */
 export type UpdateInput = Omit<TableInput, "previous" | "claims"> & { readonly claims: readonly Claim[] };
 
 /** A table, with the data that the next update needs. */
@@ -12,11 +12,14 @@ export interface TableState {
 	readonly input: UpdateInput;
 	readonly table: RouteTable;
 	readonly numbers: ReadonlyMap<string, number>;
-	/** The places that every table must decide again. */
+	/** The places that must be decided again on every update. */
 	readonly unsettled: readonly string[];
 }
 
-/** Returns the same table as `buildTable`. No rule spans two hosts, so it builds only the hosts that a change concerns. Pure. */
+/**
+ * Returns the same table as `buildTable`. No rule spans two hosts, so it rebuilds only the hosts that a change affects.
+ * Pure.
+ */
 export function updateTable(input: UpdateInput, last: TableState | undefined): TableState {
 	return last !== undefined && hasSameRules(input, last.input) ? patched(input, last) : whole(input, last);
 }
@@ -33,21 +36,29 @@ function whole(input: UpdateInput, last: TableState | undefined): TableState {
 }
 
 function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: before }: TableState): TableState {
-	const numbers = new Map(kept);
+	// Find the affected hosts and their claims.
 	const places = new Set([...unsettled, ...placesOf(changedClaims(before.claims, input.claims))]);
 	for (const place of input.records.owners.keys()) if (!table.owners.has(place)) places.add(place);
 	const hosts = new Set([...places].map(hostOfPlace));
 	const claims = input.claims.filter(({ address }) => address === undefined || hosts.has(address.host));
+
+	// Separate their routes and owners from the ones that stay as they are.
 	const [previous, routes] = [new Map<string, Route>(), new Map<string, Route>()];
 	for (const route of table.routes.values()) (hosts.has(route.address.host) ? previous : routes).set(route.key, route);
+
 	const [recorded, owners] = [new Map<string, Owner>(), new Map(table.owners)];
 	for (const place of [...places, ...placesOf([...claims, ...previous.values()])]) {
 		const owner = input.records.owners.get(place);
 		if (owner !== undefined) recorded.set(place, owner);
 		owners.delete(place);
 	}
+
+	// Build a table for these hosts only.
+	const numbers = new Map(kept);
 	const records = { ...input.records, owners: recorded };
 	const part = buildTable({ ...input, claims, records, previous, numbers, backendCount: table.backendCount });
+
+	// Merge it with the unaffected hosts.
 	for (const [key, route] of part.routes) routes.set(key, route);
 	for (const [place, owner] of part.owners) owners.set(place, owner);
 	for (const key of numbersOf({ ...table, routes: previous }).keys()) numbers.delete(key);
@@ -55,7 +66,10 @@ function patched(input: UpdateInput, { table, numbers: kept, unsettled, input: b
 	return { input, table: { ...part, routes, owners }, numbers, unsettled: unsettledPlaces(part) };
 }
 
-/** Returns the places that depend on the time or on their recorded owner, or that add to the table's `refused` and `authServices`. */
+/**
+ * Returns the places that depend on the time or on their recorded owner, or that contribute to the table's `refused`
+ * and `authServices`.
+ */
 function unsettledPlaces({ routes, refused, owners }: RouteTable): readonly string[] {
 	const all = [...routes.values()];
 	const served = new Set(placesOf(all));
@@ -71,12 +85,13 @@ function placesOf(items: readonly Pick<Claim, "address">[]): readonly string[] {
 	return items.flatMap(({ address }) => (address === undefined ? [] : placeOf(address)));
 }
 
-/** Returns the claims that only one of the lists has. The lists usually differ in one short stretch. */
+/** Returns the claims that are in only one of the lists. The lists usually differ in a single short range. */
 function changedClaims(before: readonly Claim[], now: readonly Claim[]): readonly Claim[] {
 	const shared = Math.min(before.length, now.length);
 	let [head, tail] = [0, 0];
 	while (head < shared && before[head] === now[head]) head++;
 	while (head + tail < shared && before.at(-1 - tail) === now.at(-1 - tail)) tail++;
+
 	const gone = new Set(before.slice(head, before.length - tail));
 	const added = now.slice(head, now.length - tail).filter((claim) => !gone.delete(claim));
 	return [...gone, ...added];

@@ -20,8 +20,9 @@ import { findPrimary, firstPrimary, pinnedPrimary, primaryToRecord } from "./pri
 import { mergeProtection } from "./protection.ts";
 import type { Owner, Primary, Route, RouteRecords, RouteSettings, RouteTable } from "./types.ts";
 
-/** How long a route without instances stays. */
+/** How long a route without instances is kept. */
 const vacantMs = 600_000;
+/** How long a route is kept after its host outside Docker was removed. */
 const removedMs = 2_000;
 const previousOptionsMax = 4;
 
@@ -31,19 +32,22 @@ export interface TableInput {
 	readonly settings: RouteSettings;
 	/** The routes of the last table. */
 	readonly previous: RouteTable["routes"];
-	/** The numbers of the last table's backends (`numbersOf`), and how many backends it had. */
+	/** The backend numbers of the last table (see `backendNumbersByKey`), and its number of backends. */
 	readonly numbers: ReadonlyMap<string, number>;
 	readonly backendCount: number;
 	readonly nowMs: number;
 }
 
-/** Everything that concerns one place. */
+/** The claims and previous routes of one place, which is an address without its scheme. */
 interface Place {
 	readonly claims: Claim[];
 	readonly previous: Route[];
 }
 
-/** Turns claims, records and settings into routes, with a reason for each claim that it leaves out (docs/reference/routes.md). Pure. */
+/**
+ * Turns claims, records and settings into routes, with a reason for each claim that it leaves out
+ * (docs/reference/routes.md). Pure.
+ */
 export function buildTable(input: TableInput): RouteTable {
 	const { nowMs } = input;
 	const numbers = new BackendNumbers(input.numbers, input.backendCount);
@@ -51,6 +55,7 @@ export function buildTable(input: TableInput): RouteTable {
 	const routes = new Map<string, Route>();
 	const owners = new Map<string, Owner>();
 	let expiresAtMs = Number.POSITIVE_INFINITY;
+
 	for (const [name, place] of placesOf(input, refused)) {
 		const decision = decidePlace(name, place, input, numbers);
 		for (const route of decision.routes) routes.set(route.key, route);
@@ -64,20 +69,24 @@ export function buildTable(input: TableInput): RouteTable {
 	}
 
 	refuseHidingRoutes(routes, refused);
+
 	const authServices = new Map<string, number>();
 	for (const route of routes.values()) {
 		for (const { service } of route.options.forwardAuth ?? [])
 			if (!authServices.has(service)) authServices.set(service, numbers.of(authKey(service)));
+
 		if (route.vacantSinceMs === undefined) continue;
-		expiresAtMs = Math.min(
-			expiresAtMs,
-			route.isAvailable ? holdsUntilMs(route, nowMs) : route.vacantSinceMs + vacantMs,
-		);
+		const changesAtMs = route.isAvailable ? holdsUntilMs(route, nowMs) : route.vacantSinceMs + vacantMs;
+		expiresAtMs = Math.min(expiresAtMs, changesAtMs);
 	}
+
 	return { routes, refused, authServices, backendCount: numbers.count(), owners, expiresAtMs };
 }
 
-/** Decides which service gets a place. Returns its routes, the claims of the other services, and the record to store. */
+/**
+ * Decides which service gets a place. Returns the place's routes, the refused claims of other services, and the owner
+ * record to store.
+ */
 function decidePlace(name: string, place: Place, input: TableInput, numbers: BackendNumbers) {
 	const { claims, previous } = place;
 	const { records, nowMs } = input;
@@ -101,7 +110,7 @@ function decidePlace(name: string, place: Place, input: TableInput, numbers: Bac
 	return { routes, refused, owner: ownerRecord(first, recorded, pinned) };
 }
 
-/** Returns the record for a place with this route. A pinned primary outlasts its route. */
+/** Returns the owner record for a place with this route. A pinned primary outlives its route. */
 function ownerRecord(
 	route: Route | undefined,
 	recorded: Owner | undefined,
@@ -109,7 +118,7 @@ function ownerRecord(
 ): Owner | undefined {
 	if (route === undefined) return pinned && recorded;
 	if (route.vacantSinceMs !== undefined) return recorded;
-	// The record of a start page would be read as that of the whole host.
+	// A route for only the start page gets no record, because that would be read as the record of the whole host.
 	if (route.address.wholePath === "/") return undefined;
 
 	const { address, service } = route;
@@ -131,40 +140,51 @@ export function numbersOf({ routes, authServices }: RouteTable): ReadonlyMap<str
 	return numbers;
 }
 
-/** No request matches a key with a scope. Its callers get their own entries in the map. */
+/**
+ * Returns the key of an address in HAProxy's map. No request matches a key with a scope; the route's callers get their
+ * own map entries instead.
+ */
 export function keyOf({ scheme, host, path, port, scope, wholePath }: RouteAddress): string {
 	// The lookup merges slashes and appends "/?", so no longer path begins with "PATH/?" or "PATH//".
 	const end = wholePath === undefined ? "" : wholePath === path ? "?" : "/";
-	return `${scope === undefined ? "" : `${scope}@`}${scheme}://${host}${scheme === "tcp" ? `:${port}` : path}/${end}`;
+	const prefix = scope === undefined ? "" : `${scope}@`;
+	const portOrPath = scheme === "tcp" ? `:${port}` : path;
+	return `${prefix}${scheme}://${host}${portOrPath}/${end}`;
 }
 
 function authKey(service: string): string {
 	return `auth://${service}`;
 }
 
-/** Groups claims, former routes and owners by place. Claims that can have no place go to `refused`. */
+/**
+ * Groups claims, previous routes and owners by place. Claims with no valid address, or with a host reserved for others,
+ * are added to `refused`.
+ */
 function placesOf({ claims, records, previous }: TableInput, refused: Claim[]): ReadonlyMap<string, Place> {
 	const places = new Map<string, Place>();
-	const at = (name: string) => {
+	const ensurePlace = (name: string) => {
 		const place = places.get(name) ?? { claims: [], previous: [] };
 		places.set(name, place);
 		return place;
 	};
+
 	for (const claim of claims) {
 		const { address, instance } = claim;
 		const reservation = address && reservationAgainst(instance.Name, address.host, records.reserved);
 		if (address === undefined) refused.push(claim);
-		else if (reservation === undefined) at(placeOf(address)).claims.push(claim);
+		else if (reservation === undefined) ensurePlace(placeOf(address)).claims.push(claim);
 		else {
 			const services = records.reserved.get(reservation)?.join(", ") || "no service";
 			refused.push({ ...claim, problem: `${reservation} is reserved for ${services}`, isReserved: true });
 		}
 	}
-	for (const route of previous.values()) at(placeOf(route.address)).previous.push(route);
-	for (const name of records.owners.keys()) at(name);
+
+	for (const route of previous.values()) ensurePlace(placeOf(route.address)).previous.push(route);
+	for (const name of records.owners.keys()) ensurePlace(name);
 	return places;
 }
 
+/** Builds the routes of a place from its owner's claims, one route per key. */
 function servedRoutes(
 	own: readonly Claim[],
 	pinned: Primary | undefined,
@@ -178,9 +198,10 @@ function servedRoutes(
 		byKey.set(key, claims);
 		claims.push(checkedClaim(claim, input.records.users, input.settings));
 	}
+
 	return [...byKey].map(([key, all]) => {
 		const previous = input.previous.get(key);
-		// What is derived from a route is cached as long as it stays the same object.
+		// Reuse an unchanged route, because data derived from a route is cached by object identity.
 		const hasSameClaims =
 			previous?.claims.length === all.length && all.every((claim, at) => claim === previous.claims[at]);
 		if (hasSameClaims && (previous.primary === undefined || previous.primary === pinned)) return previous;
@@ -192,10 +213,11 @@ function servedRoutes(
 		const usesOne = address?.scheme === "tcp" && address.host !== "" && !ranked[0]?.options.balance;
 		const primary = usesOne ? (pinned ?? firstPrimary(claims)) : undefined;
 
-		// The labels of an instance that stands by must not change who reaches the primary.
+		// The labels of a standby instance must not change who can reach the primary.
 		const primaryClaim = findPrimary(claims, primary);
 		const [deciding, ...others] = primaryClaim === undefined ? ranked : decidingClaims([primaryClaim]);
 		const options = deciding === undefined ? (previous?.options ?? {}) : mergeProtection(deciding, others);
+
 		return {
 			key,
 			address: address as RouteAddress,
@@ -212,20 +234,26 @@ function servedRoutes(
 	});
 }
 
-/** An instance that has an address twice with different options does not serve it, because either could be the wrong one. */
+/**
+ * Keeps one claim per instance. An instance that claims an address twice with different options does not serve it,
+ * because either claim could be the wrong one.
+ */
 function withoutRepeats(claims: readonly Claim[]): readonly Claim[] {
 	const byInstance = new Map<Claim["instance"], Claim>();
 	for (const claim of claims) {
 		const other = byInstance.get(claim.instance) ?? claim;
 		const differs = other !== claim && JSON.stringify(other.options) !== JSON.stringify(claim.options);
 		const problem =
-			other.problem ?? claim.problem ?? (differs ? "it has this address twice, with different options" : undefined);
+			other.problem ?? claim.problem ?? (differs ? "it claims this address twice, with different options" : undefined);
 		byInstance.set(claim.instance, problem === undefined || problem === other.problem ? other : { ...other, problem });
 	}
 	return [...byInstance.values()];
 }
 
-/** Returns the claims whose options count, newest first: those that can take requests, or all valid ones if none can. */
+/**
+ * Returns the claims whose options count, newest first. These are the claims that can take requests, or all valid ones
+ * if none can.
+ */
 function decidingClaims(claims: readonly Claim[]): readonly Claim[] {
 	const valid = claims.filter(({ problem }) => problem === undefined);
 	const healthy = valid.filter(({ instance }) => instance.Status === "passing" || instance.Status === "warning");
@@ -243,6 +271,7 @@ function previousOptions(previous: Route | undefined, options: RouteOptions): re
 	return all.filter((each) => !isDeepStrictEqual(each, options)).slice(0, previousOptionsMax);
 }
 
+/** Returns the routes to keep for a place whose owner has no instances. */
 function vacantRoutes(
 	{ claims, previous }: Place,
 	recorded: Owner | undefined,
@@ -257,10 +286,11 @@ function vacantRoutes(
 		// `disco routes remove` deletes the record.
 		if (route.wasRecorded && !wasRecorded) return [];
 
-		// A host outside Docker leaves only if it was removed, so no successor is expected.
+		// A host outside Docker leaves the catalog only when it is removed, so no successor is expected.
 		const wasRemoved = route.claims[0]?.instance.Node === externalNode;
 		const vacantSinceMs = route.vacantSinceMs ?? (wasRemoved ? nowMs - vacantMs + removedMs : nowMs);
 		if (nowMs >= vacantSinceMs + vacantMs) return [];
+
 		const isAvailable = nowMs < holdsUntilMs({ ...route, vacantSinceMs }, nowMs);
 		const isSame =
 			route.vacantSinceMs !== undefined && route.isAvailable === isAvailable && route.wasRecorded === wasRecorded;
@@ -289,16 +319,18 @@ function recordedRoute(owner: Owner, numbers: BackendNumbers): Route {
 	};
 }
 
-/** A `tls://` route would get the connections for all HTTPS routes of its host, so it gives way to them. */
+/** A `tls://` route would take the connections of all HTTPS routes on its host, so it is refused if there are any. */
 function refuseHidingRoutes(routes: Map<string, Route>, refused: Claim[]): void {
 	const forwarded = [...routes.values()].filter(({ address }) => address.scheme === "tls");
 	if (forwarded.length === 0) return;
+
 	const hosts = new Set(
 		[...routes.values()].flatMap(({ address }) => (address.scheme === "https" ? [address.host] : [])),
 	);
+
 	for (const { key, address, claims } of forwarded) {
 		if (!hosts.has(address.host)) continue;
 		routes.delete(key);
-		refused.push(...claims.map((claim) => ({ ...claim, problem: `${address.host} also has a route with HTTPS` })));
+		refused.push(...claims.map((claim) => ({ ...claim, problem: `${address.host} also has an HTTPS route` })));
 	}
 }

@@ -3,12 +3,13 @@ import type { RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 
 /**
- * Corrects a claim that came from Traefik, where all middlewares act on a request, while here a later set replaces an option. `layers` has the
- * options of its sets and its own.
+ * Adjusts a claim that was translated from Traefik. In Traefik, all middlewares apply to a request, whereas in disco, a
+ * later set overrides an option. `layers` contains the options of the claim's sets and its own options.
  */
 export function withAllMiddlewares(claim: Claim, layers: readonly { readonly options: RouteOptions }[]): Claim {
 	const { instance, options } = claim;
 	if (!isTranslated(instance.Meta)) return claim;
+
 	if (notEnabledMeta in instance.Meta && options.traefik?.includes("explicit")) {
 		return {
 			...claim,
@@ -16,14 +17,17 @@ export function withAllMiddlewares(claim: Claim, layers: readonly { readonly opt
 			problem: "Traefik did not serve it, because it lacks traefik.enable; set that label to true or false",
 		};
 	}
+
 	const all = layers.map((layer) => layer.options);
 	if (all.filter(({ strip, rewrite }) => strip ?? rewrite).length > 1)
-		return { ...claim, problem: "several of its middlewares change the path, and their order is not known" };
+		return { ...claim, problem: "several of its middlewares change the path, and their order is unknown" };
+
 	const [bodyMax] = all.flatMap((each) => each.bodyMax ?? []).sort((a, b) => a.bytes - b.bytes);
 	const limits = all.flatMap((each) => each.limit ?? []);
-	// One limit with the smallest burst and the lowest rate keeps all of them.
+	// A single limit with the smallest burst and the lowest rate satisfies all of them.
 	const requests = Math.min(...limits.map((each) => each.requests));
 	const seconds = Math.ceil(Math.max(...limits.map((each) => (requests * each.seconds) / each.requests)));
+
 	return {
 		...claim,
 		options: { ...options, ...(bodyMax && { bodyMax }), ...(limits.length > 0 && { limit: { requests, seconds } }) },

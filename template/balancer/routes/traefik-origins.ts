@@ -1,4 +1,5 @@
-/** Finds the routers of Traefik that a claim was translated from. */
+// Finds the Traefik routers that a claim was translated from.
+
 import type { RouteAddress } from "../../../lib/routes/index.ts";
 import { isStartPage, routePath } from "../../../lib/routes/router-comparison.ts";
 import { type Router, type RouterMatch, routersOf } from "../../../lib/routes/translated-routers.ts";
@@ -22,7 +23,7 @@ export function hasAddress(match: RouterMatch, { host, path, wholePath }: RouteA
 	);
 }
 
-/** Returns the routers from which an instance has an address, each with that part of its rule. */
+/** Returns the routers that give an instance this address, each with the matching part of its rule. */
 export function routersBehind(instance: RouteInstance, address: RouteAddress) {
 	const all = (instanceRouters(instance) ?? []).flatMap((router) =>
 		router.matches.filter((match) => hasAddress(match, address)).map((match) => ({ router, match })),
@@ -33,7 +34,7 @@ export function routersBehind(instance: RouteInstance, address: RouteAddress) {
 	return withScheme.length > 0 ? withScheme : all;
 }
 
-/** Narrows the address of a claim whose `ROUTE_EXACT` came from `Path`. */
+/** Narrows a claim's address to exactly one path if its `ROUTE_EXACT` came from Traefik's `Path` matcher. */
 export function withWholePath<Claim extends Claimed>(claim: Claim, exact: string | undefined): Claim {
 	if (exact === undefined || claim.address === undefined) return claim;
 
@@ -44,7 +45,10 @@ export function withWholePath<Claim extends Claimed>(claim: Claim, exact: string
 	return isFromPath ? { ...claim, address } : claim;
 }
 
-/** Gives a claim the paths below its own again, which `ROUTE_EXACT` then refuses. The start page keeps its address, because it has no such paths. */
+/**
+ * Undoes `withWholePath`, so that the claim covers the paths below its own again, which `ROUTE_EXACT` then rejects. The
+ * start page keeps its address, because it has no such paths.
+ */
 export function withPathsBelow<Claim extends Claimed>(claim: Claim): Claim {
 	if (claim.address?.wholePath === undefined || claim.address.path === "") return claim;
 
@@ -52,7 +56,10 @@ export function withPathsBelow<Claim extends Claimed>(claim: Claim): Claim {
 	return { ...claim, address };
 }
 
-/** Returns a text that is equal for the claims of one router, between whose containers Traefik balances; undefined without a router. */
+/**
+ * Returns a string that is the same for all claims of one router, across whose containers Traefik would balance;
+ * undefined without a router.
+ */
 export function routerIdentity({ instance, address }: Claimed): string | undefined {
 	const routers = address === undefined ? [] : routersBehind(instance, address);
 	return routers.length === 0 ? undefined : JSON.stringify(routers.map(({ router }) => router));

@@ -9,7 +9,7 @@ import { reservationAgainst } from "./ownership.ts";
 import { hasAddress, instanceRouters, routersBehind, withPathsBelow } from "./traefik-origins.ts";
 import type { RouteRecords } from "./types.ts";
 
-/** Limits the hosts for which the result of a regular expression is kept. */
+/** Limits the number of hosts for which the result of a regular expression is cached. */
 const hostsMax = 10_000;
 const testers = new WeakMap<RouterMatch, (host: string) => boolean>();
 
@@ -23,6 +23,7 @@ function mayMatch(match: RouterMatch, host: string): boolean {
 
 function testerOf(regexp: string): (host: string) => boolean {
 	const results = new BoundedMap<string, boolean>({ entriesMax: hostsMax });
+
 	try {
 		const pattern = compileRe2(regexp);
 		return (host) => {
@@ -31,7 +32,7 @@ function testerOf(regexp: string): (host: string) => boolean {
 			return result;
 		};
 	} catch (error) {
-		// Traefik drops a router with wrong syntax. An expression that is only too large may match every host.
+		// Traefik drops a router with invalid syntax. An expression that is merely too large for us may match any host.
 		return () => !(error instanceof RE2JSException);
 	}
 }
@@ -39,21 +40,27 @@ function testerOf(regexp: string): (host: string) => boolean {
 /** The routers that can match a host. */
 export type HostRouters = readonly Router[];
 
-/** Returns a function that finds the routers of all containers for a host. A registrator knows only those of one container. */
+/**
+ * Returns a function that finds a host's routers across all containers. The registrator cannot do this, because it sees
+ * only one container's routers at a time.
+ */
 export function indexRouters(
 	claims: readonly Claim[],
 	reserved: RouteRecords["reserved"],
 ): (host: string) => HostRouters {
 	if (claims.every(({ instance }) => instanceRouters(instance)?.length === 0)) return () => [];
-	/** The services of the routers. Routers that match a pattern of hosts are under `~`. */
+
+	/** The service of each router, by host. Routers that match a host pattern are under the key `~`. */
 	const byHost = new Map<string, Map<Router, string>>();
 	const seen = new Set<string>();
+
 	for (const instance of new Set(claims.map((claim) => claim.instance))) {
 		const routers = instanceRouters(instance) ?? [];
 		// Replicas have the same routers.
-		const text = routers.length === 0 ? "" : JSON.stringify([instance.Name, routers]);
-		if (seen.has(text)) continue;
-		seen.add(text);
+		const identity = routers.length === 0 ? "" : JSON.stringify([instance.Name, routers]);
+		if (seen.has(identity)) continue;
+		seen.add(identity);
+
 		for (const router of routers) {
 			for (const { host } of router.matches) {
 				const own = host.startsWith("~") ? ["~"] : [host, `below ${wildcardOf(host)}`];
@@ -61,6 +68,7 @@ export function indexRouters(
 			}
 		}
 	}
+
 	return (host) =>
 		[host, wildcardOf(host) ?? `below ${host}`, "~"].flatMap((key) =>
 			[...(byHost.get(key) ?? [])].flatMap(([router, service]) =>
@@ -71,7 +79,9 @@ export function indexRouters(
 		);
 }
 
-/** Keeps the claims for one host that were translated from Traefik from serving what Traefik would refuse. */
+/**
+ * Restricts one host's claims that were translated from Traefik, so that they do not serve what Traefik would reject.
+ */
 export function withTraefikRouters(claims: readonly Claim[], routers: HostRouters): readonly Claim[] {
 	return claims.flatMap((given) => {
 		const isShared = given.address?.wholePath !== undefined && sharesAddress(given.address, routers);
@@ -80,30 +90,39 @@ export function withTraefikRouters(claims: readonly Claim[], routers: HostRouter
 		const { instance, address, problem, redirectTo } = claim;
 		if (address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
 		const own = instanceRouters(instance);
-		if (own === undefined) return { ...claim, problem: "its Meta translated_routers_* is damaged" };
+		if (own === undefined) return { ...claim, problem: "its Meta keys translated_routers_* are corrupt" };
 		return own.length === 0 ? claim : compared(claim, address, routers);
 	});
 }
 
-/** Returns whether other paths compete for the address of a `Path`. If their router loses it, they must not reach a shorter route. */
+/**
+ * Returns whether other paths compete for the address of a `Path` matcher. If their router loses the address, those
+ * paths must not fall through to a shorter route.
+ */
 function sharesAddress(address: RouteAddress, all: readonly Router[]): boolean {
 	const rivals = all.flatMap(({ matches }) => matches.filter((match) => hasAddress(match, address)));
 	return rivals.some(({ isWhole, path }) => !isWhole || path.toLowerCase() !== address.wholePath);
 }
 
+/**
+ * Compares a claim's routers with all routers of its host, and drops, disables or narrows the claim where another
+ * router would win.
+ */
 function compared(claim: Claim, address: RouteAddress, all: readonly Router[]): Claim | [] {
 	const own = routersBehind(claim.instance, address);
 	const scheme = address.scheme === "https" ? "https" : "http";
 	const results = own.map(({ router, match }) => ({ router, ...compareRouters({ ...router, scheme }, match, all) }));
+
 	let result = claim;
 	for (const { router, closedBy, replacedBy } of results) {
-		// Without this claim, the router's route with HTTPS redirects HTTP.
+		// Drop the claim, so that the router's HTTPS route redirects HTTP.
 		if (closedBy !== undefined && scheme === "http" && router.scheme === "https") return [];
 		if (closedBy !== undefined) return { ...claim, problem: closingText(router, closedBy) };
 		if (replacedBy === undefined) continue;
 		const text = `Traefik router ${router.name} is served here, although ${replacedBy.name} has a higher priority`;
 		result = withWarning(result, text);
 	}
+
 	const sorted = (paths: readonly string[]) => [...new Set(paths)].sort();
 	const except = sorted(results.flatMap((each) => each.except));
 	const only = results.some((each) => each.only === undefined)

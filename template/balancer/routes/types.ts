@@ -3,7 +3,7 @@ import type { UserList } from "../options/auth-users.ts";
 import type { RouteOptions } from "../options/list.ts";
 import type { Claim } from "./labels.ts";
 
-/** The record of the service that keeps an address. */
+/** The record of the service that owns an address. */
 export interface Owner {
 	readonly Service: string;
 	/** One of its addresses, for balancers that start while it has no instance. */
@@ -18,26 +18,26 @@ export interface Primary {
 	readonly Node: string;
 	/** The container's name, or the instance's ID outside Docker. */
 	readonly Name: string;
-	/** A container leaves the catalog whenever it stops, so it stays the primary then. */
+	/** A container leaves the catalog whenever it stops, so it remains the primary even while it is absent. */
 	readonly IsContainer: boolean;
 }
 
-/** What the keys below `disco/routes/` say. */
+/** The content of the keys below `disco/routes/`. */
 export interface RouteRecords {
 	readonly users: ReadonlyMap<string, UserList>;
-	/** The texts of the sets of options, by name. */
+	/** The text of each option set, by name. */
 	readonly sets: ReadonlyMap<string, string>;
 	/** The services that may use a host or wildcard. */
 	readonly reserved: ReadonlyMap<string, readonly string[]>;
-	/** By place: an address without its scheme. */
+	/** The owners by place, which is an address without its scheme. */
 	readonly owners: ReadonlyMap<string, Owner>;
 }
 
-/** What the balancer offers. */
+/** The capabilities of the balancer. */
 export interface RouteSettings {
 	readonly kind: "haproxy" | "nginx";
 	readonly tcpPorts: readonly number[];
-	/** The partials that `ROUTE_USE` may name. */
+	/** The partials that `ROUTE_USE` may refer to. */
 	readonly partials: ReadonlySet<string>;
 }
 
@@ -47,7 +47,7 @@ export interface Departure {
 	readonly instances: readonly string[];
 	/** The other services that were already waiting for the address. */
 	readonly rivals: readonly string[];
-	/** The `routerIdentity` of each instance that had labels of Traefik. */
+	/** The `routerIdentity` of each instance that had Traefik labels. */
 	readonly routers: readonly string[];
 	/** The group of each instance that `disco deploy` was replacing. */
 	readonly groups: readonly string[];
@@ -55,20 +55,23 @@ export interface Departure {
 
 /** An address with the instances that serve it. */
 export interface Route {
-	/** Begins the keys of all requests that it matches: `https://example.com/api/`. */
+	/** The prefix of the lookup keys of all matching requests, such as `https://example.com/api/`. */
 	readonly key: string;
 	readonly address: RouteAddress;
 	readonly service: string;
-	/** Number of its backend, which it keeps. */
+	/** The number of its backend, which never changes. */
 	readonly number: number;
 	/** The claims of its service. Those with a problem get no requests. */
 	readonly claims: readonly Claim[];
-	/** The options of the instance that decides, with the protection of the others. Without an instance, the last ones stay. */
+	/**
+	 * The options of the deciding instance, plus the protection of the others. Without instances, the last options are
+	 * kept.
+	 */
 	readonly options: RouteOptions;
-	/** Its last few other options, one of which HAProxy applies until its next reload. */
+	/** Its last few different options. HAProxy applies one of them until its next reload. */
 	readonly previousOptions: readonly RouteOptions[];
 	readonly redirectTo: RouteAddress | undefined;
-	/** Since when the service has no instance with this address. */
+	/** The time since which the service has had no instance with this address. */
 	readonly vacantSinceMs: number | undefined;
 	readonly departure?: Departure;
 	/** Whether its owner was recorded while it had no instance. Deleting that record removes the route. */
@@ -84,12 +87,12 @@ export interface RouteTable {
 	readonly routes: ReadonlyMap<string, Route>;
 	/** Claims without a route, each with its problem. */
 	readonly refused: readonly Claim[];
-	/** The numbers of the backends of services that routes ask for authentication. */
+	/** The backend numbers of the forward auth services that routes use. */
 	readonly authServices: ReadonlyMap<string, number>;
 	/** Number of backends, including spare ones. */
 	readonly backendCount: number;
-	/** The records of owners as they should be. */
+	/** The owner records that should be stored. */
 	readonly owners: ReadonlyMap<string, Owner>;
-	/** When the table changes without new input. */
+	/** The time at which the table changes even without new input. */
 	readonly expiresAtMs: number;
 }

@@ -38,10 +38,10 @@ test("a set as an editor saves it works like a clean one", () => {
 });
 
 test.each([
-	["allow lan", "not OPTION=VALUE"],
+	["allow lan", "must be OPTION=VALUE"],
 	["allow=", "it is empty"],
 	["allow=lan\nALLOW=::/0", "set twice"],
-	["use=missing", "no set of options has this name"],
+	["use=missing", "no option set has this name"],
 	["problem=", "problem is set"],
 	["redirect_from=www.a.test", "cannot be in a set"],
 	["cors=https://*.a.test", "list of origins"],
@@ -67,7 +67,7 @@ test("a TCP route takes the allow list of a set, and is closed by a login", () =
 	const route = { route: "tcp://:5432", route_use: "home" };
 	expect(claimOf(route, { home: "allow=lan\ncompress=on" }).options).toEqual({ allow: [["lan"]] });
 	expect(claimOf(route, { home: "forward_auth=login" }).problem).toContain("does not work with tcp://");
-	expect(claimOf(route, {}).problem).toContain("no set is named home");
+	expect(claimOf(route, {}).problem).toContain("no set named home");
 });
 
 const middlewares = { short: "strip=/a", sso: "forward_auth=sso", chain: "use=short,sso" };
@@ -84,7 +84,7 @@ test.each<[Record<string, string>, string, string]>([
 	[{ route_use: "short", route_forward_auth: "sso", translated_order_route: "@login,short" }, "", "whole path"],
 	[{ route: "a.test/b", route_use: "sso", route_rewrite: "/", translated_order_route: "@path,sso" }, "", "without /b"],
 	[{ route_use: "sso", route_rewrite: "/v2", translated_order_route: "@path,sso" }, "", "after addPrefix"],
-	[{ route_use: "sso", route_strip: "/a" }, "", "is not known"],
+	[{ route_use: "sso", route_strip: "/a" }, "", "is unknown"],
 ])("the login of a route from Traefik with %j and the default set %j: %s", (labels, forAll, wanted) => {
 	const sets = { ...middlewares, default: forAll && `use=${forAll}` };
 	const { options, problem } = claimOf({ translated_routers_1: "", ...labels }, sets);

@@ -11,12 +11,17 @@ const setsMax = 100;
 type Sets = ReadonlyMap<string, OptionSet>;
 type NamedSets = readonly (readonly [name: string, set: OptionSet])[];
 
-/** Returns a function that adds the options of its sets to a claim. `texts` has the sets by name. */
+/**
+ * Returns a function that adds the options from a claim's sets to the claim. `texts` contains the text of each set, by
+ * name.
+ */
 export function withSets(texts: ReadonlyMap<string, string>, partials: ReadonlySet<string>): (claim: Claim) => Claim {
 	const sets = new Map([...texts].map(([name, text]) => [name, parseSet(text)]));
-	// The set of a middleware named `default` has another name, but its partial does not.
+	// The set for a Traefik middleware named `default` is called `traefik-default`, but its partial keeps the name
+	// `default`.
 	if (partials.has(defaultSet) && !sets.has("traefik-default"))
 		sets.set("traefik-default", { options: { use: [defaultSet] } });
+
 	return (claim) => {
 		const { address, problem, redirectTo } = claim;
 		if (sets.size === 0 || address === undefined || problem !== undefined || redirectTo !== undefined) return claim;
@@ -24,12 +29,13 @@ export function withSets(texts: ReadonlyMap<string, string>, partials: ReadonlyS
 	};
 }
 
-/** Returns these sets, each after the ones that it uses. */
+/** Returns the named sets and the sets that they use, with each set after the ones that it uses. */
 function setsOf(names: RouteOptions["use"], sets: Sets, seen = new Set<string>()): NamedSets {
 	return (names ?? []).flatMap((name): NamedSets => {
 		const set = sets.get(name);
 		if (set === undefined || seen.has(name)) return [];
-		if (seen.add(name).size > setsMax) return [[name, { options: {}, problem: `a route can use ${setsMax} sets` }]];
+		if (seen.add(name).size > setsMax)
+			return [[name, { options: {}, problem: `a route can use at most ${setsMax} sets` }]];
 		return [...setsOf(set.options.use, sets, seen), [name, set]];
 	});
 }
@@ -38,41 +44,52 @@ function combined(claim: Claim, address: RouteAddress, all: Sets, partials: Read
 	const chosen = setsOf(claim.options.use, all);
 	const sets = [...setsOf([defaultSet], all), ...chosen];
 	if (sets.length === 0) return claim;
+
 	for (const [name, { problem }] of sets)
 		if (problem !== undefined) return { ...claim, problem: `the set ${name} cannot be used: ${problem}` };
+
 	const layers = sets.map(([name, { options }]) => ({ from: `set ${name}`, options }));
-	// An allow list for all routes must not open private names.
+	// An allow list that applies to all routes must not expose private names.
 	const staysPrivate = [claim, ...chosen.map(([, set]) => set)].every(({ options }) => isPrivate({ address, options }));
 	if (staysPrivate && layers.some(({ options }) => options.allow))
 		layers.push({ from: "private name", options: { allow: [["lan", "tailscale"]] } });
+
 	const { options, origins } = added([...layers, { from: "label", options: claim.options }], address);
 	const { use: names = [], ...others } = options;
-	// A name that is neither a set nor a partial stays, so that it closes the route.
+	// A name that is neither a set nor a partial is kept, so that it disables the route.
 	const use = names.filter((name) => partials.has(name) || !all.has(name));
 	const result = { ...claim, options: { ...others, ...(use.length > 0 && { use }) }, origins };
+
 	const optionsOf = (name: string) => setsOf([name], all).map(([, set]) => set.options);
-	return [...new Set(sets.flatMap(([, { warning }]) => warning ?? []))].reduce<Claim>(
-		withWarning,
-		withLoginOrder(withAllMiddlewares(result, [...layers, claim]), address, {
-			own: claim.options,
-			defaults: optionsOf(defaultSet),
-			optionsOf,
-		}),
-	);
+	const withMiddlewares = withAllMiddlewares(result, [...layers, claim]);
+	const ordered = withLoginOrder(withMiddlewares, address, {
+		own: claim.options,
+		defaults: optionsOf(defaultSet),
+		optionsOf,
+	});
+
+	const warnings = new Set(sets.flatMap(([, { warning }]) => warning ?? []));
+	return [...warnings].reduce<Claim>(withWarning, ordered);
 }
 
-/** A later layer wins, also with a value that switches an option off, unless the option adds up. */
+/**
+ * Merges layers of options. A later layer wins, even with a value that turns an option off, unless the option's values
+ * accumulate.
+ */
 function added(layers: readonly { from: string; options: RouteOptions }[], { scheme }: RouteAddress) {
 	const options: Record<string, unknown> = {};
 	const origins = new Map<string, readonly string[]>();
 	for (const { key, add, worksWithTcp, refuses } of allOptions) {
-		// Options for HTTP mean nothing to connections. Those that refuse clients stay, so that they close the route.
+		// HTTP options do not apply to TCP connections. Options that reject clients are kept anyway, so that they disable
+		// the route.
 		if (!scheme.startsWith("http") && !worksWithTcp && refuses !== "clients") continue;
+
 		for (const { from, options: later } of layers.filter((layer) => key in layer.options)) {
 			const adds = add !== undefined && key in options;
 			options[key] = adds ? add(options[key], later[key]) : later[key];
 			origins.set(key, adds ? [...new Set(origins.get(key)).add(from)] : [from]);
 		}
 	}
+
 	return { options: options as RouteOptions, origins };
 }

@@ -9,8 +9,9 @@ import { isRefusal, type ListedServices, serviceList } from "./service-list.ts";
 
 /** How long instances are kept after the agent has lost its data. */
 const emptyHoldMs = 60_000;
-/** The agent's limit for the services in one request, and the number of such requests at the same time. */
+/** The agent's limit for the number of services in one request. */
 const servicesPerRead = 64;
+/** The number of such requests that run at the same time. */
 const readsAtOnce = 3;
 /** This pause is short, because it delays the changes of all services. */
 const burstPauseMs = 20;
@@ -18,28 +19,29 @@ const burstPauseMs = 20;
 interface Followed {
 	readonly name: string;
 	readonly hold: EmptyHold;
-	/** Whether the list says that it may have routes. */
+	/** Whether the service list indicates that it may have routes. */
 	isRouted: boolean;
-	/** Its index in the list; 0 if it is not listed. */
+	/** Its index in the service list; 0 if it is not listed. */
 	index: number;
-	/** Ends its own blocking query, if it has one. */
-	alone: AbortController | undefined;
-	/** The agent's last answer; undefined until the first one. */
-	answered: readonly RouteInstance[] | undefined;
-	/** The same instances as routes may use them. */
+	/** Aborts the service's own blocking query, if it has one. */
+	ownQuery: AbortController | undefined;
+	/** The instances in the agent's last response; undefined until the first response. */
+	reported: readonly RouteInstance[] | undefined;
+	/** The same instances after passing through `trusted`, which is how routes use them. */
 	instances: readonly RouteInstance[];
 	claims: readonly Claim[];
 }
 
 /**
- * Follows the instances of the services that have routes. One blocking query reports which services have changed, and these are read together. A
- * service has its own blocking query if the agent cannot do that, or if the token may hide its instances.
+ * Follows the instances of the services that have routes. One blocking query reports which services have changed, and
+ * those are then read in batches. A service gets its own blocking query if the agent does not support that, or if the
+ * token may hide its instances.
  */
 export class RoutedServices {
 	readonly #following: Following;
 	readonly #readsFabioTags: boolean;
 	readonly #trusted: (instance: RouteInstance) => RouteInstance;
-	/** By name in lower case, because the catalog ignores the case. */
+	/** Keyed by lowercase name, because the catalog is case-insensitive. */
 	readonly #services = new Map<string, Followed>();
 	readonly #running = new Set<Promise<void>>();
 	/** The services that have changed and have not been read yet. */
@@ -57,24 +59,27 @@ export class RoutedServices {
 	/** Resolves after the signal has been aborted. */
 	async run(): Promise<void> {
 		const list = serviceList(this.#following, this.#readsFabioTags);
-		// The instances are read as part of the query, so that a failure repeats both.
+
+		// The instances are read as part of the query, so that a failure retries both.
 		const read = async (query: WatchQuery): Promise<ReadResult<undefined>> => {
 			const response = await list(query);
-			// After an outage, the same index can mean another state.
+			// A query with index 0 rereads everything, because after an outage the same index can mean a different state.
 			if (response.index >= query.index) await this.#review(response.value, query.index === 0);
 			return { ...response, value: undefined };
 		};
+
 		for await (const _ of responses(this.#following, "the list of services", read, burstPauseMs)) {
 			if (!this.#isListed) this.#following.onChange();
 			this.#isListed = true;
 		}
+
 		for (const followed of this.#services.values()) end(followed);
 		await Promise.all(this.#running);
 	}
 
 	/** Whether every service of the first list has been read. */
 	get isComplete(): boolean {
-		this.#isComplete ||= this.#isListed && [...this.#services.values()].every(({ answered }) => answered !== undefined);
+		this.#isComplete ||= this.#isListed && [...this.#services.values()].every(({ reported }) => reported !== undefined);
 		return this.#isComplete;
 	}
 
@@ -90,23 +95,26 @@ export class RoutedServices {
 
 	/** Returns all instances as the agent has reported them. */
 	answered(): readonly RouteInstance[] {
-		return [...this.#services.values()].flatMap(({ answered }) => answered ?? []);
+		return [...this.#services.values()].flatMap(({ reported }) => reported ?? []);
 	}
 
-	/** Called when `trusted` may return something else. */
+	/** Called when `trusted` may return different results. */
 	trustChanged(): void {
 		for (const followed of this.#services.values()) this.#derive(followed);
 	}
 
-	/** Unchanged claims stay the same objects, because what is derived from them is cached. */
+	/**
+	 * Recomputes a service's instances and claims. Unchanged claims stay the same objects, because data derived from them
+	 * is cached.
+	 */
 	#derive(followed: Followed): void {
-		const instances = (followed.answered ?? []).map(this.#trusted);
+		const instances = (followed.reported ?? []).map(this.#trusted);
 		if (isSame(instances, followed.instances)) return;
 		followed.instances = instances;
 		followed.claims = instances.flatMap((instance) => claimsOf(instance, this.#readsFabioTags));
 	}
 
-	/** Sets the services that are followed although they have no route. */
+	/** Sets the services to follow even though they have no route. */
 	alsoFollow(services: Iterable<string>): void {
 		const names = [...services];
 		this.#extra = new Set(names.map((name) => name.toLowerCase()));
@@ -120,8 +128,8 @@ export class RoutedServices {
 			hold,
 			isRouted: false,
 			index: 0,
-			alone: undefined,
-			answered: undefined,
+			ownQuery: undefined,
+			reported: undefined,
 			instances: [],
 			claims: [],
 		};
@@ -129,6 +137,7 @@ export class RoutedServices {
 		return followed;
 	}
 
+	/** Updates the followed services from the service list, and reads the ones that have changed. */
 	async #review({ services, isWhole, hasIndexes }: ListedServices, readsAll: boolean): Promise<void> {
 		const note = (followed: Followed, index: number, isRouted: boolean) => {
 			if (!hasIndexes) this.#followAlone(followed);
@@ -136,6 +145,7 @@ export class RoutedServices {
 			Object.assign(followed, { index, isRouted });
 			this.#dropIfUnused(followed);
 		};
+
 		const missing = new Set(isWhole ? this.#services.values() : []);
 		for (const { name, index, isRouted } of services) {
 			const followed = this.#services.get(name.toLowerCase()) ?? (isRouted ? this.#add(name) : undefined);
@@ -144,11 +154,12 @@ export class RoutedServices {
 			note(followed, index, isRouted);
 		}
 		for (const followed of missing) note(followed, 0, false);
+
 		const waiting = [...this.#due];
 		const work = async () => {
 			while (waiting.length > 0) await this.#readTogether(waiting.splice(0, servicesPerRead));
 		};
-		// No read may outlast a failure, because its answer could replace a newer one.
+		// Wait for all reads even if one fails, because a late response could overwrite a newer one.
 		for (const result of await Promise.allSettled(Array.from({ length: readsAtOnce }, work)))
 			if (result.status === "rejected") throw result.reason;
 	}
@@ -156,14 +167,16 @@ export class RoutedServices {
 	async #readTogether(services: readonly Followed[]): Promise<void> {
 		const { client, signal } = this.#following;
 		for (const followed of services) {
-			followed.alone?.abort();
-			followed.alone = undefined;
+			followed.ownQuery?.abort();
+			followed.ownQuery = undefined;
 		}
+
 		const names = services.map(({ name }) => name);
 		const response = await client.health.services(names, { signal }).catch((error: unknown) => {
 			if (!isRefusal(error)) throw error;
 			return undefined;
 		});
+
 		for (const [at, followed] of services.entries()) {
 			if (!this.#due.delete(followed)) continue;
 			const found = response?.value[at];
@@ -176,17 +189,20 @@ export class RoutedServices {
 	#followAlone(followed: Followed): void {
 		const { client, onError, onChange } = this.#following;
 		this.#due.delete(followed);
-		if (followed.alone !== undefined || this.#following.signal.aborted) return;
-		followed.alone = new AbortController();
-		const { signal } = followed.alone;
+		if (followed.ownQuery !== undefined || this.#following.signal.aborted) return;
+
+		followed.ownQuery = new AbortController();
+		const { signal } = followed.ownQuery;
+
 		const failed: Following["onError"] = (what, message) => {
 			onError(what, message);
-			if (message === undefined || followed.answered !== undefined) return;
+			if (message === undefined || followed.reported !== undefined) return;
 			// One service that cannot be read must not keep the others from being served.
-			followed.answered = [];
+			followed.reported = [];
 			onChange();
 		};
-		const all = responses(
+
+		const updates = responses(
 			{ ...this.#following, signal, onError: failed },
 			`the service ${followed.name}`,
 			async (query) => {
@@ -194,8 +210,9 @@ export class RoutedServices {
 				return { ...response, value: response };
 			},
 		);
+
 		const follow = async () => {
-			for await (const { value, index } of all) if (!signal.aborted) this.#take(followed, value, index);
+			for await (const { value, index } of updates) if (!signal.aborted) this.#take(followed, value, index);
 		};
 		const running = follow().finally(() => this.#running.delete(running));
 		this.#running.add(running);
@@ -205,21 +222,26 @@ export class RoutedServices {
 		const { onError, onChange } = this.#following;
 		const what = `the service ${followed.name}`;
 		const instances = entries.map(routeInstance);
+
 		const isHeld = followed.hold.delays(instances.length, index, () => {
 			onError(what, undefined);
-			if (isSame(instances, followed.answered)) return;
-			followed.answered = instances;
+			if (isSame(instances, followed.reported)) return;
+			followed.reported = instances;
 			this.#derive(followed);
 			this.#dropIfUnused(followed);
 			onChange();
 		});
-		if (isHeld) onError(what, "the agent has lost its instances; keeping them for a minute");
+		if (isHeld) onError(what, "the agent has lost its instances; keeping the previous ones for one minute");
 	}
 
-	/** The list may be ahead of a service's own answer, and that one is ignored for a while if the agent has lost its data. */
+	/**
+	 * Keeps a service that still has claims, because the list may be ahead of the service's own response, and that
+	 * response is ignored for a while if the agent has lost its data.
+	 */
 	#dropIfUnused(followed: Followed): void {
 		const { name, claims, isRouted } = followed;
 		if (claims.length > 0 || isRouted || this.#extra.has(name.toLowerCase())) return;
+
 		end(followed);
 		this.#services.delete(name.toLowerCase());
 		this.#due.delete(followed);
@@ -228,8 +250,8 @@ export class RoutedServices {
 	}
 }
 
-function end({ alone, hold }: Followed): void {
-	alone?.abort();
+function end({ ownQuery, hold }: Followed): void {
+	ownQuery?.abort();
 	hold.cancel();
 }
 

@@ -1,7 +1,7 @@
 import { type Client, watch } from "../../../client/index.ts";
 import type { Clock, Random } from "../../../lib/env/index.ts";
 
-/** What reads of the agent need. */
+/** The dependencies of everything that follows data in the agent. */
 export interface Following {
 	readonly client: Client;
 	readonly clock: Clock;
@@ -9,16 +9,22 @@ export interface Following {
 	readonly waitMs: number;
 	readonly signal: AbortSignal;
 	readonly onChange: () => void;
-	/** Called with a message when a read has failed and will be repeated, and with undefined when it succeeds. */
+	/** Called with a message when a read has failed and will be retried, and with undefined when it succeeds. */
 	readonly onError: (what: string, message: string | undefined) => void;
 }
 
 /** These pauses are short, because the balancer misses every change during a pause. */
 const backoff = { firstMs: 100, maxMs: 5_000 };
-/** A failure is reported until the next answer, so the query after it waits only this long for a change. */
+/**
+ * A failure is reported until the next response arrives, so the query after a failure waits only this long for a
+ * change.
+ */
 const waitAfterFailureMs = 1_000;
 
-/** Yields the answers of a blocking query until the signal is aborted. Failures are reported as those of `what`, and repeated. */
+/**
+ * Yields the results of a blocking query until the signal is aborted. Failures are reported under the name `what`, and
+ * retried.
+ */
 export async function* responses<Value>(
 	{ clock, random, waitMs, signal, onError }: Omit<Following, "onChange">,
 	what: string,
@@ -32,11 +38,13 @@ export async function* responses<Value>(
 		onError(what, undefined);
 		return response;
 	};
+
 	const retry = ({ error }: { error: Error }) => {
 		hasFailed = true;
 		onError(what, error.message);
 		return "retry" as const;
 	};
+
 	for await (const { value } of watch(reported, {
 		clock,
 		random,

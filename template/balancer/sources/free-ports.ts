@@ -3,10 +3,10 @@ import { isNotListening } from "../../../lib/haproxy/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import { listeningFailure } from "./listeners.ts";
 
-/** The HAProxy that answers in the data folder. */
+/** The HAProxy that replies on the socket in the data directory. */
 export interface RunningProxy {
 	ask(command: string): Promise<string>;
-	/** Returns undefined until it has answered. */
+	/** Returns undefined until HAProxy has replied. */
 	knowsBackend(name: string): boolean | undefined;
 }
 
@@ -16,7 +16,10 @@ interface Listener {
 	readonly port: number;
 }
 
-/** Tries the ports that are opened while the balancer runs, because HAProxy refuses its whole file for one that it cannot get. */
+/**
+ * Tests the ports that are added while the balancer is running, because HAProxy rejects its whole configuration if it
+ * cannot bind one of them.
+ */
 export class FreePorts {
 	readonly #proxy: RunningProxy;
 	#results = new Map<string, { readonly listener: Listener; readonly problem: string | undefined }>();
@@ -33,7 +36,7 @@ export class FreePorts {
 		return this.#results.get(frontend)?.problem;
 	}
 
-	/** Tries those that were not free so far. Returns whether a result has changed. */
+	/** Tests the ports that are not known to be free yet. Returns whether any result has changed. */
 	async check(wanted: readonly Listener[]): Promise<boolean> {
 		const before = this.#results;
 		const results: typeof before = new Map();
@@ -42,6 +45,7 @@ export class FreePorts {
 			const isFree = known?.listener.host === listener.host && known.problem === undefined;
 			results.set(listener.frontend, isFree ? known : { listener, problem: await this.#problem(listener) });
 		}
+
 		this.#results = results;
 		return JSON.stringify([...results]) !== JSON.stringify([...before]);
 	}
@@ -53,12 +57,12 @@ export class FreePorts {
 		const isOurs = await hasFrontend(this.#proxy, frontend);
 		if (isOurs) return undefined;
 		if (isOurs === undefined)
-			return `${hostPort(host, port)} is in use, and HAProxy has not said whether it has that port`;
-		return `${hostPort(host, port)} is in use by another program, which "ss -ltnp sport = :${port}" names`;
+			return `${hostPort(host, port)} is in use, and HAProxy has not confirmed that it owns that port`;
+		return `${hostPort(host, port)} is in use by another program; find it with "ss -ltnp sport = :${port}"`;
 	}
 }
 
-/** Returns undefined if HAProxy runs, but has not replied. */
+/** Returns whether the running HAProxy has this frontend; undefined if HAProxy is running but has not replied. */
 export async function hasFrontend(proxy: RunningProxy, frontend: string): Promise<boolean | undefined> {
 	try {
 		return (await proxy.ask("show stat -1 1 -1")).includes(`\n${frontend},`);

@@ -13,12 +13,12 @@ import { GateIndex } from "../routes/deployment-gates.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 import { type Following, responses } from "./following.ts";
 
-/** This pause is short, because it delays the switch back from a bad version. */
+/** This pause is short, because it delays the rollback from a bad version. */
 const burstPauseMs = 10;
 
 export type ProjectGates = readonly (readonly [project: string, gates: Gates])[];
 
-/** Follows the records in which `disco deploy` says which containers may get requests. */
+/** Follows the records in which `disco deploy` specifies which containers may get requests. */
 export class DeploymentGates {
 	/** False until the agent has responded. */
 	isRead = false;
@@ -48,7 +48,7 @@ export class DeploymentGates {
 		this.#index = new GateIndex(projects);
 	}
 
-	/** Returns the instance with its part in a deployment, or unchanged if it has none. */
+	/** Returns the instance with its role in a deployment, or unchanged if it has none. */
 	apply(instance: RouteInstance): RouteInstance {
 		if (this.#projects.length === 0) return instance;
 
@@ -66,6 +66,6 @@ function parseLock(pair: KvPair): ProjectGates {
 	const gates = project === undefined ? undefined : parseProgress(kvText(pair))?.Gates;
 	if (project === undefined || gates === undefined) return [];
 
-	// A command that is gone cannot release what it has held.
+	// Without a session, the command is gone and could never release the containers that it held.
 	return [[project, pair.Session ? gates : { ...gates, Held: [] }]];
 }

@@ -3,18 +3,18 @@ import { hostAddressReader } from "../../dependencies/index.ts";
 import type { RouteInstance } from "../routes/instance.ts";
 
 const pollMs = 5_000;
-/** Without hosts, the loop wakes together with the other polls. */
+/** When there are no hosts, the loop wakes up together with the other polls. */
 const idleMs = 4_000;
 const hostName = /^[\w.-]{1,253}$/;
 
 interface Host {
 	readonly read: () => Promise<string>;
-	/** Empty while it has none. */
+	/** Empty while the name has no address. */
 	address: string;
 	isBusy?: boolean;
 }
 
-/** Looks up the instances whose address is a host name, because HAProxy accepts only IP addresses while it runs. */
+/** Resolves instance addresses that are host names, because HAProxy accepts only IP addresses at runtime. */
 export class HostAddresses {
 	readonly #hosts = new Map<string, Host>();
 	readonly #onChange: () => void;
@@ -25,23 +25,25 @@ export class HostAddresses {
 		this.#readerOf = readerOf;
 	}
 
-	/** Returns the instance with an IP address. Until its name has one, it counts as critical. */
+	/** Returns the instance with an IP address. Until its host name resolves, the instance counts as critical. */
 	resolved(instance: RouteInstance): RouteInstance {
 		const name = instance.Address;
 		if (/^[\d.]+$/.test(name) || !hostName.test(name)) return instance;
+
 		const host = this.#hosts.get(name) ?? { read: this.#readerOf(name), address: "" };
 		if (!this.#hosts.has(name)) void this.#lookUp(host);
 		this.#hosts.set(name, host);
+
 		if (host.address !== "") return { ...instance, Address: host.address };
 		return { ...instance, Status: "critical", Failing: `DNS lookup of ${name}` };
 	}
 
-	/** Repeats the lookups of the instances in use, until the signal is aborted. */
+	/** Periodically resolves the host names of the instances in use, until the signal is aborted. */
 	async run(inUse: () => readonly RouteInstance[], { clock, signal }: { clock: Clock; signal: AbortSignal }) {
 		while (!signal.aborted) {
 			const names = new Set(this.#hosts.size === 0 ? [] : inUse().map(({ Address }) => Address));
 			for (const name of this.#hosts.keys()) if (!names.has(name)) this.#hosts.delete(name);
-			// A silent name server must delay neither other hosts nor the end of the program.
+			// Do not await the lookups, because an unresponsive name server must not delay other hosts or the program's exit.
 			for (const host of this.#hosts.values()) if (!host.isBusy) void this.#lookUp(host);
 			await pause(this.#hosts.size > 0 ? pollMs : untilBeatMs(idleMs, clock), clock, signal);
 		}

@@ -7,24 +7,28 @@ import { errorCode } from "../../../lib/errors.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 import type { RoutesConfig } from "../../config/index.ts";
 
-/** Returns a problem if another program has one of the ports. The balancer itself reports other reasons why it cannot listen. */
+/**
+ * Returns a problem if another program is using one of the ports. HAProxy or nginx itself reports other reasons why it
+ * cannot listen.
+ */
 export async function portProblem(config: RoutesConfig): Promise<ToolProblem | undefined> {
 	const { bind, httpPort, httpsPort, tcpPorts, namesOnly, http3 } = config;
 	const ports = (namesOnly ? [httpPort] : [httpPort, httpsPort, ...tcpPorts]).map((port) => ({ port, isUdp: false }));
+
 	for (const { port, isUdp } of http3 ? [...ports, { port: httpsPort, isUdp: true }] : ports) {
 		for (const host of bind) {
 			if ((await listeningFailure(host, port, isUdp)) !== "EADDRINUSE") continue;
 			return {
 				Code: "port-in-use",
 				Text: `${isUdp ? "UDP " : ""}port ${port} is in use by another program (${hostPort(host, port)}), so no route is served`,
-				Advice: `stop that program, which "ss -l${isUdp ? "u" : "t"}np sport = :${port}" names; the balancer then starts by itself`,
+				Advice: `find that program with "ss -l${isUdp ? "u" : "t"}np sport = :${port}" and stop it; the balancer then starts automatically`,
 			};
 		}
 	}
 	return undefined;
 }
 
-/** Opens a port for a moment. Returns the code of the error if that fails. */
+/** Opens a port briefly. Returns the error code if that fails. */
 export async function listeningFailure(host: string, port: number, isUdp = false): Promise<string | undefined> {
 	const server = isUdp
 		? createSocket(host.includes(":") ? { type: "udp6", ipv6Only: true } : { type: "udp4" }).bind(port, host)
@@ -34,10 +38,14 @@ export async function listeningFailure(host: string, port: number, isUdp = false
 	return failure;
 }
 
-/** Returns a problem if HTTP/3 is wanted, and HAProxy does not say that it has QUIC. The template then leaves it out. */
+/**
+ * Returns a problem if HTTP/3 is enabled, but HAProxy does not report QUIC support. The template then leaves HTTP/3
+ * out.
+ */
 export async function quicProblem({ http3, program }: RoutesConfig): Promise<ToolProblem | undefined> {
 	if (!http3) return undefined;
 	const options = { env: { PATH: process.env["PATH"] }, timeout: 30_000 };
+
 	const error = await new Promise((resolve) => execFile(program, ["-cc", "feature(QUIC)"], options, resolve));
 	if (error === null) return undefined;
 	return {

@@ -1,12 +1,15 @@
 import type { ContainerService, LocalContainers } from "../../../lib/catalog/container-instances.ts";
 import { messageFromParent, sendToParent } from "../../../lib/process/edge-start.ts";
 
-/** The containers of this machine, by the IDs of their services. */
+/** The containers on this machine, by service ID. */
 export interface LocalView extends Omit<LocalContainers, "services"> {
 	readonly services: ReadonlyMap<string, ContainerService>;
 }
 
-/** Asks process 1 of disco-edge for the containers, or for their next change. Returns undefined if the signal is aborted. */
+/**
+ * Asks disco-edge's PID 1 for the containers, or waits for their next change. Returns undefined if the signal is
+ * aborted.
+ */
 export async function nextLocalView(signal: AbortSignal): Promise<LocalView | undefined> {
 	sendToParent({ kind: "next-containers" });
 	const message = await messageFromParent("containers", signal);

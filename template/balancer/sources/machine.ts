@@ -11,7 +11,7 @@ import { listNginxProxyFiles, type NginxProxyFiles } from "./nginx-proxy-files.t
 import { type PartialDirectory, readPartialDir } from "./partials.ts";
 
 const pollMs = 2_000;
-/** Listing the addresses takes long with many containers, so an idle balancer does it only at every third poll. */
+/** Listing the addresses is slow with many containers, so an idle balancer does it only on every third poll. */
 const idlePollsPerListing = 3;
 const portPollMs = 500;
 
@@ -30,7 +30,10 @@ interface Dependencies {
 	readonly onChange: () => void;
 }
 
-/** Follows the folder of partials, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports. */
+/**
+ * Polls the partials directory, nginx-proxy's files and the machine's addresses, and waits for the balancer's ports to
+ * become free.
+ */
 export class Machine {
 	readonly #config: RoutesConfig;
 	readonly #deps: Dependencies;
@@ -65,12 +68,14 @@ export class Machine {
 		const { clock, activity, onChange } = this.#deps;
 		this.quicProblem = await quicProblem(this.#config);
 		if (this.quicProblem !== undefined) this.#deps.log.error(`${this.quicProblem.Text}; ${this.quicProblem.Advice}`);
+
 		while (!this.#hasPorts && !signal.aborted) {
 			this.#report(await portProblem(this.#config));
 			this.#hasPorts = this.#problem === undefined;
 			if (this.#hasPorts) onChange();
 			else await pause(portPollMs, clock, signal);
 		}
+
 		for (let polls = 0; !signal.aborted; polls++) {
 			const keepsNetworks = activity.isIdle && polls % idlePollsPerListing > 0;
 			this.#look(keepsNetworks ? this.#state.privateNetworks : undefined);

@@ -8,23 +8,24 @@ import { type Claim, withWarning } from "../routes/labels.ts";
 const usualDir = "/etc/nginx";
 const entriesMax = 10_000;
 
-/** The files by which nginx-proxy protected hosts. Only their names are read. */
+/** The files with which nginx-proxy protected hosts. Only their names are read. */
 export interface NginxProxyFiles {
-	/** The paths of the files, by names in lower case such as `htpasswd/shop.example.com`. */
+	/** The file paths, keyed by lowercase names such as `htpasswd/shop.example.com`. */
 	readonly paths: Readonly<Record<string, string>>;
 	/** Whether `htpasswd` or `vhost.d` exists. */
 	readonly hasDirs: boolean;
-	/** Why a folder that exists cannot be listed. */
+	/** The reason why an existing directory cannot be listed. */
 	readonly problem: string | undefined;
 }
 
-/** Lists the folder of `-certificates`, and the folders of nginx-proxy next to it and in their usual place. */
+/** Lists the `-certificates` directory, and nginx-proxy's directories next to it and in their default location. */
 export function listNginxProxyFiles(certificatesDir: string | undefined): NginxProxyFiles {
 	const given = certificatesDir === undefined ? [] : [resolve(certificatesDir)];
 	const dirs = [join(usualDir, "certs"), ...given].flatMap((certs) => [
 		["certs", certs] as const,
 		...["htpasswd", "vhost.d"].map((kind) => [kind, join(dirname(certs), kind)] as const),
 	]);
+
 	const paths: Record<string, string> = {};
 	let hasDirs = false;
 	let problem: string | undefined;
@@ -42,30 +43,34 @@ export function listNginxProxyFiles(certificatesDir: string | undefined): NginxP
 			problem = `failed to list ${dir}, whose files may protect this host: ${errorMessage(error)}`;
 		}
 	}
+
 	return { paths, hasDirs, problem };
 }
 
-/** Closes a claim that was translated from nginx-proxy if one of that program's files protected it. */
+/** Disables a claim that was translated from nginx-proxy if one of nginx-proxy's files protected it. */
 export function withNginxProxyFiles(claim: Claim, files: NginxProxyFiles): Claim {
 	const { instance, address } = claim;
 	if (address === undefined || claim.problem !== undefined) return claim;
+
 	const { host, scheme } = address;
 	const marks = nginxProxyMarks(instance.Meta);
 	if (marks === undefined) {
-		// Other tools give this name to the chain of a certificate.
+		// This is only a warning, because other tools use this file name for a certificate chain.
 		const file = scheme === "https" ? files.paths[`certs/${host}.ca.crt`] : undefined;
-		return file ? withWarning(claim, `${file} does not make the balancer demand client certificates`) : claim;
+		return file ? withWarning(claim, `${file} does not make the balancer require client certificates`) : claim;
 	}
+
 	const problem = files.problem ?? protectionOf(claim, address, marks, files);
 	if (problem !== undefined) return { ...claim, problem };
+
 	const certificate = certificateOf(host, marks, files);
 	const hasHttps = instance.Meta["route"]?.split(",").some((each) => each.split("/")[0] === host);
 	const warnings = [
 		certificate &&
 			!hasHttps &&
-			`it has only plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
+			`it is served only over plain HTTP, although ${certificate} turned on HTTPS in nginx-proxy; set CERT_NAME`,
 		!files.hasDirs &&
-			`nginx-proxy's files may have protected it; mount its directories certs, htpasswd and vhost.d in ${usualDir}, or empty ones if it had none`,
+			`nginx-proxy's files may have protected it; mount nginx-proxy's directories certs, htpasswd and vhost.d in ${usualDir}, or empty ones if there were none`,
 	];
 
 	const sendsHsts = marks.hasDefaultHsts && scheme === "https";
@@ -78,6 +83,7 @@ function certificateOf(host: string, marks: NginxProxyMarks, files: NginxProxyFi
 	return marks.ignoresCertificates ? undefined : firstOf(files, names);
 }
 
+/** Returns a problem if a file of nginx-proxy protected this address and the claim has no equivalent protection. */
 function protectionOf(
 	{ options }: Claim,
 	{ host, path, scheme }: RouteAddress,
@@ -85,14 +91,17 @@ function protectionOf(
 	files: NginxProxyFiles,
 ): string | undefined {
 	const place = `${host}_${marks.pathHash}`;
+
 	const ca = firstOf(files, [`certs/${host}.ca.crt`, "certs/ca.crt"]);
 	if (ca && !marks.ignoresAuthorities && (scheme === "https" || certificateOf(host, marks, files))) {
-		return `${ca} makes nginx-proxy demand client certificates, which the balancer cannot do; remove the file to serve all clients`;
+		return `${ca} makes nginx-proxy require client certificates, which the balancer cannot do; remove the file to serve all clients`;
 	}
+
 	const users = firstOf(files, [`htpasswd/${place}`, `htpasswd/${host}`]);
 	if (users && options.auth === undefined && options.forwardAuth === undefined) {
 		return `${users} makes nginx-proxy ask for a password; store the users in a list, and set SERVICE_ROUTE_AUTH`;
 	}
+
 	const locations = [host, place, "default"].map((name) => `${name}_location`);
 	const overrides = [place, ...(path === "" ? [host] : [])].map((name) => `${name}_location_override`);
 	const settings = firstOf(
@@ -100,7 +109,7 @@ function protectionOf(
 		[host, "default", ...locations, ...overrides].map((name) => `vhost.d/${name}`),
 	);
 	return settings && options.use === undefined
-		? `${settings} may refuse clients in nginx-proxy; remove the file, or replace it by a partial in SERVICE_ROUTE_USE`
+		? `${settings} may make nginx-proxy reject clients; remove the file, or replace it with a partial in SERVICE_ROUTE_USE`
 		: undefined;
 }
 

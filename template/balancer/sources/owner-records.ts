@@ -5,7 +5,9 @@ import { routeKeys } from "../../../lib/routes/index.ts";
 import { ownedAddress, placeOf } from "../routes/ownership.ts";
 import type { Owner, Primary } from "../routes/types.ts";
 
-/** A place has no commas. With slashes, the key of a host would also be a directory. */
+/**
+ * Replaces slashes with commas, which a place never contains. With slashes, a host's key would also be a KV directory.
+ */
 export function ownerKey(place: string): string {
 	return routeKeys.owners + place.replaceAll("/", ",");
 }
@@ -14,7 +16,7 @@ export function placeOfKey(key: string): string {
 	return key.slice(routeKeys.owners.length).replaceAll(",", "/");
 }
 
-/** Returns undefined for a record that no balancer has written. The next claim replaces it. */
+/** Returns undefined for a record that was not written by a balancer. The next claim replaces such a record. */
 export function parseOwner(pair: KvPair): Owner | undefined {
 	try {
 		const fields = (JSON.parse(kvBytes(pair).toString()) ?? {}) as Record<string, unknown>;
@@ -37,7 +39,7 @@ function parsePrimary(value: unknown): Primary | undefined {
 	return { Node, Name, IsContainer: IsContainer === true };
 }
 
-/** Returns all records, each with the key and the index for a check-and-set. */
+/** Returns all owner records, each with its key and its index for a check-and-set. */
 export async function readOwners({ kv }: Client, options: { readonly signal?: AbortSignal } = {}) {
 	const { value: pairs } = await kv.list(routeKeys.owners, options);
 	return pairs.flatMap((pair) => {

@@ -3,15 +3,15 @@ import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 
-/** The template includes these itself, so `ROUTE_USE` cannot name them. */
+/** The template includes these partials itself, so `ROUTE_USE` cannot refer to them. */
 const sections = new Set(["global", "frontend", "backend"]);
 const filesMax = 10_000;
 
-/** The state of the folder of `-partials`. */
+/** The state of the `-partials` directory. */
 export interface PartialDirectory {
-	/** The names of its files, without those in further folders. */
+	/** The names of its files, excluding those in subdirectories. */
 	readonly files: readonly string[];
-	/** Changes with every file below it, because partials may refer to any of them. */
+	/** Changes whenever any file below the directory changes, because partials may refer to any of them. */
 	readonly checksum: string;
 }
 
@@ -37,14 +37,14 @@ function addStates(dir: string, states: string[]): void {
 	}
 }
 
-/** Hidden files belong to editors and to git. */
+/** Skips hidden files, which belong to editors and git. */
 function namesIn(dir: string): readonly string[] {
 	return readdirSync(dir)
 		.filter((name) => !name.startsWith("."))
 		.sort();
 }
 
-/** Returns the names that `ROUTE_USE` may have. */
+/** Returns the partial names that are valid in `ROUTE_USE`. */
 export function usablePartials(files: readonly string[]): ReadonlySet<string> {
 	const names = files.flatMap((file) => /^(.+)\.tpl$/.exec(file)?.[1] ?? []);
 	return new Set(names.filter((name) => !sections.has(name)));

@@ -12,35 +12,42 @@ import { type Following, responses } from "./following.ts";
 import { ownerKey, parseOwner, placeOfKey } from "./owner-records.ts";
 import { isRefusal } from "./service-list.ts";
 
-/** Pause after a record could not be written. */
+/** The pause after a record could not be written. */
 const retryMs = 5_000;
-/** Pause after another balancer was faster, in which its records arrive. */
+/** The pause after losing a race against another balancer, so that its records can arrive. */
 const conflictMs = 200;
-/** Each write makes all balancers read all owners. The more there are, the longer a write waits for others, and for its route to be served. */
+/**
+ * Each write makes all balancers reread all owners. So the more owners there are, the longer a write is delayed, to
+ * batch it with others and to let its route be served first.
+ */
 const delayMsPerOwner = 0.1;
 const delayMsMax = 500;
-/** The limit of a transaction. */
+/** The maximum number of operations in a transaction. */
 const writesMax = 64;
-/** Takes the place of the set for all routes if the token may hide it, because it may protect them. */
+/** Stands in for the default set if the token may be hiding it, because that set may protect all routes. */
 const hiddenSet = `problem=the balancer's token needs key:read for all keys in ${routeKeys.options}`;
 
-/** Follows the keys that concern routes, and writes the records of owners. */
+/** Follows the KV keys that affect routes, and writes the owner records. */
 export class StoredRecords {
 	readonly #following: Following;
 	#users: RouteRecords["users"] | undefined;
 	#sets: RouteRecords["sets"] | undefined;
 	#reserved: RouteRecords["reserved"] | undefined;
 	#owners: RouteRecords["owners"] | undefined;
-	/** The `ModifyIndex` of each owner's key, and those with which a write has already been sent. */
+	/** The `ModifyIndex` of each owner's key. */
 	#indexes: ReadonlyMap<string, number> = new Map();
+	/** The index with which a write has already been sent, by place. */
 	readonly #sent = new Map<string, number>();
 	#wanted: RouteRecords["owners"] = new Map();
-	/** The stored owners from which the wanted ones were computed. A newer record, as after `disco routes move`, is not overwritten. */
+	/**
+	 * The stored owners from which the wanted ones were computed. A newer record, such as one from `disco routes move`,
+	 * is not overwritten.
+	 */
 	#basis: RouteRecords["owners"] | undefined;
 	/** The records that the last table no longer has. */
 	readonly #released = new Set<Owner>();
 	#writing: Promise<void> | undefined;
-	/** Resolves when the present row of transactions has ended. */
+	/** Resolves when the current series of transactions has finished. */
 	#sending: Promise<unknown> | undefined;
 
 	constructor(following: Following) {
@@ -66,13 +73,13 @@ export class StoredRecords {
 		await this.#writing;
 	}
 
-	/** Undefined until all have been read, because an unknown reservation must not count as none. */
+	/** Undefined until all records have been read, because an unread reservation must not be treated as absent. */
 	get records(): RouteRecords | undefined {
 		const [users, sets, reserved, owners] = [this.#users, this.#sets, this.#reserved, this.#keptOwners()];
 		return users && sets && reserved && owners && { users, sets, reserved, owners };
 	}
 
-	/** A record that waits for its deletion must not bring its route back. */
+	/** Omits the records that are waiting to be deleted, so that they do not bring their routes back. */
 	#keptOwners(): RouteRecords["owners"] | undefined {
 		if (this.#released.size === 0) return this.#owners;
 		return new Map([...(this.#owners ?? [])].filter(([, owner]) => !this.#released.has(owner)));
@@ -84,18 +91,22 @@ export class StoredRecords {
 	): Promise<void> {
 		const { client, onChange } = this.#following;
 		let seen: string | undefined;
+
 		const read = async (query: WatchQuery) => {
 			const response = await client.kv.list(prefix, query);
-			// A hidden reservation or owner must not count as none. Hidden users and sets disable their routes instead.
+			// A hidden reservation or owner must not be treated as absent. Hidden users and sets disable their routes
+			// instead.
 			if (response.filteredByAcls && (prefix === routeKeys.reserved || prefix === routeKeys.owners))
 				throw new DiscoError("READ_DENIED", `the balancer's token needs key:read for all keys in ${prefix}`);
 			return { ...response, value: response };
 		};
+
 		for await (const { value, filteredByAcls = false } of responses(this.#following, prefix, read)) {
-			// The index of an empty prefix changes with every other key.
+			// Compare the keys themselves, because the index of an empty prefix changes whenever any other key does.
 			const state = filteredByAcls + value.map(({ ModifyIndex, Key }) => `${ModifyIndex}${Key}`).join();
 			if (state === seen) continue;
 			seen = state;
+
 			take(
 				value.map((pair) => [pair.Key.slice(prefix.length), pair]),
 				filteredByAcls,
@@ -106,7 +117,7 @@ export class StoredRecords {
 		}
 	}
 
-	/** Returns whether the stored owners only confirm the last table, so that no new one is needed. */
+	/** Returns whether the stored owners merely confirm the last table, so that no new table is needed. */
 	#isAsWanted(): boolean {
 		if (this.#wanted.size === 0 || this.#wanted.size !== this.#owners?.size) return false;
 		for (const [place, owner] of this.#owners) if (!isSameOwner(this.#wanted.get(place), owner)) return false;
@@ -123,19 +134,25 @@ export class StoredRecords {
 			indexes.set(place, pair.ModifyIndex);
 			if (owner !== undefined) owners.set(place, owner);
 		}
+
 		this.#owners = owners;
 		this.#indexes = indexes;
 		for (const [place, index] of this.#sent) if ((indexes.get(place) ?? 0) !== index) this.#sent.delete(place);
 	}
 
-	/** Writes the differences by check-and-set. If another balancer was faster, its record arrives like any other change. */
+	/**
+	 * Writes the differences with check-and-set. If another balancer was faster, its record arrives like any other
+	 * change.
+	 */
 	recordOwners(owners: RouteRecords["owners"]): void {
 		this.#wanted = owners;
 		this.#basis = this.#owners;
+
 		this.#released.clear();
 		this.#owners?.forEach((owner, place) => {
 			if (!owners.has(place)) this.#released.add(owner);
 		});
+
 		this.#writing ??= this.#write().finally(() => {
 			this.#writing = undefined;
 		});
@@ -151,7 +168,7 @@ export class StoredRecords {
 		} while (!signal.aborted && this.#differences().length > 0);
 	}
 
-	/** Returns how long to pause afterwards. */
+	/** Writes all differences, and returns how long to pause afterward. */
 	async #sendAll(): Promise<number> {
 		const { signal, onError } = this.#following;
 		const what = "the owners of routes";
@@ -175,6 +192,7 @@ export class StoredRecords {
 		const markSent = ({ place, index }: (typeof writes)[number]) => {
 			if ((this.#indexes.get(place) ?? 0) === index) this.#sent.set(place, index);
 		};
+
 		const together = () =>
 			client.txn.kv(writes, { signal }).catch((error: unknown) => {
 				if (!isRefusal(error)) throw error;
@@ -184,7 +202,8 @@ export class StoredRecords {
 			writes.forEach(markSent);
 			return true;
 		}
-		// Unlike a transaction, a single write distinguishes a conflict from an error.
+
+		// Fall back to single writes, which, unlike a transaction, distinguish a conflict from an error.
 		for (const write of writes) {
 			const { key, value, index: cas } = write;
 			const isWritten = await (value === undefined
