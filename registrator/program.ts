@@ -26,17 +26,20 @@ const always = async () => true;
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Time between two comparisons of Docker with the registry, and therefore the maximum time for which a missed change stays
+ * The interval at which Docker is compared with the registry, and therefore the longest time that a missed change stays
  * uncorrected.
  */
 const reconcileMs = 10_000;
 
-/** Exit status of `diff` if there are differences, to distinguish them from a failure (1) and a wrong command line (2). */
+/**
+ * The exit status of `diff` when there are differences. It is distinct from those of a failure (1) and a usage error
+ * (2).
+ */
 const differentStatus = 3;
 
 /**
- * Runs the whole program. Resolves with its exit status: 0 after a signal, 1 if it cannot continue, 2 for a wrong command line.
- * With `-once` it is also 1 if something could not be corrected, and with `diff` it is 3 if there are differences.
+ * Runs the program and resolves with its exit status: 0 after a signal, 1 after a fatal error, and 2 for a usage error.
+ * `-once` also exits with 1 if something could not be corrected, and `diff` exits with 3 if there are differences.
  */
 export async function main(
 	args: readonly string[],
@@ -64,6 +67,7 @@ export async function main(
 	}
 }
 
+/** Connects to the registry and to the sources of containers, runs the requested mode, and returns the exit status. */
 async function start(
 	kind: "run" | "diff",
 	options: Options,
@@ -79,13 +83,15 @@ async function start(
 		module: "registrator",
 	});
 	for (const warning of unusedOptions(options)) logger.warn(warning);
+
 	const overviews = new Map<unknown, () => Overview>();
 	const isLasting = kind === "run" && !options.once && !options.dry && !options.compat;
 	const times = new ContainerTimes(nodeClock);
 	const announced: AnnouncedSource[] = [];
 	const activity = new Activity(nodeClock);
-	// Registrations and failures are logged, and change the state.
+	// Every registration and failure is logged, so a log line signals that the state may have changed.
 	logger.tap?.({ level: "info", json: false }, () => activity.notify());
+
 	const tool = {
 		activity,
 		name: "disco-registrator",
@@ -102,12 +108,14 @@ async function start(
 		const protection = { socketPath, isLocal: embedding !== undefined, selfRestart, clock: nodeClock, logger, signal };
 		return { ...site, ...protectFromOutages(site.docker, protection), status: createStatus() };
 	});
+
 	const sources = sites.map((site) => {
 		const { owner, status } = site;
 		const { address, answers } = site.docker;
 		return { owner, address, status, answers: answers ?? always, overview: () => overviews.get(site)?.() };
 	});
 	announced.push(...sources);
+
 	const server =
 		options.http === ""
 			? undefined
@@ -117,6 +125,7 @@ async function start(
 					registry: backend.name,
 					sources,
 				});
+
 	const stopTelemetry = await startTelemetry(environment, {
 		name: "disco-registrator",
 		load: async () => {
@@ -126,6 +135,7 @@ async function start(
 		clock: nodeClock,
 		logger,
 	});
+
 	try {
 		const tags = await forcedTags(options.tags);
 		const marks = isLasting && options.source.kind === "docker" && backend.watch !== undefined;
@@ -139,6 +149,7 @@ async function start(
 			const marked = marks ? withContainerMark(plain, site.owner) : plain;
 			return embedding?.adapt?.(marked) ?? marked;
 		};
+
 		const waits = !isOff(environment["DISCO_REGISTRATOR_WAIT_FOR_DOCKER"] || "false");
 		const syncs = sites.map(
 			(site): SyncOptions => ({
@@ -152,7 +163,7 @@ async function start(
 				resyncMs: options.resyncMs,
 				refreshMs: /^consul/i.test(options.uri) ? 0 : options.ttlRefreshMs,
 				reconcileMs: options.compat ? 0 : reconcileMs,
-				// The original registrator can list only the services in Consul.
+				// The original registrator supports `-cleanup` only with Consul, the only registry that it can list.
 				cleanup: options.cleanup && /^consul(-tls|-unix)?:/i.test(options.uri),
 				retry: options.retry,
 				embedding,
@@ -161,6 +172,7 @@ async function start(
 				onRunning: (overview) => overviews.set(site, overview),
 			}),
 		);
+
 		if (kind === "diff") return await diff(syncs, signal);
 		if (options.once) return await once(syncs, signal);
 
@@ -175,7 +187,7 @@ async function start(
 	}
 }
 
-/** Runs all of them, and resolves when every one has ended. If one ends or fails, the others are ended, too. */
+/** Runs all sync loops, and resolves when they have all stopped. If one stops or fails, the others are stopped too. */
 async function runAll(syncs: readonly SyncOptions[], signal: AbortSignal): Promise<void> {
 	const stop = new AbortController();
 	const both = AbortSignal.any([signal, stop.signal]);
@@ -184,13 +196,17 @@ async function runAll(syncs: readonly SyncOptions[], signal: AbortSignal): Promi
 	await Promise.all(ends);
 }
 
+/** Runs the sync loop with `-join-networks`, which connects this container to the networks of other containers. */
 async function runJoining(sync: SyncOptions, signal: AbortSignal): Promise<void> {
-	// After its first answer, the agent gets announcements, which say that Docker is missing.
+	// Contact the registry while waiting for Docker. Once the agent has responded, it receives announcements, which
+	// report that Docker is missing.
 	sync.embedding?.registryReady
 		.then(() => reachRegistry(sync, signal))
 		.catch((error: unknown) => sync.logger.warn(errorMessage(error)));
+
 	await reachDocker(sync, signal);
 	if (signal.aborted) return;
+
 	const own = Object.values(networkInterfaces()).flatMap((all = []) => all.map(({ address }) => address));
 	const networks = await JoinedNetworks.open(sync.docker, own, sync.logger);
 	try {
@@ -209,13 +225,15 @@ async function diff(syncs: readonly SyncOptions[], signal: AbortSignal): Promise
 	const found = await Promise.all(syncs.map((sync) => difference(sync, signal)));
 	const lines = found.flatMap((each) => each.lines);
 	process.stdout.write(lines.map((line) => `${line}\n`).join(""));
+
 	if (found.some(({ undecided }) => undecided > 0)) return 1;
 	return lines.length === 0 ? 0 : differentStatus;
 }
 
-/** Returns the renderer of `-tags`. The template language is loaded only if the value is a template. */
+/** Creates the renderer for `-tags`. The template engine is loaded only if the value is a template. */
 async function forcedTags(text: string): Promise<ForcedTags> {
 	if (!text.includes("{{")) return { render: async () => text };
+
 	const [{ tagsTemplate }, { httpDocument, sharedDocuments }] = await Promise.all([
 		import("./mapping/tags/template.ts"),
 		import("./mapping/tags/http-document.ts"),

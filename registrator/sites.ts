@@ -9,24 +9,26 @@ import { addressOfHost, thisHost } from "./docker/this-host.ts";
 import type { Options } from "./options.ts";
 import type { SourceOption } from "./sources/source-option.ts";
 
-/** A source of containers: a Docker host, or files or units instead. */
+/** A source of containers: a Docker host, or a substitute such as files or systemd units. */
 export interface Site {
 	readonly docker: Docker;
-	/** Absent unless the source is the only Docker host, and is reached through a Unix socket. */
+	/** Set only if the source is the only Docker host and is reached through a Unix socket. */
 	readonly socketPath?: string | undefined;
-	/** First part of its services' ids. */
+	/** The first part of the IDs of its services. */
 	readonly owner: string;
-	/** Address at which its published ports are reached; empty if it is not known. */
+	/** The address at which its published ports can be reached, or empty if unknown. */
 	readonly hostAddress: string;
-	/** Why `hostAddress` is probably not the address of the host. */
+	/** The reason why `hostAddress` is probably not the host's real address. */
 	readonly hostAddressDoubt?: string | undefined;
-	/** Only this machine can reach its containers, so a loopback address is correct. */
+	/** True if only this machine can reach the containers, in which case a loopback address is correct. */
 	readonly localOnly: boolean;
 }
 
 const files = { exists: existsSync, readText: (path: string) => readFileSync(path, "utf8") };
 
-/** Returns the sources that the options configure, at least one. Errors: those of addresses and certificates. */
+/**
+ * Opens the configured sources, of which there is at least one. Throws if a Docker address or certificate is invalid.
+ */
 export async function openSites(
 	options: Options,
 	environment: Readonly<Record<string, string | undefined>>,
@@ -48,12 +50,14 @@ async function connectSites(
 	const host = await thisHost(options.compat);
 	const here = { owner: options.owner || host.name, hostAddress: host.address, localOnly: host.inVirtualMachine };
 	if (host.inVirtualMachine) adviseOnMac(options, host.address, logger);
+
 	if (options.source.kind !== "docker") return [{ ...here, docker: await openSource(options, environment) }];
 	if (options.dockerHosts.length === 0) {
 		const address = dockerAddress(environment, files, options.compat);
 		const socketPath = address.kind === "socket" ? address.path : undefined;
 		return [{ ...here, socketPath, docker: await connectDocker(address, { logger }) }];
 	}
+
 	return Promise.all(
 		namedDockerAddresses(options.dockerHosts, environment).map(async ({ owner, address }) => ({
 			docker: await connectDocker(address, { logger }),
@@ -64,11 +68,12 @@ async function connectSites(
 	);
 }
 
+/** Explains which addresses work on macOS, where containers run in a virtual machine. */
 function adviseOnMac({ internal, network, ip }: Options, address: string, logger: Logger): void {
 	if (internal || network !== "") {
 		const option = internal ? "-internal" : "-network";
 		logger.warn(
-			`${option}: this Mac cannot reach the containers' own addresses, because they run in a virtual machine; without ${option} published ports are registered`,
+			`${option}: this Mac cannot reach the containers' own addresses, because they run in a virtual machine; remove ${option} to register published ports instead`,
 		);
 	} else if (ip === "") {
 		logger.info(
@@ -78,7 +83,7 @@ function adviseOnMac({ internal, network, ip }: Options, address: string, logger
 }
 
 async function openSource({ source }: Options, environment: Readonly<Record<string, string | undefined>>) {
-	if (source.kind === "docker") throw new Error("Docker is no such source");
+	if (source.kind === "docker") throw new Error("Docker cannot be opened as a polled source");
 	const { polledSource, readerOf } = await import("./sources/index.ts");
 	return polledSource(addressOf(source), readerOf(source, environment), nodeClock);
 }
@@ -89,7 +94,7 @@ function addressOf(source: Exclude<SourceOption, { readonly kind: "docker" }>): 
 		case "exec":
 			return `the command ${source.command}`;
 		case "systemd":
-			return `systemd's units ${source.pattern}`;
+			return `the systemd units ${source.pattern}`;
 		case "compose":
 		case "dir":
 			return source.path;

@@ -6,8 +6,8 @@ export interface ConditionBackend {
 	/** Writes a condition. Also succeeds if the registry already has it. */
 	write(entry: RegistryEntry, change: ConditionChange): Promise<void>;
 	/**
-	 * Returns the keys of entries that are in maintenance because they drain. Entries that are in maintenance for another reason
-	 * are not changed by us.
+	 * Returns the keys of the entries that are in maintenance because they are draining. Entries that are in maintenance
+	 * for another reason are left alone.
 	 */
 	draining(): Promise<ReadonlySet<string>>;
 }
@@ -15,11 +15,11 @@ export interface ConditionBackend {
 /**
  * A registry to which services are written.
  *
- * Errors are `DiscoError`s. Errors that can pass by themselves (no connection, no leader) are `retryable`. All others mean that
- * the registry refuses the data.
+ * All errors are `DiscoError`s. Transient ones (no connection, no leader) are `retryable`. Any other error means that
+ * the registry rejected the data.
  */
 export interface Backend {
-	/** Name in messages: `consul at http://127.0.0.1:8500`. It never contains a token. */
+	/** The name used in messages, such as `consul at http://127.0.0.1:8500`. It never contains a token. */
 	readonly name: string;
 	/** Succeeds if the registry accepts writes. */
 	ping(): Promise<void>;
@@ -29,14 +29,14 @@ export interface Backend {
 	/** Returns all entries, including those of other programs. */
 	list(): Promise<readonly RegistryEntry[]>;
 	/**
-	 * Waits until the entry with this ID has changed, or for some minutes. It fails as soon as the registry stops. Absent if the registry's
-	 * entries need no confirmation after its restart.
+	 * Blocks until the entry with this ID changes, or for a few minutes at most, and fails as soon as the registry stops.
+	 * Absent if entries do not need to be confirmed after the registry restarts.
 	 */
 	watch?(id: string, signal: AbortSignal): Promise<void>;
 	/** Absent if the registry supports neither maintenance nor checks. */
 	readonly conditions?: ConditionBackend;
 	/** Returns the entry that `list` would return for the service. */
 	entryOf(service: WantedService): RegistryEntry;
-	/** Closes the connections. Can be called several times. */
+	/** Closes the connections. It is safe to call more than once. */
 	close(): void;
 }

@@ -6,20 +6,23 @@ import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
 import { retriedOnce } from "./retried-once.ts";
 
-/** Start of the reason text by which we recognize a maintenance that means draining. */
+/** The prefix of the maintenance reason that marks a service as draining. */
 const drainingReason = "draining until ";
-/** How long the registrator can be absent before the health check fails. Changes are written immediately. */
+/** How long the registrator can be down before the health check expires. Status changes are written immediately. */
 const healthTtl = "10m";
 const watchMs = 300_000;
 
 /**
- * Creates a backend that writes services to an agent. Entries are identified by their service ids. Only for a registrator that keeps running
- * (`isLasting`) do they differ by their marks, and by the checks that a new registration changes.
+ * Creates a backend that registers services with an agent. Entries are identified by their service IDs.
+ *
+ * For a long-running registrator (`isLasting`), an entry's fingerprint also covers its container mark and the checks
+ * that a new registration would change.
  */
 export function createConsulBackend(client: Client, { isLasting } = { isLasting: false }): Backend {
-	/** The IDs of our checks that the agent may have, by service. */
+	/** The IDs of our checks that the agent may have, by service ID. */
 	const ownChecks = new Map<string, readonly string[]>();
 	const entry = (fields: EntryFields, state: EntryState) => entryOfFields(fields, isLasting ? state : undefined);
+
 	return {
 		name: `the agent at ${client.address}`,
 		ping: async () => {
@@ -32,7 +35,7 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				ownChecks.set(service.id, [...wanted, ...obsolete]);
 				await client.agent.registerService(registrationBody(service));
 
-				// A check that stays behind would probe an old address, and keep the service critical.
+				// A leftover check would probe an old address and keep the service critical.
 				for (const id of obsolete) await client.agent.deregisterCheck(id).catch(ignoreUnknown);
 				ownChecks.set(service.id, wanted);
 			}),
@@ -47,12 +50,14 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				client.agent.services(),
 				isLasting ? client.agent.checks({ filter }) : {},
 			]);
+
 			return Object.values(services).map((service) => {
 				const hasHealth = Object.hasOwn(checks, healthCheckId(service.ID));
 				const possible = [`service:${service.ID}`, `service:${service.ID}:1`, healthCheckId(service.ID)];
 				const known = ownChecks.get(service.ID) ?? [];
 				const present = possible.filter((id) => Object.hasOwn(checks, id) || known.includes(id));
 				if (present.length > 0) ownChecks.set(service.ID, present);
+
 				const isConfirmed = !Object.hasOwn(checks, `${unconfirmedPrefix}${service.ID}`);
 				return entry(fieldsOfAgentService(service), { hasHealth, isConfirmed });
 			});
@@ -76,7 +81,7 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 				const filter = `Notes matches "^${drainingReason}" and CheckID matches "^${serviceMaintenancePrefix}"`;
 				const checks = Object.values(await client.agent.checks({ filter }));
 
-				// A maintenance with a TTL belongs to `disco deploy` for as long as that renews it.
+				// Maintenance with a TTL belongs to `disco deploy` for as long as that command keeps renewing it.
 				const own = checks.filter(({ Type, Output }) => Type !== "ttl" || Output.startsWith("TTL expired"));
 				return new Set(own.map(({ CheckID }) => CheckID.slice(serviceMaintenancePrefix.length)));
 			},
@@ -86,12 +91,15 @@ export function createConsulBackend(client: Client, { isLasting } = { isLasting:
 	};
 }
 
-/** Returns the id of the check that represents a container's HEALTHCHECK, or its pause. */
+/** Returns the ID of the check that reflects a container's HEALTHCHECK or its paused state. */
 function healthCheckId(serviceId: string): string {
 	return `${healthCheckPrefix}${serviceId}`;
 }
 
-/** The agent numbers the checks of a list, so the ID of a labelled check changes while its container is paused. */
+/**
+ * Returns the IDs that the agent assigns to a service's checks. The agent numbers the checks in a list, so the ID of a
+ * check defined by labels changes while its container is paused.
+ */
 function checkIdsOf({ id, check, health }: WantedService): readonly string[] {
 	if (health === undefined) return check === undefined ? [] : [`service:${id}`];
 	return check === undefined ? [healthCheckId(id)] : [`service:${id}:1`, healthCheckId(id)];
@@ -99,6 +107,7 @@ function checkIdsOf({ id, check, health }: WantedService): readonly string[] {
 
 function checksOf({ id, check, health }: WantedService) {
 	if (health === undefined) return check === undefined ? {} : { Check: check };
+
 	const following = {
 		CheckID: healthCheckId(id),
 		Name: "Docker HEALTHCHECK",
@@ -124,7 +133,10 @@ function registrationBody(service: WantedService) {
 	};
 }
 
-/** Consul 1.14 returns 404 for an unknown ID, which means that the service or check is already removed. */
+/**
+ * Ignores the 404 that Consul 1.14 returns for an unknown ID, because it means that the service or check is already
+ * gone.
+ */
 function ignoreUnknown(error: unknown): void {
 	if (!isHttpStatus(error, 404)) throw error;
 }
@@ -132,9 +144,12 @@ function ignoreUnknown(error: unknown): void {
 type EntryFields = Pick<WantedService, "id" | "name" | "tags" | "meta" | "address" | "port" | "ipv6" | "tagOverride">;
 
 interface EntryState {
-	/** Whether the service has a check for its container's state, which a container without a HEALTHCHECK has only while it is paused. */
+	/**
+	 * Whether the service has a check for its container's state. A container without a HEALTHCHECK has this check only
+	 * while it is paused.
+	 */
 	readonly hasHealth: boolean;
-	/** False if a restarted agent waits for the service to be registered again. */
+	/** False while a restarted agent is waiting for the service to be registered again. */
 	readonly isConfirmed: boolean;
 }
 
@@ -149,13 +164,18 @@ function fieldsOfAgentService(service: AgentService): EntryFields {
 	};
 }
 
-/** Creates an entry. Tags that other programs can change are not compared, and without `state` the mark is not either. */
+/**
+ * Creates an entry. The fingerprint omits the tags if other programs may change them, and omits the container mark
+ * unless `state` is given.
+ */
 function entryOfFields(fields: EntryFields, state: EntryState | undefined): RegistryEntry {
 	const { id, name, tags, tagOverride, address, port, ipv6 } = fields;
 	const { [containerKey]: mark, ...meta } = fields.meta;
+
 	const sortedMeta = Object.entries(meta).sort(([a], [b]) => (a < b ? -1 : 1));
 	const tagged = ipv6 === undefined ? [] : [ipv6.address, ipv6.port];
 	const lasting = state === undefined ? [] : [mark, state.hasHealth, state.isConfirmed];
+
 	const compared = [name, tagOverride === true ? null : tags, sortedMeta, address, port, ...tagged, ...lasting];
 	return { key: id, id, name, fingerprint: JSON.stringify(compared), mark };
 }

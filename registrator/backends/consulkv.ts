@@ -6,11 +6,15 @@ import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
 import { retriedOnce } from "./retried-once.ts";
 
-/** Creates a backend that writes services as keys `PREFIX/NAME/ID` with the value `address:port`, without checks, tags and expiry. */
+/**
+ * Creates a backend that stores each service as a key `PREFIX/NAME/ID` with the value `address:port`. It supports no
+ * checks, tags or expiry.
+ */
 export function createConsulKvBackend(client: Client, path: string): Backend {
 	const prefix = path.replace(/^\/+|\/+$/g, "");
 	const keyPrefix = prefix === "" ? "" : `${prefix}/`;
 	const write = keyWriter(client);
+
 	return {
 		name: `the KV store of the agent at ${client.address}`,
 		ping: async () => {
@@ -41,13 +45,14 @@ function entryOf(keyPrefix: string, service: WantedService): RegistryEntry {
 }
 
 /**
- * Returns a function that writes and deletes keys with any characters.
+ * Returns a function that writes and deletes keys, whatever characters they contain.
  *
- * `/v1/kv` of Consul 1.21.5 refuses keys with a colon, which all of our ids contain. Its transactions accept them, so the keys
- * are the same with every version.
+ * In Consul 1.21.5, `/v1/kv` rejects keys that contain a colon, as all of our IDs do. Transactions accept such keys, so
+ * the function falls back to them, and the keys are the same with every version.
  */
 function keyWriter(client: Client): (operation: KeyOperation) => Promise<boolean> {
 	let inTransactions = false;
+
 	return async (operation) => {
 		const { key } = operation;
 		if (!inTransactions) {
@@ -58,6 +63,7 @@ function keyWriter(client: Client): (operation: KeyOperation) => Promise<boolean
 				inTransactions = true;
 			}
 		}
+
 		const result = await client.txn.kv([operation]);
 		return result.committed;
 	};
@@ -67,7 +73,10 @@ type KeyOperation =
 	| { readonly verb: "set"; readonly key: string; readonly value: string }
 	| { readonly verb: "delete"; readonly key: string };
 
-/** Reads an entry. A name can contain slashes, an id cannot. Keys below the prefix with another form belong to other programs. */
+/**
+ * Parses a key into an entry. A name can contain slashes, but an ID cannot. Keys under the prefix that have any other
+ * form belong to other programs.
+ */
 function parseEntry(keyPrefix: string, key: string, value: string): RegistryEntry[] {
 	const match = /^(.+)\/([^/]+)$/s.exec(key.slice(keyPrefix.length));
 	if (match?.[1] === undefined || match[2] === undefined) return [];

@@ -2,11 +2,12 @@ import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
 
 /**
- * Returns a backend that reads from `backend`, but does not write. It remembers what would have been written and includes it in
- * its lists, so that the same change is not logged again and again.
+ * Returns a backend that reads from `backend` but never writes. It remembers what it would have written and includes
+ * that in its listings, so that the same change is not logged over and over.
  */
 export function dryBackend(backend: Backend): Backend {
 	const written = new Map<string, RegistryEntry | undefined>();
+
 	return {
 		name: backend.name,
 		ping: () => backend.ping(),

@@ -3,13 +3,14 @@ import { type EtcdKeys, etcdKeys } from "./etcd-keys.ts";
 import { etcdV3Keys } from "./etcd-v3-keys.ts";
 
 /**
- * Uses the v2 API if the server supports it, because `--enable-v2` means that other programs read there; otherwise v3. `ping`
- * detects the version; until then it is v2.
+ * Creates a client that uses the v2 API if the server supports it, and v3 otherwise. It prefers v2 because
+ * `--enable-v2` suggests that other programs read from that API. `ping` detects the version; until then, v2 is assumed.
  */
 export function etcdKeysOfEither(host: string): EtcdKeys {
 	const v2 = etcdKeys(host);
 	const v3 = etcdV3Keys(host);
 	let chosen = v2;
+
 	return {
 		address: v2.address,
 		async ping() {
@@ -21,6 +22,7 @@ export function etcdKeysOfEither(host: string): EtcdKeys {
 					if (errorCode(error) !== "ETCD_V2_ABSENT") throw error;
 				}
 			}
+
 			await v3.ping();
 			chosen = v3;
 		},

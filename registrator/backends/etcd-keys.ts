@@ -1,28 +1,31 @@
 import { type Answer, createClient } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 
-/** A value in etcd's v2 keys, with its path. */
+/** A key in etcd, with its value. */
 export interface EtcdKey {
-	/** Path, which starts with a slash. */
+	/** The key's path, which starts with a slash. */
 	readonly path: string;
 	readonly value: string;
 }
 
-/** etcd's v2 keys API (`/v2/keys`). etcd 3.4 and 3.5 support it with `--enable-v2`, and 3.6 no longer does. */
+/**
+ * The key operations that the etcd backends need, modelled on the v2 API (`/v2/keys`). etcd 3.4 and 3.5 serve that API
+ * with `--enable-v2`, and 3.6 removed it.
+ */
 export interface EtcdKeys {
 	readonly address: string;
-	/** Succeeds if the server answers. Error: `ETCD_V2_ABSENT`, if it does not support the v2 API. */
+	/** Succeeds if the server responds. Throws `ETCD_V2_ABSENT` if the server does not support the v2 API. */
 	ping(): Promise<void>;
-	/** Writes a key; with `ttlSeconds` 0 it does not expire. */
+	/** Writes a key. If `ttlSeconds` is 0, the key never expires. */
 	set(path: string, value: string, ttlSeconds: number): Promise<void>;
 	/** Removes a key. Also succeeds if it does not exist. */
 	remove(path: string): Promise<void>;
-	/** Returns all keys below a folder; empty if the folder does not exist. */
+	/** Returns all keys under a directory, or an empty list if the directory does not exist. */
 	list(dir: string): Promise<readonly EtcdKey[]>;
 	close(): void;
 }
 
-/** Time-out after which the server counts as unreachable. */
+/** How long to wait for a response before the server counts as unreachable. */
 const responseMsMax = 10_000;
 
 interface EtcdNode {
@@ -32,13 +35,15 @@ interface EtcdNode {
 	readonly nodes?: readonly EtcdNode[];
 }
 
-/** Creates a client for the v2 API. `host` is `host:port`; empty means port 2379 of this machine. */
+/** Creates a client for the v2 API. `host` is `host:port`, or empty for port 2379 on this machine. */
 export function etcdKeys(host: string): EtcdKeys {
 	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: responseMsMax });
 	const target = (path: string) => `/v2/keys${path.split("/").map(encodeURIComponent).join("/")}`;
+
 	const checked = async (response: Promise<Answer>, absenceIsFine: boolean): Promise<Answer> => {
 		const got = await response;
 		if (got.status < 300 || (absenceIsFine && got.status === 404)) return got;
+
 		throw new DiscoError(
 			"ETCD_REFUSED",
 			`etcd at ${client.address}: ${got.status} ${got.body.toString("utf8").trim()}`,
@@ -47,6 +52,7 @@ export function etcdKeys(host: string): EtcdKeys {
 			},
 		);
 	};
+
 	return {
 		address: client.address,
 		async ping() {

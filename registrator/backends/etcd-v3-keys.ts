@@ -2,7 +2,7 @@ import { createClient } from "../../client/index.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { EtcdKeys } from "./etcd-keys.ts";
 
-/** Time-out after which the server counts as unreachable. */
+/** How long to wait for a response before the server counts as unreachable. */
 const responseMsMax = 10_000;
 
 interface RangeResponse {
@@ -10,18 +10,21 @@ interface RangeResponse {
 }
 
 /**
- * Creates a client for etcd's v3 keys through its JSON gateway (`/v3`, etcd 3.4 and later). `host` is `host:port`; empty means
- * port 2379 of this machine.
+ * Creates a client for etcd's v3 API through its JSON gateway (`/v3`, etcd 3.4 and later). `host` is `host:port`, or
+ * empty for port 2379 on this machine.
  *
- * Each key that expires has its own lease. A refresh gives the key a new lease, and the old one then expires without an effect.
+ * Each expiring key has its own lease. A refresh attaches the key to a new lease, and the old lease then expires
+ * harmlessly.
  */
 export function etcdV3Keys(host: string): EtcdKeys {
 	const client = createClient({ address: `http://${host === "" ? "127.0.0.1:2379" : host}`, timeoutMs: responseMsMax });
+
 	const call = async (path: string, body: Readonly<Record<string, unknown>>): Promise<unknown> => {
 		const headers = { "content-type": "application/json" };
 		const response = await client.request({ method: "POST", path: `/v3${path}`, headers, body: JSON.stringify(body) });
 		const text = response.body.toString("utf8").trim();
 		if (response.status < 300) return JSON.parse(text) as unknown;
+
 		if (response.status === 404) {
 			throw new DiscoError(
 				"ETCD_V3_ABSENT",
@@ -31,6 +34,7 @@ export function etcdV3Keys(host: string): EtcdKeys {
 		const retryable = response.status >= 500;
 		throw new DiscoError("ETCD_REFUSED", `etcd at ${client.address}: ${response.status} ${text}`, { retryable });
 	};
+
 	return {
 		address: client.address,
 		async ping() {
@@ -42,6 +46,7 @@ export function etcdV3Keys(host: string): EtcdKeys {
 				await call("/kv/put", put);
 				return;
 			}
+
 			const { ID: lease } = (await call("/lease/grant", { TTL: String(ttlSeconds) })) as { readonly ID?: string };
 			await call("/kv/put", { ...put, lease });
 		},
@@ -50,7 +55,7 @@ export function etcdV3Keys(host: string): EtcdKeys {
 		},
 		async list(dir) {
 			const first = dir === "/" ? "/" : `${dir}/`;
-			// "0" is the character after "/", so the range contains all keys below the folder.
+			// "0" is the character after "/", so the range covers all keys under the directory.
 			const range = { key: base64(first), range_end: base64(`${first.slice(0, -1)}0`) };
 			const { kvs = [] } = (await call("/kv/range", range)) as RangeResponse;
 			return kvs.map(({ key = "", value = "" }) => ({ path: fromBase64(key), value: fromBase64(value) }));

@@ -6,8 +6,8 @@ import type { Backend } from "./backend.ts";
 import type { EtcdKey, EtcdKeys } from "./etcd-keys.ts";
 
 /**
- * Creates a backend that writes services as keys `/PATH/NAME/ID` with the value `address:port`. The folder of a name remains when
- * it is empty.
+ * Creates a backend that stores each service as a key `/PATH/NAME/ID` with the value `address:port`. The directory for
+ * a name remains after its last service is removed.
  */
 export function createEtcdBackend(keys: EtcdKeys, path: string, ttlSeconds: number): Backend {
 	return backendOnKeys(keys, `/${path.replace(/^\/+|\/+$/g, "")}`, hostAndPort, ttlSeconds);
@@ -15,16 +15,17 @@ export function createEtcdBackend(keys: EtcdKeys, path: string, ttlSeconds: numb
 
 /**
  * Creates a backend whose keys SkyDNS (v2) and CoreDNS (v3) can read: `/skydns/local/cluster/NAME/ID` for the domain
- * `cluster.local`, with the value `{"host":..., "port":...}`. Error: `BACKEND_URI_INVALID`, if there is no domain.
+ * `cluster.local`, with the value `{"host":..., "port":...}`. Throws `BACKEND_URI_INVALID` if the domain is missing.
  */
 export function createSkyDnsBackend(keys: EtcdKeys, path: string, ttlSeconds: number): Backend {
 	const domain = path.replace(/^\/+|\/+$/g, "");
 	if (domain === "") {
 		throw new DiscoError(
 			"BACKEND_URI_INVALID",
-			"skydns2:// needs a domain; write skydns2://127.0.0.1:2379/cluster.local",
+			"skydns2:// requires a domain, as in skydns2://127.0.0.1:2379/cluster.local",
 		);
 	}
+
 	const dir = `/skydns/${domain.split(".").reverse().join("/")}`;
 	const value = ({ address, port }: WantedService) => JSON.stringify({ host: address, port });
 	return backendOnKeys(keys, dir, value, ttlSeconds);
@@ -41,6 +42,7 @@ function backendOnKeys(
 		const { id, name } = service;
 		return { key: `${prefix}${name}/${id}`, id, name, fingerprint: valueOfService(service) };
 	};
+
 	return {
 		name: `etcd at ${keys.address}`,
 		ping: () => keys.ping(),
@@ -55,7 +57,10 @@ function backendOnKeys(
 	};
 }
 
-/** Reads an entry. A name can contain slashes, an id cannot. Keys below the folder with another form belong to other programs. */
+/**
+ * Parses a key into an entry. A name can contain slashes, but an ID cannot. Keys under the directory that have any
+ * other form belong to other programs.
+ */
 function parseEntry(prefix: string, { path, value }: EtcdKey): RegistryEntry[] {
 	const match = /^(.+)\/([^/]+)$/s.exec(path.slice(prefix.length));
 	if (match?.[1] === undefined || match[2] === undefined) return [];

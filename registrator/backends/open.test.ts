@@ -24,7 +24,7 @@ test.each([
 
 test("suggests the correct scheme after a typing error", () => {
 	expect(() => openBackend("consl://127.0.0.1:8500", {}, options)).toThrow(/; did you mean consul:\/\/\?$/);
-	expect(() => openBackend("nomad://127.0.0.1:8500", {}, options)).toThrow(/; use consul, consul-unix, /);
+	expect(() => openBackend("nomad://127.0.0.1:8500", {}, options)).toThrow(/; use one of consul, consul-unix, /);
 });
 
 test.each([

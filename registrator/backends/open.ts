@@ -20,41 +20,50 @@ import { zookeeperNodes } from "./zookeeper-nodes.ts";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface BackendOptions {
-	/** Time after which entries in etcd expire unless they are written again; 0: never. */
+	/** How long entries in etcd live unless they are written again. With 0, they never expire. */
 	readonly ttlSeconds: number;
 	readonly compat: boolean;
-	/** File with the agent's token; undefined or empty: the environment has the token. */
+	/** The file that contains the agent's token. If it is undefined or empty, the token comes from the environment. */
 	readonly tokenFile?: string;
-	/** Announced to the agent; absent for other registries and for short runs. */
+	/** Describes this registrator to the agent. Absent for other registries and for one-off runs. */
 	readonly tool?: AnnouncedTool;
 }
 
-/** Time-out after which the registry counts as unreachable. */
+/** How long to wait for a response before the registry counts as unreachable. */
 const responseMsMax = 10_000;
 
 const schemes = "consul consul-unix consul-tls consulkv consulkv-unix etcd etcd2 etcd3 skydns2 zookeeper".split(" ");
 
 /**
- * Creates the backend for a registry URI; it does not connect yet.
+ * Creates the backend for a registry URI, without connecting yet. The supported URIs are:
  *
- * `consul://[host:port]` (without a host `CONSUL_HTTP_ADDR` or the default address), `consul-unix:///socket`,
- * `consul-tls://host:port` (`CONSUL_CACERT`, `CONSUL_CLIENT_CERT`, `CONSUL_CLIENT_KEY`), `consulkv://[host:port]/prefix`,
- * `consulkv-unix:///socket:/prefix`, `etcd://[host:port]/path` (`etcd2://` and `etcd3://` use only that version of etcd's API),
- * `skydns2://[host:port]/domain` and `zookeeper://[host:port,...]/path`. Errors: `BACKEND_UNKNOWN`, `BACKEND_URI_INVALID`, and
- * those of the client's options.
+ * - `consul://[host:port]` (the host defaults to `CONSUL_HTTP_ADDR`, or else the default address)
+ * - `consul-unix:///socket`
+ * - `consul-tls://host:port` (uses `CONSUL_CACERT`, `CONSUL_CLIENT_CERT` and `CONSUL_CLIENT_KEY`)
+ * - `consulkv://[host:port]/prefix` and `consulkv-unix:///socket:/prefix`
+ * - `etcd://[host:port]/path` (`etcd2://` and `etcd3://` force that version of etcd's API)
+ * - `skydns2://[host:port]/domain`
+ * - `zookeeper://[host:port,...]/path`
+ *
+ * Throws `BACKEND_UNKNOWN`, `BACKEND_URI_INVALID`, or an error about invalid client options.
  */
 export function openBackend(uri: string, environment: Environment, options: BackendOptions): Backend {
 	const { ttlSeconds, compat } = options;
 	const match = /^([a-z0-9+.-]+):\/\/([^/]*)(.*)$/is.exec(uri);
 	if (match === null) {
-		throw new DiscoError("BACKEND_URI_INVALID", `"${uri}" is not a registry URI; write consul://127.0.0.1:8500`);
+		throw new DiscoError(
+			"BACKEND_URI_INVALID",
+			`"${uri}" is not a registry URI; expected a URI such as consul://127.0.0.1:8500`,
+		);
 	}
 	const [, scheme = "", host = "", path = ""] = match;
+
 	const fromEnvironment = {
 		...clientOptions(environment, options.tokenFile),
 		...(options.tool === undefined ? {} : { tool: options.tool, quickReads: true }),
 		timeoutMs: responseMsMax,
 	};
+
 	const at = (options: ClientOptions) => (host === "" ? fromEnvironment : { ...fromEnvironment, ...options });
 	const connect = (given: ClientOptions) => createClient(compat ? given : withToolAccess(given, environment));
 	const consul = (given: ClientOptions) =>
@@ -63,6 +72,7 @@ export function openBackend(uri: string, environment: Environment, options: Back
 		requirePrefix(prefix);
 		return createConsulKvBackend(connect(given), prefix);
 	};
+
 	switch (scheme.toLowerCase()) {
 		case "consul":
 			return consul(at({ address: host }));
@@ -88,7 +98,7 @@ export function openBackend(uri: string, environment: Environment, options: Back
 			return createZooKeeperBackend(zookeeperNodes(host), path, !compat);
 		default: {
 			const meant = nearest(scheme, schemes);
-			const advice = meant === undefined ? `use ${schemes.join(", ")}` : `did you mean ${meant}://?`;
+			const advice = meant === undefined ? `use one of ${schemes.join(", ")}` : `did you mean ${meant}://?`;
 			throw new DiscoError("BACKEND_UNKNOWN", `unknown registry "${scheme}://" in "${uri}"; ${advice}`);
 		}
 	}
@@ -102,6 +112,9 @@ function clientOptions(environment: Environment, tokenFile = ""): ClientOptions 
 
 function requirePrefix(path: string): void {
 	if (path.replace(/\/+$/, "") === "") {
-		throw new DiscoError("BACKEND_URI_INVALID", "consulkv:// needs a prefix; write consulkv://127.0.0.1:8500/services");
+		throw new DiscoError(
+			"BACKEND_URI_INVALID",
+			"consulkv:// requires a prefix, as in consulkv://127.0.0.1:8500/services",
+		);
 	}
 }

@@ -1,8 +1,8 @@
 import { errorCode } from "../../lib/errors.ts";
 
 /**
- * Runs `call`, and repeats it immediately if the connection broke, because the agent can close a kept connection at the moment
- * when it is used. Use it only for calls that can safely be repeated.
+ * Runs `call`, and retries it once, immediately, if the connection fails. The agent may close a keep-alive connection
+ * just as it is reused. Use this only for idempotent calls.
  */
 export async function retriedOnce(call: () => Promise<void>): Promise<void> {
 	try {

@@ -3,49 +3,53 @@ import type { Client, Exception } from "node-zookeeper-client";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 import { guardReplies, type ReplyReceiver } from "./zookeeper-replies.ts";
 
-/** The functions of ZooKeeper that the backend needs. Errors: `ZOOKEEPER_UNREACHABLE` (retryable) and `ZOOKEEPER_REFUSED`. */
+/**
+ * The ZooKeeper operations that the backend needs. They throw `ZOOKEEPER_UNREACHABLE` (retryable) or
+ * `ZOOKEEPER_REFUSED`.
+ */
 export interface ZooKeeperNodes {
 	readonly address: string;
 	/** Creates a persistent node without data, unless it exists. Returns false if its parent does not exist. */
 	make(path: string): Promise<boolean>;
 	/**
-	 * Writes a node that exists as long as our session. If another session owns the node (that of an earlier registrator), takes
-	 * it over. Returns false if its parent does not exist, or if another client wrote at the same time.
+	 * Writes an ephemeral node, which lives as long as our session. If the node belongs to another session, such as that
+	 * of a previous registrator, takes it over. Returns false if the parent does not exist, or if another client wrote at
+	 * the same time.
 	 */
 	hold(path: string, data: string): Promise<boolean>;
 	/** Removes a node, unless it has children. Also succeeds if it does not exist. */
 	remove(path: string): Promise<void>;
-	/** Returns the names below a node; empty if the node does not exist. */
+	/** Returns the names of a node's children, or an empty list if the node does not exist. */
 	children(path: string): Promise<readonly string[]>;
-	/** Returns the data of a node; undefined if it does not exist. */
+	/** Returns a node's data, or undefined if the node does not exist. */
 	read(path: string): Promise<string | undefined>;
 	/**
-	 * Closes the connection but not the session, so that our nodes remain until the server notices that we are gone. Can be
-	 * called several times.
+	 * Closes the connection but not the session, so that our nodes remain until the server notices that we are gone. It
+	 * is safe to call more than once.
 	 */
 	close(): void;
 }
 
-/** Time-out after which the server counts as unreachable. */
+/** How long to wait for a reply before the server counts as unreachable. */
 const responseMsMax = 10_000;
-/** Time-out for connecting; during this time the package tries all servers in turn. */
+/** The connection timeout. Within it, the client library tries each server in turn. */
 const connectMsMax = 3_000;
 /**
- * Time-out of the session, as in the original registrator. Our nodes remain this long after we end, so that the next registrator
- * can take them over.
+ * The session timeout, which is the same as in the original registrator. Our nodes outlive this process by this long,
+ * so that the next registrator can take them over.
  */
 const sessionMs = 10_000;
 
 type Package = typeof import("node-zookeeper-client");
-/** The object that connects and receives replies, which is private in the package. */
+/** The library's private connection manager, which connects and receives replies. */
 type Connection = ReplyReceiver & { readonly socket?: Socket; onSocketConnected(): void };
 type Refusal = "NO_NODE" | "NODE_EXISTS" | "NOT_EMPTY";
 type Response<Result> = { readonly result: Result } | { readonly refusal: Refusal };
 type Callback<Result> = (error: Error | Exception | null, result: Result) => void;
 
 /**
- * Creates a client for ZooKeeper. `hosts` is `host:port`, or several of them separated by commas; empty means port 2181 of this
- * machine. The package is loaded at the first call.
+ * Creates a ZooKeeper client. `hosts` is a comma-separated list of `host:port`, or empty for port 2181 on this machine.
+ * The client library is loaded on first use.
  */
 export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 	const address = hosts === "" ? "127.0.0.1:2181" : hosts;
@@ -55,42 +59,51 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 	const begin = async () => {
 		const { default: zookeeper } = (await import("node-zookeeper-client")) as unknown as { readonly default: Package };
 		const client = zookeeper.createClient(address, { sessionTimeout: sessionMs });
-		// An expired session cannot be continued. The next call starts a new one, and a listing then shows that all nodes are
-		// gone.
+
+		// An expired session cannot be resumed. The next call starts a new one, and the next listing shows that all nodes
+		// are gone.
 		client.once("expired", () => {
 			session = undefined;
 		});
+
 		const connection = connectionOf(client);
 		if (connection !== undefined) {
 			guardReplies(connection);
 			limitHandshakes(connection, () => client.getState() === zookeeper.State.SYNC_CONNECTED);
 		}
+
 		client.connect();
 		return { zookeeper, client };
 	};
 
-	/** Sends one request over an open connection. Refusals are errors unless they are in `accepted`. */
+	/**
+	 * Sends one request as soon as the connection is open. If ZooKeeper rejects the request, throws, unless the reason is
+	 * in `accepted`.
+	 */
 	const call = async <Result>(
 		what: string,
 		accepted: readonly Refusal[],
 		send: (client: Client, done: Callback<Result>, zookeeper: Package) => void,
 	): Promise<Response<Result>> => {
 		if (closed) throw unreachable("the connection was closed");
+
 		session ??= begin();
 		const { zookeeper, client } = await session.catch((error: unknown) => {
 			session = undefined;
 			throw error;
 		});
-		if (!(await isConnected(client, zookeeper))) throw unreachable(`no connection in ${connectMsMax / 1000} s`);
+		if (!(await isConnected(client, zookeeper))) throw unreachable(`failed to connect within ${connectMsMax / 1000} s`);
+
 		let timer: NodeJS.Timeout | undefined;
 		try {
 			return await new Promise<Response<Result>>((resolve, reject) => {
 				timer = setTimeout(() => {
-					// The package does not notice when a server stops answering. Closing its socket makes it connect again with
-					// the same session.
+					// The library does not notice when a server stops replying. Closing its socket makes it reconnect with the
+					// same session.
 					socketOf(client)?.destroy();
-					reject(unreachable(`no answer in ${responseMsMax / 1000} s`));
+					reject(unreachable(`no reply within ${responseMsMax / 1000} s`));
 				}, responseMsMax);
+
 				const done: Callback<Result> = (error, result) => {
 					const name = error === null || !("getName" in error) ? undefined : error.getName();
 					const refusal = accepted.find((each) => each === name);
@@ -104,8 +117,10 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 			clearTimeout(timer);
 		}
 	};
+
 	const unreachable = (reason: string) =>
 		new DiscoError("ZOOKEEPER_UNREACHABLE", `cannot reach ZooKeeper at ${address}: ${reason}`, { retryable: true });
+
 	const failure = (what: string, reason: string) =>
 		["CONNECTION_LOSS", "SESSION_EXPIRED", "OPERATION_TIMEOUT"].includes(reason)
 			? unreachable(reason)
@@ -127,6 +142,7 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 				client.create(path, bytes, CreateMode.EPHEMERAL, done),
 			);
 			if ("result" in made || made.refusal === "NO_NODE") return "result" in made;
+
 			const taken = await call<unknown>(`taking over ${path}`, ["NO_NODE"], (client, done, { CreateMode }) =>
 				client.transaction().remove(path).create(path, bytes, CreateMode.EPHEMERAL).commit(done),
 			);
@@ -151,8 +167,9 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 		},
 		close() {
 			closed = true;
-			// The package's own `close` would end the session, and remove the services of containers that are still running.
-			// Without the idle timer, the connection sends no more heartbeats, so the server ends both after the time-out.
+			// The library's own `close` would end the session, which would remove the services of containers that are still
+			// running. Disabling the idle timer stops the heartbeats instead, so the server closes the connection and the
+			// session after the timeout.
 			session?.then(
 				({ client }) => socketOf(client)?.setTimeout(0).unref(),
 				() => {},
@@ -164,6 +181,7 @@ export function zookeeperNodes(hosts: string): ZooKeeperNodes {
 /** Resolves with true when requests can be sent, and with false after `connectMsMax`. */
 function isConnected(client: Client, { State }: Package): Promise<boolean> {
 	if (client.getState() === State.SYNC_CONNECTED) return Promise.resolve(true);
+
 	return new Promise((resolve) => {
 		const finish = (connected: boolean) => {
 			clearTimeout(timer);
@@ -177,8 +195,8 @@ function isConnected(client: Client, { State }: Package): Promise<boolean> {
 }
 
 /**
- * Closes a new connection if the handshake is not complete in time, so that the package connects again. The package would wait forever, and a
- * server that is starting accepts connections that it never answers.
+ * Closes a new connection if its handshake does not complete in time, so that the library reconnects. A server that is
+ * still starting accepts connections but never replies on them, and the library would wait forever.
  */
 function limitHandshakes(connection: Connection, isComplete: () => boolean): void {
 	const greet = connection.onSocketConnected;

@@ -1,9 +1,9 @@
 import type { Socket } from "node:net";
 
-/** The parts of the package's connection that receive replies. They are private in the package. */
+/** The private members of the client library's connection that handle replies. */
 export interface ReplyReceiver {
 	readonly socket?: Pick<Socket, "destroy">;
-	/** The requests that wait for a reply, in order. */
+	/** The requests that are waiting for a reply, oldest first. */
 	readonly pendingQueue: readonly { readonly request: { readonly header: { readonly type: number } } }[];
 	onSocketData(bytes: Buffer): void;
 }
@@ -13,8 +13,8 @@ const replyBytesMax = 4 * 1024 * 1024;
 const lengthBytes = 4;
 
 /**
- * Passes only whole and valid replies to the package. Others would throw where nothing can catch it, or never end. After an invalid one,
- * closes the connection; the package then connects again.
+ * Passes only complete, valid replies to the client library, because a malformed one would make it throw an uncatchable
+ * error or loop forever. After an invalid reply, closes the connection so that the library reconnects.
  */
 export function guardReplies(connection: ReplyReceiver): void {
 	const receive = connection.onSocketData;
@@ -23,12 +23,14 @@ export function guardReplies(connection: ReplyReceiver): void {
 	let chunks: Buffer[] = [];
 	let received = 0;
 
-	/** Returns the size of the next reply with its length, or undefined if it is not known yet. */
+	/**
+	 * Returns the size of the next reply, including its length prefix, or undefined if the prefix has not arrived yet.
+	 */
 	const nextSize = (): number | undefined => {
 		if (received < lengthBytes) return undefined;
 		if ((chunks[0] as Buffer).length < lengthBytes) chunks = [Buffer.concat(chunks)];
 		const size = (chunks[0] as Buffer).readInt32BE(0);
-		if (size < 0 || size > replyBytesMax) throw new RangeError(`a reply of ${size} bytes`);
+		if (size < 0 || size > replyBytesMax) throw new RangeError(`invalid reply size of ${size} bytes`);
 		return lengthBytes + size;
 	};
 
@@ -40,14 +42,17 @@ export function guardReplies(connection: ReplyReceiver): void {
 			chunks = [];
 			received = 0;
 		}
+
 		chunks.push(bytes);
 		received += bytes.length;
+
 		try {
 			for (let size = nextSize(); size !== undefined && size <= received; size = nextSize()) {
 				const all = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks);
 				const reply = all.subarray(0, size);
 				chunks = [all.subarray(size)];
 				received -= size;
+
 				checkReply(reply, isConnected ? connection.pendingQueue[0]?.request.header.type : undefined, isConnected);
 				isConnected = true;
 				receive.call(connection, reply);
@@ -60,23 +65,28 @@ export function guardReplies(connection: ReplyReceiver): void {
 	};
 }
 
-/** The types of requests whose replies have lengths. */
+/** The opcodes that are needed to check the length fields in replies. */
 const types = { error: -1, create: 1, remove: 2, read: 4, list: 12, transaction: 14 } as const;
 const headerBytes = 16;
 
-/** Throws a `RangeError` if a length in a reply is impossible. `type` is that of the oldest request without a reply. */
+/**
+ * Throws a `RangeError` if a length field in the reply is impossible. `type` is the opcode of the oldest pending
+ * request.
+ */
 function checkReply(reply: Buffer, type: number | undefined, isConnected: boolean): void {
 	const reader = new LengthReader(reply, lengthBytes);
 	if (!isConnected) {
-		// Version, time-out and number of the session, and its password.
+		// The handshake reply contains the protocol version, the timeout, the session ID and the session's password.
 		reader.skip(headerBytes);
 		reader.bytes();
 		return;
 	}
+
 	const isResponse = reader.number() >= 0;
 	reader.skip(headerBytes - 2 * lengthBytes);
 	const isFailure = reader.number() !== 0;
 	if (!isResponse || isFailure) return;
+
 	if (type === types.create || type === types.read) reader.bytes();
 	else if (type === types.list) for (let names = reader.number(); names > 0; names--) reader.bytes();
 	else if (type === types.transaction) checkTransaction(reader);
@@ -88,12 +98,14 @@ function checkTransaction(reader: LengthReader): void {
 		const isEnd = reader.byte() === 1;
 		reader.number();
 		if (isEnd) return;
+
 		if (type === types.create) reader.bytes();
 		else if (type === types.error) reader.number();
-		else if (type !== types.remove) throw new RangeError(`an answer of type ${type}`);
+		else if (type !== types.remove) throw new RangeError(`unexpected result type ${type}`);
 	}
 }
 
+/** Steps through the fields of a reply, and throws a `RangeError` if one extends past its end. */
 class LengthReader {
 	readonly #reply: Buffer;
 	#at: number;
@@ -113,10 +125,10 @@ class LengthReader {
 		return this.#reply.readUInt8(this.#at++);
 	}
 
-	/** Skips bytes or a text with their length, which is -1 if there are none. */
+	/** Skips a length-prefixed buffer or string. A length of -1 stands for null. */
 	bytes(): void {
 		const length = this.number();
-		if (length < -1) throw new RangeError(`a length of ${length}`);
+		if (length < -1) throw new RangeError(`invalid length ${length}`);
 		this.skip(Math.max(0, length));
 	}
 

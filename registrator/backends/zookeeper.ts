@@ -5,22 +5,28 @@ import type { RegistryEntry } from "../reconcile/types.ts";
 import type { Backend } from "./backend.ts";
 import type { ZooKeeperNodes } from "./zookeeper-nodes.ts";
 
-/** How often to create the node of a service's name again if it was removed in the meantime together with its last service. */
+/**
+ * How many times to try a registration. Another client may remove the parent node in between, when it deregisters the
+ * last service of that name.
+ */
 const attemptsMax = 5;
 
 /**
- * Creates a backend that writes services as ephemeral nodes `/PATH/NAME/ADDRESS:PORT` with JSON data. The node of a name is
- * removed with its last service, and all services are removed when the registrator's session ends.
+ * Creates a backend that stores each service as an ephemeral node `/PATH/NAME/ADDRESS:PORT` with JSON data. The node
+ * for a name is removed with its last service, and all services are removed when the registrator's session ends.
  *
- * `makesDirs` creates all missing nodes of `path`. Otherwise only the last one is created, as in the original registrator.
+ * With `createsParents`, all missing nodes in `path` are created. Otherwise only the last one is, as in the original
+ * registrator.
  */
 export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, makesDirs: boolean): Backend {
 	const base = `/${path.replace(/^\/+|\/+$/g, "")}`;
 	const prefix = base === "/" ? "/" : `${base}/`;
+
 	const entryOf = (service: WantedService): RegistryEntry => {
 		const { id, name } = service;
 		return { key: `${prefix}${name}/${hostAndPort(service)}`, id, name, fingerprint: dataOf(service) };
 	};
+
 	const makeBase = async () => {
 		if (base === "/") return;
 		const dirs = base.split("/").map((_, index, parts) => parts.slice(0, index + 1).join("/"));
@@ -36,12 +42,13 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, make
 		async register(service) {
 			const { key, fingerprint, name } = entryOf(service);
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {
-				// The node of the name nearly always exists. If not, the loop creates it, so the first service of a name needs
-				// two more requests.
+				// The parent node nearly always exists, so try without creating it. The first service of a name therefore costs
+				// two extra requests.
 				if (await nodes.hold(key, fingerprint)) return;
 				if (makesDirs) await makeBase();
 				await nodes.make(`${prefix}${name}`);
 			}
+
 			throw new DiscoError(
 				"ZOOKEEPER_REFUSED",
 				`ZooKeeper at ${nodes.address}: failed to create ${prefix}${name}, because other clients keep removing it`,
@@ -67,8 +74,8 @@ export function createZooKeeperBackend(nodes: ZooKeeperNodes, path: string, make
 }
 
 /**
- * Reads an entry. The data does not contain the service id, so entries of other programs or earlier runs are never treated as
- * ours. Those of earlier runs expire.
+ * Reads an entry. The data does not contain the service ID, so entries from other programs or previous runs are never
+ * treated as ours. Those from previous runs expire with their session.
  */
 async function readEntry(nodes: ZooKeeperNodes, key: string, name: string): Promise<RegistryEntry | undefined> {
 	const fingerprint = await nodes.read(key);
@@ -76,8 +83,8 @@ async function readEntry(nodes: ZooKeeperNodes, key: string, name: string): Prom
 }
 
 /**
- * Returns a node's data. The fields have the same names and order as in the original registrator, whose `ContainerID` contains
- * the host name inside the container.
+ * Encodes a node's data. The fields have the same names and order as in the original registrator, whose `ContainerID`
+ * is in fact the container's hostname.
  */
 function dataOf({ name, address, port, innerPort, containerHostName, tags, meta }: WantedService): string {
 	return JSON.stringify({

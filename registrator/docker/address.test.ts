@@ -57,7 +57,11 @@ describe("the Docker context", () => {
 	});
 
 	test.each([
-		["is missing", { [meta(colima)]: undefined }, /^Docker has no context "colima"; docker context ls lists them$/],
+		[
+			"is missing",
+			{ [meta(colima)]: undefined },
+			/^Docker has no context "colima"; run docker context ls to list the contexts$/,
+		],
 		["has no address", { [meta(colima)]: "{}" }, /^the Docker context "colima" has no address$/],
 		["is damaged", { [meta(colima)]: "{" }, /^cannot read \/home\/x\/.*meta\.json: .*; set DOCKER_HOST$/],
 		[
@@ -98,7 +102,7 @@ test.each([
 test("-docker: uses the docker client's certificates, and two hosts cannot have the same name", () => {
 	const [found] = namedDockerAddresses(["tcp://a"], { DOCKER_TLS_VERIFY: "1", HOME: "/home/x" });
 	expect(found?.address).toMatchObject({ protocol: "https", port: 2376, certDir: "/home/x/.docker" });
-	expect(() => namedDockerAddresses(["unix:///a", "unix:///b"], {})).toThrow(/^-docker: two hosts with the name ""/);
+	expect(() => namedDockerAddresses(["unix:///a", "unix:///b"], {})).toThrow(/^-docker: two hosts are named ""/);
 	expect(() => namedDockerAddresses(["x=ssh://b"], {})).toThrow(
 		/^-docker: "ssh:\/\/b" is an SSH address, which is not supported; forward/,
 	);
@@ -114,5 +118,5 @@ test("Windows: a named pipe needs WSL", () => {
 	const windows = () => dockerAddress({}, sockets([]), false, "win32");
 	expect(windows).toThrow("Docker on Windows uses a named pipe, which is not supported; run disco-registrator in WSL");
 	const given = () => dockerAddress({ DOCKER_HOST: "npipe:////./pipe/docker_engine" }, sockets([]), false);
-	expect(given).toThrow(/^DOCKER_HOST: "npipe:.*" is a named pipe of Windows, .* in WSL$/);
+	expect(given).toThrow(/^DOCKER_HOST: "npipe:.*" is a Windows named pipe, .* in WSL$/);
 });

@@ -11,8 +11,8 @@ export type DockerAddress =
 			readonly host: string;
 			readonly port: number;
 			/**
-			 * Folder with `ca.pem`, `cert.pem` and `key.pem`. Undefined if TLS is not used, or if the system's authorities are
-			 * used.
+			 * The directory that contains `ca.pem`, `cert.pem` and `key.pem`. Undefined without TLS, or if the system's CAs
+			 * are used.
 			 */
 			readonly certDir: string | undefined;
 			readonly text: string;
@@ -25,10 +25,12 @@ const referenceSocket = "/tmp/docker.sock";
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * Returns Docker's address. This is `DOCKER_HOST` (with `DOCKER_TLS_VERIFY` and `DOCKER_CERT_PATH`), or else `DOCKER_CONTEXT`, or
- * else the first of these that exists: the usual socket, the context that `docker context use` selected, Docker Desktop's socket,
- * and the original registrator's socket. With `compat` only `DOCKER_HOST` and the original registrator's socket are used. Errors:
- * `DOCKER_HOST_INVALID`, `DOCKER_CONTEXT_INVALID`.
+ * Finds Docker's address. It uses `DOCKER_HOST` (with `DOCKER_TLS_VERIFY` and `DOCKER_CERT_PATH`), then
+ * `DOCKER_CONTEXT`, and then the first of these that exists: the default socket, the context selected by
+ * `docker context use`, Docker Desktop's socket, and the original registrator's socket. With `compat`, only
+ * `DOCKER_HOST` and the original registrator's socket are considered.
+ *
+ * Throws `DOCKER_HOST_INVALID` or `DOCKER_CONTEXT_INVALID`.
  */
 export function dockerAddress(
 	environment: Environment,
@@ -39,18 +41,22 @@ export function dockerAddress(
 	const given = environment["DOCKER_HOST"] ?? "";
 	if (given !== "") return parseDockerHost(given, environment, "DOCKER_HOST");
 	if (compat) return socketAddress(referenceSocket);
+
 	const named = namedContext(environment["DOCKER_CONTEXT"] ?? "", environment, files);
 	if (named !== undefined) return addressOfContext(named, environment);
 	if (files.exists(usualSocket)) return socketAddress(usualSocket);
+
 	const chosen = chosenContext(environment, files);
 	if (chosen !== undefined) return addressOfContext(chosen, environment);
+
 	const dir = dockerDir(environment);
 	const others = [...(dir === undefined ? [] : [join(dir, "run/docker.sock")]), referenceSocket];
 	const found = others.find((path) => files.exists(path));
 	if (found === undefined && platform === "win32") {
 		throw new DiscoError("DOCKER_HOST_INVALID", `Docker on Windows uses a named pipe, ${pipeAdvice}`);
 	}
-	// If none exists, the error message should name the usual socket.
+
+	// If no socket exists, return the default one, so that the connection error mentions it.
 	return socketAddress(found ?? usualSocket);
 }
 
@@ -61,14 +67,14 @@ function addressOfContext({ name, host, certDir }: DockerContext, environment: E
 
 /** One value of `-docker`. */
 export interface NamedDockerAddress {
-	/** First part of its services' ids; empty for a socket on this machine without a name. */
+	/** The first part of the IDs of this host's services. Empty for a local socket that was not given a name. */
 	readonly owner: string;
 	readonly address: DockerAddress;
 }
 
 /**
- * Reads the values of `-docker`: `ADDRESS` or `NAME=ADDRESS`, with addresses as in `DOCKER_HOST`. The default name of a TCP
- * address is its host. Error: `DOCKER_HOST_INVALID`, also if two have the same name.
+ * Parses the values of `-docker`: `ADDRESS` or `NAME=ADDRESS`, where the address has the format of `DOCKER_HOST`. The
+ * name of a TCP address defaults to its host. Throws `DOCKER_HOST_INVALID` for an invalid address or a duplicate name.
  */
 export function namedDockerAddresses(
 	texts: readonly string[],
@@ -79,11 +85,12 @@ export function namedDockerAddresses(
 		const address = parseDockerHost(where, environment, "-docker");
 		return { owner: name || (address.kind === "tcp" ? address.host.replaceAll(":", "-") : ""), address };
 	});
+
 	for (const [index, { owner }] of named.entries()) {
 		if (named.findIndex((other) => other.owner === owner) === index) continue;
 		throw new DiscoError(
 			"DOCKER_HOST_INVALID",
-			`-docker: two hosts with the name "${owner}"; give each a name of its own, as in -docker web2=tcp://10.0.0.2:2376`,
+			`-docker: two hosts are named "${owner}"; give each a unique name, as in -docker web2=tcp://10.0.0.2:2376`,
 		);
 	}
 	return named;
@@ -91,27 +98,30 @@ export function namedDockerAddresses(
 
 const pipeAdvice = "which is not supported; run disco-registrator in WSL";
 
-/** Kinds of addresses that Docker's command line supports but we do not, and what to do instead. */
+/** The address schemes that the Docker CLI supports but we do not, each with a workaround. */
 const unsupported: Readonly<Record<string, string>> = {
-	npipe: `a named pipe of Windows, ${pipeAdvice}`,
+	npipe: `a Windows named pipe, ${pipeAdvice}`,
 	ssh: "an SSH address, which is not supported; forward the socket with ssh -L /tmp/docker.sock:/var/run/docker.sock HOST and use unix:///tmp/docker.sock",
 };
 
-/** Reads an address; `option` is the name of its source in messages. */
+/** Parses an address. `option` says where it came from, for error messages. */
 function parseDockerHost(text: string, environment: Environment, option: string): DockerAddress {
 	const match = /^(?:([a-z]+):\/\/)?(.*)$/s.exec(text);
 	const scheme = match?.[1] ?? "tcp";
 	const rest = match?.[2] ?? "";
 	if (scheme === "unix" && rest !== "") return socketAddress(rest);
+
 	const advice = unsupported[scheme];
 	if (advice !== undefined) throw new DiscoError("DOCKER_HOST_INVALID", `${option}: "${text}" is ${advice}`);
+
 	const parts = /^(\[[^\]]+\]|[^:/]+)(?::(\d+))?\/?$/.exec(rest);
 	if (parts === null || !["tcp", "http", "https"].includes(scheme)) {
 		throw new DiscoError(
 			"DOCKER_HOST_INVALID",
-			`${option}: "${text}" is not a Docker address; write unix:///var/run/docker.sock or tcp://host:2376`,
+			`${option}: "${text}" is not a Docker address; expected unix:///var/run/docker.sock or tcp://host:2376`,
 		);
 	}
+
 	const tls = scheme === "https" || (environment["DOCKER_TLS_VERIFY"] ?? "") !== "";
 	return {
 		kind: "tcp",
@@ -128,8 +138,7 @@ function socketAddress(path: string): DockerAddress {
 }
 
 /**
- * Returns the folder with the certificates. As in Docker's own client, the default is `~/.docker` if certificates must be
- * verified.
+ * Returns the certificate directory. As in Docker's own client, it defaults to `~/.docker` if TLS verification is on.
  */
 function certDirOf(environment: Environment): string | undefined {
 	const given = environment["DOCKER_CERT_PATH"] ?? "";

@@ -6,22 +6,23 @@ import { keyFault, type PemFile } from "../../lib/tls/key-fault.ts";
 import { certificateBlocks, readPemText } from "../../lib/tls/pem.ts";
 import type { DockerAddress } from "./address.ts";
 
-/** dockerode with options that it accepts but its types do not contain. */
+/** The dockerode client, with an option that it accepts but that its type declarations omit. */
 interface SignalledClient extends Omit<Dockerode, "ping"> {
 	ping(options: { readonly abortSignal: AbortSignal }): Promise<unknown>;
 }
 
 /**
- * Creates a client with dockerode, which is loaded here and not at the program's start. Our bundle does not contain its parts for
- * builds and SSH (scripts/build.mjs). Error: `DOCKER_TLS_UNREADABLE`.
+ * Creates a dockerode client. dockerode is loaded here rather than at startup, and our bundle omits its build and SSH
+ * support (scripts/build.mjs). Throws `DOCKER_TLS_UNREADABLE`.
  */
 export async function dockerClient(address: DockerAddress): Promise<SignalledClient> {
-	// For TCP, dockerode calls url.parse(), and Node 24 would log a warning about security on which users cannot act.
+	// For TCP, dockerode calls url.parse(), which makes Node 24 print a security warning that users cannot act on.
 	if (address.kind !== "socket") process.noDeprecation ||= true;
 
 	const { default: Client } = await import("dockerode");
 	const options = clientOptions(address);
-	// dockerode would read this variable itself, and fail if certificates are missing that this address does not need.
+
+	// dockerode would read this variable itself, and fail over missing certificates that this address does not need.
 	const host = process.env["DOCKER_HOST"];
 	delete process.env["DOCKER_HOST"];
 	try {
@@ -31,23 +32,25 @@ export async function dockerClient(address: DockerAddress): Promise<SignalledCli
 	}
 }
 
-/** Returns the HTTP status of an error; undefined if Docker has not answered. */
+/** Returns the HTTP status of an error, or undefined if Docker did not respond. */
 export function httpStatus(error: unknown): number | undefined {
 	const status = (error as { readonly statusCode?: unknown }).statusCode;
 	return typeof status === "number" ? status : undefined;
 }
 
 function clientOptions(address: DockerAddress): Dockerode.DockerOptions {
-	// Do not pass an agent, because docker-modem formats its options for a debug log in every call, including all sockets of an
-	// agent. Node's default agent also keeps connections open.
+	// Do not pass an HTTP agent: on every call, docker-modem formats its options for a debug log, including all of the
+	// agent's sockets. Node's default agent keeps connections open anyway.
 	if (address.kind === "socket") return { socketPath: address.path };
+
 	const { protocol, host, port, certDir } = address;
 	// dockerode accepts an IPv6 address only in a URL.
 	const where = { protocol, host: host.includes(":") ? `${protocol}://[${host}]` : host, port };
 	if (certDir === undefined) return protocol === "https" ? { ...where, ca: clientCaCerts() } : where;
+
 	const [ca, cert, key] = [readPem(certDir, "ca.pem"), readPem(certDir, "cert.pem"), readPem(certDir, "key.pem")];
 	const empty = [ca, cert].find(({ text }) => certificateBlocks(text).length === 0);
-	const fault = empty === undefined ? keyFault(key, cert) : `${empty.path} has no certificate; use a PEM file`;
+	const fault = empty === undefined ? keyFault(key, cert) : `${empty.path} contains no certificate; use a PEM file`;
 	if (fault !== undefined) throw new DiscoError("DOCKER_TLS_UNREADABLE", `DOCKER_CERT_PATH: ${fault}`);
 	return { ...where, ca: clientCaCerts([ca.text]), cert: cert.text, key: key.text };
 }

@@ -1,21 +1,21 @@
 import { constants } from "node:os";
-/** An address and port of the host that lead to a container's port. */
+/** The host address and port at which a container's port is published. */
 export interface PortBinding {
 	/** `0.0.0.0`, `::`, or a single address of the host. */
 	readonly hostAddress: string;
 	readonly hostPort: number;
 }
 
-/** The part of Docker's inspect answer that the registrator uses. */
+/** The parts of Docker's inspect response that the registrator uses. */
 export interface Container {
-	/** ID with 64 hexadecimal digits. */
+	/** The full ID, which has 64 hexadecimal digits. */
 	readonly id: string;
-	/** Name without Docker's leading slash. */
+	/** The name, without Docker's leading slash. */
 	readonly name: string;
 	/** The original image reference: `localhost:5000/team/redis:7`, or `sha256:...`. */
 	readonly image: string;
 	readonly hostName: string;
-	/** Variables as `KEY=value`; Docker has merged those of the image and of the container. */
+	/** The environment variables as `KEY=value`. Docker has already merged the image's variables with the container's. */
 	readonly environment: readonly string[];
 	readonly labels: Readonly<Record<string, string>>;
 	/** Ports that the image or the command line exposes, such as `80/tcp`. */
@@ -28,25 +28,29 @@ export interface Container {
 	readonly addresses: Readonly<Record<string, string>>;
 	/** The container's IPv6 address by network. */
 	readonly addresses6: Readonly<Record<string, string>>;
-	/** Whether the container is running. It is not while it waits to be restarted by its restart policy. */
+	/** Whether the container is running. False while it waits for its restart policy to restart it. */
 	readonly running: boolean;
-	/** Whether its processes are frozen (`docker pause`). It then still counts as running. */
+	/** Whether its processes are frozen (`docker pause`). A paused container still counts as running. */
 	readonly paused: boolean;
-	/** When the container was last started, in milliseconds since the epoch with fractions; 0 if never. */
+	/** When the container was last started, in fractional milliseconds since the epoch, or 0 if it never was. */
 	readonly startedAtMs: number;
 	/** The stop signal that the image or the command line sets; `SIGTERM` by default. */
 	readonly stopSignal: string;
-	/** State of the HEALTHCHECK and output of its last probe; undefined if the container has none. */
+	/** The state of the HEALTHCHECK and the output of its last probe. Undefined if the container has no HEALTHCHECK. */
 	readonly health: { readonly state: string; readonly output: string } | undefined;
-	/** Docker's complete answer, for the template in `-tags`. */
+	/** Docker's complete inspect response, for the template in `-tags`. */
 	readonly inspect: unknown;
 }
 
-/** Reads Docker's inspect answer (API 1.24 and later). Missing fields are treated as empty, because engines leave out empty ones. */
+/**
+ * Parses Docker's inspect response (API 1.24 and later). Missing fields are treated as empty, because engines omit
+ * empty fields.
+ */
 export function parseContainer(inspect: unknown): Container {
 	const config = field(inspect, "Config");
 	const network = field(inspect, "NetworkSettings");
 	const state = field(inspect, "State");
+
 	return {
 		id: text(field(inspect, "Id")),
 		name: text(field(inspect, "Name")).replace(/^\//, ""),
@@ -70,14 +74,19 @@ export function parseContainer(inspect: unknown): Container {
 	};
 }
 
-/** Returns the full name of one of the container's networks. As in a Compose file, `name` may lack the prefix of the project. */
+/**
+ * Returns the full name of one of the container's networks. As in a Compose file, `name` may omit the project prefix.
+ */
 export function findNetwork({ addresses, addresses6, labels }: Container, name: string): string | undefined {
 	const project = labels["com.docker.compose.project"];
 	const candidates = project === undefined ? [name] : [name, `${project}_${name}`];
 	return candidates.find((each) => Object.hasOwn(addresses, each) || Object.hasOwn(addresses6, each));
 }
 
-/** Returns how often the restart policy has restarted a container, and how its last run ended if it is not running. */
+/**
+ * Returns how many times the restart policy has restarted a container and, if it is not running, how its last run
+ * ended.
+ */
 export function restartState({ inspect }: Container): { restarts: number; exitCode: number; finishedAtMs: number } {
 	const state = field(inspect, "State");
 	return {
@@ -87,7 +96,7 @@ export function restartState({ inspect }: Container): { restarts: number; exitCo
 	};
 }
 
-/** Returns whether Docker starts the container again if it exits with a failure now. */
+/** Returns whether Docker would restart the container if it failed now. */
 export function restartsAfterFailure(container: Container): boolean {
 	const policy = field(field(container.inspect, "HostConfig"), "RestartPolicy");
 	const name = text(field(policy, "Name"));
@@ -101,7 +110,7 @@ export function macAddress({ inspect }: Container, network: string): string {
 	return text(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "MacAddress")).toLowerCase();
 }
 
-/** Returns the further names that a container has in a network. */
+/** Returns a container's aliases in a network. */
 export function networkAliases({ inspect }: Container, network: string): readonly string[] {
 	return list(field(field(field(field(inspect, "NetworkSettings"), "Networks"), network), "Aliases")).map(text);
 }
@@ -117,8 +126,8 @@ export function ranOutOfMemory({ inspect }: Container): boolean {
 }
 
 /**
- * Returns an ended container with placeholders for the address and the published ports that it has lost, so that it can
- * be mapped to services. Only their names and IDs are valid.
+ * Returns a copy of a stopped container with placeholders for the address and published ports that it has lost, so that
+ * it can be mapped to services. Only the names and IDs of those services are meaningful.
  */
 export function withPlaceholders(container: Container): Container {
 	const host = field(container.inspect, "HostConfig");
@@ -136,12 +145,13 @@ function parseHealth(health: unknown): Container["health"] {
 }
 
 /**
- * Returns an RFC 3339 time in milliseconds since the epoch. Fractions are kept, because two events of a container can be less
- * than a millisecond apart. Returns 0 for Docker's "never" (year 1) and for invalid times.
+ * Converts an RFC 3339 time to milliseconds since the epoch. Fractions are kept, because two events of a container can
+ * be less than a millisecond apart. Returns 0 for Docker's "never" (year 1) and for invalid times.
  */
 export function timestampMs(time: string): number {
 	const match = /^(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d)(\.\d+)?(Z|[+-]\d\d:\d\d)$/.exec(time);
 	if (match === null) return 0;
+
 	const wholeMs = Date.parse(`${match[1]}${match[3]}`);
 	return wholeMs > 0 ? wholeMs + Number(match[2] ?? 0) * 1000 : 0;
 }
@@ -153,7 +163,7 @@ function parseBinding(binding: unknown): PortBinding[] {
 
 function addresses(network: unknown): Record<string, string> {
 	const found = networkAddresses(network, "IPAddress");
-	// Engines that are older than user networks return the address in the bridge network only here. Podman calls that network `podman`.
+	// Engines that predate user-defined networks report the bridge address only here. Podman calls that network `podman`.
 	const bridge = text(field(network, "IPAddress"));
 	return bridge === "" || found["bridge"] !== undefined || Object.values(found).includes(bridge)
 		? found
@@ -189,11 +199,12 @@ const realTimeFirst = 34;
 const realTimeLast = 64;
 
 /**
- * Returns the number of a signal in the forms that Docker accepts: `15`, `TERM`, `SIGTERM`, `SIGRTMIN+3`; undefined if it is not
- * a signal.
+ * Returns the number of a signal in any form that Docker accepts (`15`, `TERM`, `SIGTERM`, `SIGRTMIN+3`), or undefined
+ * if the text is not a signal.
  */
 export function signalNumber(text: string): number | undefined {
 	if (/^\d+$/.test(text)) return Number(text);
+
 	const name = text.toUpperCase().replace(/^(?!SIG)/, "SIG");
 	const realTime = /^SIGRT(MIN|MAX)(?:([+-]\d+))?$/.exec(name);
 	if (realTime !== null) return (realTime[1] === "MIN" ? realTimeFirst : realTimeLast) + Number(realTime[2] ?? 0);

@@ -2,50 +2,57 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { DiscoError, errorMessage } from "../../lib/errors.ts";
 
-/** A context of Docker's command line other than the default one. */
+/** A Docker CLI context other than the default one. */
 export interface DockerContext {
 	readonly name: string;
-	/** Address in the format of `DOCKER_HOST`. */
+	/** The address, in the format of `DOCKER_HOST`. */
 	readonly host: string;
-	/** Folder with the context's certificates; undefined if it has none. */
+	/** The directory that contains the context's certificates, if it has any. */
 	readonly certDir: string | undefined;
 }
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The file functions that are needed here. */
+/** The file operations that reading a context requires. */
 export interface Files {
 	exists(path: string): boolean;
 	readText(path: string): string;
 }
 
-/** Returns the folder with the settings of Docker's command line; undefined if there is no home folder. */
+/** Returns the Docker CLI's configuration directory, or undefined if there is no home directory. */
 export function dockerDir(environment: Environment): string | undefined {
 	const home = environment["HOME"] || environment["USERPROFILE"];
 	return environment["DOCKER_CONFIG"] || (home ? join(home, ".docker") : undefined);
 }
 
-/** Returns the context that `docker context use` selected; undefined for the default one. Error: `DOCKER_CONTEXT_INVALID`. */
+/**
+ * Returns the context selected by `docker context use`, or undefined for the default context. Throws
+ * `DOCKER_CONTEXT_INVALID`.
+ */
 export function chosenContext(environment: Environment, files: Files): DockerContext | undefined {
 	const dir = dockerDir(environment);
 	const path = dir === undefined ? undefined : join(dir, "config.json");
 	if (path === undefined || !files.exists(path)) return undefined;
+
 	const { currentContext: name } = readJson(path, files) as { readonly currentContext?: unknown };
 	return typeof name === "string" ? namedContext(name, environment, files) : undefined;
 }
 
-/** Returns the context with this name; undefined for the default one. Error: `DOCKER_CONTEXT_INVALID`. */
+/** Returns the context with this name, or undefined for the default context. Throws `DOCKER_CONTEXT_INVALID`. */
 export function namedContext(name: string, environment: Environment, files: Files): DockerContext | undefined {
 	if (name === "" || name === "default") return undefined;
+
 	const contexts = join(dockerDir(environment) ?? "", "contexts");
 	const id = createHash("sha256").update(name).digest("hex");
 	const path = join(contexts, "meta", id, "meta.json");
-	if (!files.exists(path)) throw invalid(`Docker has no context "${name}"; docker context ls lists them`);
+	if (!files.exists(path)) throw invalid(`Docker has no context "${name}"; run docker context ls to list the contexts`);
+
 	const { Endpoints: endpoints } = readJson(path, files) as {
 		readonly Endpoints?: { readonly docker?: { readonly Host?: unknown } };
 	};
 	const host = endpoints?.docker?.Host;
 	if (typeof host !== "string" || host === "") throw invalid(`the Docker context "${name}" has no address`);
+
 	const certDir = join(contexts, "tls", id, "docker");
 	return { name, host, certDir: files.exists(certDir) ? certDir : undefined };
 }

@@ -3,14 +3,18 @@ import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../lib/env/index.ts";
 import { type Container, restartState } from "./container.ts";
 
+/** The number of consecutive crashes that counts as a crash loop. */
 const crashesMin = 3;
-/** A run that lasts longer ends a series of crashes. */
+/** A run that lasts longer than this ends a series of crashes. */
 const runMsMax = 300_000;
-/** Some workers exit with 0 to be restarted. That is a crash only after a shorter run than this. */
+/**
+ * Some workers exit with 0 in order to be restarted. Such an exit counts as a crash only if the run was shorter than
+ * this.
+ */
 const intendedRunMs = 10_000;
-/** A container has recovered when it has run this long, and twice as long as before. */
+/** A container has recovered once it has been running for this long, and for twice as long as its previous run. */
 const recoveredMs = 15_000;
-/** Docker waits at most a minute before a restart, so a container that stays down for longer was stopped. */
+/** Docker waits at most a minute before a restart, so a container that stays down for longer must have been stopped. */
 const stoppedMs = 70_000;
 const containersMax = 1_000;
 const problemsMax = 10;
@@ -22,7 +26,7 @@ interface Restarted {
 	readonly restarts: number;
 	readonly crashes: number;
 	readonly instances: Instances;
-	/** By Docker's clock. */
+	/** The start time according to Docker's clock. */
 	readonly startedAtMs: number;
 	readonly lastRun: { readonly exitCode: number; readonly lengthMs: number } | undefined;
 	readonly isRunning: boolean;
@@ -38,7 +42,7 @@ export class CrashLoops {
 		this.#clock = clock;
 	}
 
-	/** Takes a container, which need not be running, with the services that it has when it runs. */
+	/** Records the state of a container, running or not. `instances` are the services that it has while it runs. */
 	inspected(container: Container, instances: Instances): void {
 		const { id, name, startedAtMs, running: isRunning } = container;
 		const { restarts, exitCode, finishedAtMs } = restartState(container);
@@ -50,7 +54,7 @@ export class CrashLoops {
 
 		const known = this.#containers.get(id);
 		const lastRun = isRunning ? known?.lastRun : { exitCode, lengthMs: finishedAtMs - startedAtMs };
-		// The restarts of a container that is first seen while it runs may be long past.
+		// If a container is running when it is first seen, its restarts may have happened long ago, so count only one.
 		const added = known === undefined && isRunning ? 1 : restarts - (known?.restarts ?? 0);
 		const crashes = lastRun === undefined || isCrash(lastRun) ? (known?.crashes ?? 0) + added : 0;
 
@@ -88,7 +92,9 @@ export class CrashLoops {
 		const problems = [...this.#containers.values()].flatMap((container): readonly ToolProblem[] => {
 			const { name, restarts, crashes, lastRun, isRunning, changedMs, instances } = container;
 			if (crashes < crashesMin || lastRun === undefined) return [];
-			if (nowMs - changedMs > (isRunning ? Math.max(recoveredMs, 2 * lastRun.lengthMs) : stoppedMs)) return [];
+
+			const quietMsMax = isRunning ? Math.max(recoveredMs, 2 * lastRun.lengthMs) : stoppedMs;
+			if (nowMs - changedMs > quietMsMax) return [];
 
 			const Text = `container ${name} keeps crashing with exit code ${lastRun.exitCode} (${restarts} restarts)`;
 			return [{ Code: "crash-loop", Text, Advice: `docker logs ${name}`, Container: name, Instances: instances }];

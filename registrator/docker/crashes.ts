@@ -6,21 +6,24 @@ import type { DockerListing } from "./docker.ts";
 
 const { SIGINT, SIGKILL, SIGQUIT, SIGTERM } = constants.signals;
 const endingSignals: readonly number[] = [SIGINT, SIGQUIT, SIGKILL, SIGTERM];
-/** A container that a signal has ended exits with this code plus the signal's number. */
+/** A container that is killed by a signal exits with this code plus the signal's number. */
 const signalBase = 128;
-/** Docker gives this exit code to the containers that ran when it or the machine went down. */
+/** Docker assigns this exit code to containers that were running when the daemon or the machine went down. */
 const lostExitCode = 255;
-/** Another signal, such as SIGHUP, explains an exit only for this long. */
+/** Any other signal, such as SIGHUP, counts as the cause of an exit only for this long after it was sent. */
 const signalEffectMs = 5_000;
 const containersMax = 10_000;
 const problemsMax = 10;
 
 type Instances = NonNullable<ToolProblem["Instances"]>;
 
-/** The last signals that were sent to a container through Docker, by their number, with Docker's time. */
+/**
+ * Maps the number of each signal that was sent to a container through Docker to when it was last sent, by Docker's
+ * clock.
+ */
 type Signals = ReadonlyMap<number, number>;
 
-/** The last run of a container that has ended. */
+/** The last run of a container that has exited. */
 interface Exit {
 	readonly name: string;
 	readonly instances: Instances;
@@ -29,18 +32,18 @@ interface Exit {
 	readonly finishedAtMs: number;
 	readonly stopSignal: number | undefined;
 	readonly isOutOfMemory: boolean;
-	/** Its restart policy would have restarted it after a crash. */
+	/** Whether its restart policy would have restarted it after a crash. */
 	readonly hasRestartsLeft: boolean;
-	/** Docker's events were followed when it ended, so a request to stop it would be known. */
+	/** Whether the event stream was open when it exited, so that a request to stop it would have been seen. */
 	readonly wasWatched: boolean;
 }
 
-/** Finds the containers with services that have ended with an error without being stopped, and that stay down. */
+/** Finds containers that have services, exited with an error without being asked to stop, and stay down. */
 export class Crashes {
 	readonly #exits = new Map<string, Exit>();
 	readonly #signals = new BoundedMap<string, Signals>({ entriesMax: containersMax });
 	readonly #instances = new BoundedMap<string, Instances>({ entriesMax: containersMax });
-	/** The containers that were seen running since the event stream was opened. */
+	/** The containers that have been seen running since the event stream was opened. */
 	readonly #watched = new Set<string>();
 
 	streamOpened(): void {
@@ -52,13 +55,16 @@ export class Crashes {
 		this.#watched.add(id);
 	}
 
-	/** Records the services of a running container, because an ended one has lost its networks. */
+	/**
+	 * Records the services of a running container. They cannot be derived after it exits, because it then loses its
+	 * networks.
+	 */
 	running(id: string, instances: Instances): void {
 		this.started(id);
 		this.#instances.set(id, instances);
 	}
 
-	/** Podman's events do not name the signal. */
+	/** Records a signal that was sent to a container. Podman's events omit the signal, so SIGTERM is assumed. */
 	signalled(id: string, signal: number | undefined, timeMs: number): void {
 		this.#signals.set(id, new Map(this.#signals.get(id)).set(signal ?? SIGTERM, timeMs));
 	}
@@ -67,7 +73,10 @@ export class Crashes {
 		for (const known of [this.#exits, this.#signals, this.#instances, this.#watched]) known.delete(id);
 	}
 
-	/** Takes a listing of all containers, and returns the failed ones that still have to be passed to `ended`. */
+	/**
+	 * Processes a listing of all containers, and returns the IDs of the failed ones that have yet to be passed to
+	 * `ended`.
+	 */
 	listed(listing: readonly DockerListing[]): readonly string[] {
 		const failed = new Set(listing.flatMap(({ id, running, exitCode }) => (!running && exitCode ? id : [])));
 		for (const id of this.#exits.keys()) if (!failed.has(id)) this.#exits.delete(id);
@@ -75,7 +84,10 @@ export class Crashes {
 		return [...failed].filter((id) => !this.#exits.has(id));
 	}
 
-	/** `presumed` has the services that the container would have, for the case that it was never seen running. */
+	/**
+	 * Records the exit of a container. `presumed` lists the services that it would have, in case it was never seen
+	 * running.
+	 */
 	ended(container: Container, presumed: Instances): void {
 		const { id, name, startedAtMs } = container;
 		const { exitCode, finishedAtMs } = restartState(container);

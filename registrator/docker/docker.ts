@@ -1,14 +1,16 @@
-/** An event of a container, of a kind that the registrator follows. */
+/** A container event of a kind that the registrator handles. */
 export interface DockerEvent {
 	/**
-	 * `kill`: a signal was sent to the container. `health`: the state of its HEALTHCHECK has changed, or it was paused or unpaused.
-	 * `replace`: Compose has created its successor; `containerId` then has only the first 12 digits. `network`: it has left a network.
-	 * `update`: its limits or its restart policy have changed.
+	 * - `kill`: a signal was sent to the container.
+	 * - `health`: the state of its HEALTHCHECK changed, or it was paused or unpaused.
+	 * - `replace`: Compose created its replacement. `containerId` then has only the first 12 digits.
+	 * - `network`: it was disconnected from a network.
+	 * - `update`: its resource limits or restart policy changed.
 	 */
 	readonly kind: "start" | "die" | "destroy" | "kill" | "health" | "replace" | "network" | "update";
 	readonly containerId: string;
 	readonly containerName: string;
-	/** Time of the event in Docker, in milliseconds since the epoch with fractions. */
+	/** The time of the event by Docker's clock, in fractional milliseconds since the epoch. */
 	readonly timeMs: number;
 	/** Exit code for `die` events. */
 	readonly exitCode: number | undefined;
@@ -23,30 +25,33 @@ export interface DockerListing {
 	readonly running: boolean;
 	/** Exit code; undefined while the container is running. */
 	readonly exitCode: number | undefined;
-	/** A text made from the container's name, ports, addresses and health, which shows whether one of them has changed. */
+	/** A summary of the container's name, ports, addresses and health, used to detect a change in any of them. */
 	readonly digest: string;
-	/** Names of the container's networks, sorted; absent unless it is a load balancer. */
+	/** The sorted names of the container's networks. Set only for a load balancer. */
 	readonly balancerNetworks?: readonly string[];
 }
 
-/** The functions of Docker's API that the registrator needs: list, inspect, events and ping. */
+/** The parts of Docker's API that the registrator needs: list, inspect, events and ping. */
 export interface Docker {
-	/** Address in messages. */
+	/** The address, as shown in messages. */
 	readonly address: string;
-	/** Succeeds if Docker answers. Error: `DOCKER_UNREACHABLE`, which says what to do. */
+	/** Succeeds if Docker responds. Otherwise throws `DOCKER_UNREACHABLE` with advice on what to do. */
 	ping(): Promise<void>;
-	/** Returns whether Docker answers within two seconds. Absent for sources that do not need a connection. */
+	/** Returns whether Docker responds within two seconds. Absent for sources that do not need a connection. */
 	answers?(): Promise<boolean>;
-	/** Returns the running containers (including paused ones), and with `ended` also those that have ended. */
+	/** Returns the running containers, including paused ones. With `ended`, also returns those that have exited. */
 	list(options: { readonly ended: boolean }): Promise<readonly DockerListing[]>;
-	/** Returns Docker's complete answer; undefined if the container does not exist (any more). */
+	/** Returns Docker's complete inspect response, or undefined if the container does not exist. */
 	inspect(containerId: string): Promise<unknown>;
-	/** Connect a container to a network, and disconnect it. Only `-join-networks` uses them, and other sources do not have them. */
+	/**
+	 * `connect` and `disconnect` attach a container to a network and detach it. Only `-join-networks` uses them, and
+	 * sources other than Docker lack them.
+	 */
 	connect?(network: string, containerId: string, aliases: readonly string[]): Promise<void>;
 	disconnect?(network: string, containerId: string): Promise<void>;
 	/**
-	 * Follows events until the stream ends or `signal` is aborted. `onOpen` is called when the stream is open, before any event.
-	 * Resolves when the stream ends. Error: `DOCKER_UNREACHABLE`.
+	 * Streams events, and resolves when the stream ends or `signal` is aborted. `onOpen` is called once the stream is
+	 * open, before any event. Throws `DOCKER_UNREACHABLE`.
 	 */
 	follow(options: {
 		readonly signal: AbortSignal;
@@ -55,5 +60,8 @@ export interface Docker {
 	}): Promise<void>;
 }
 
-/** Marks a container that sends requests to the other containers' own addresses. The images disco-all and disco-haproxy have it. */
+/**
+ * Marks a container that sends requests directly to the addresses of other containers. The disco-all and disco-haproxy
+ * images have this label.
+ */
 export const balancerLabel = "disco.balancer";

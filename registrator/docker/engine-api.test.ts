@@ -108,7 +108,7 @@ describe("an engine that accepts connections and never answers", () => {
 	test("calls fail with a hint", async () => {
 		engine.hanging = true;
 		const docker = await connect(100);
-		const message = /accepts connections but did not answer in 0.1 s; is the engine overloaded or stopped\?$/;
+		const message = /accepts connections but did not respond within 0.1 s; is the engine overloaded or stopped\?$/;
 		const nothing = { signal, onOpen() {}, onEvent() {} };
 		for (const call of [docker.ping(), docker.list({ ended: false }), docker.inspect("x"), docker.follow(nothing)]) {
 			await expect(call).rejects.toThrow(message);

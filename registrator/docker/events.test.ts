@@ -78,5 +78,5 @@ test.each([
 
 test("does not tell root to run as root when the socket is refused", () => {
 	expect(permissionAdvice(0)).toContain("--security-opt label=disable");
-	expect(permissionAdvice(1000)).toContain("group docker");
+	expect(permissionAdvice(1000)).toContain("docker group");
 });

@@ -6,11 +6,11 @@ import { dockerClient, httpStatus } from "./client.ts";
 import type { Docker, DockerEvent, DockerListing } from "./docker.ts";
 import { balancerLabel } from "./docker.ts";
 
-/** Maximum length of an event. Real events have a few hundred bytes, so after a longer line the stream is closed. */
+/** The maximum length of an event. Real events are a few hundred bytes long, so a longer line closes the stream. */
 const eventBytesMax = 1024 * 1024;
-/** Time-out of a listing or an inspection. A listing of 500 containers takes far less than a second. */
+/** The timeout for a listing or an inspection. Listing 500 containers takes far less than a second. */
 const callMsMax = 30_000;
-/** Time-out of `answers`. A working engine answers a ping within a few milliseconds. */
+/** The timeout for `answers`. A healthy engine responds to a ping within a few milliseconds. */
 const pingMsMax = 2_000;
 const kinds = ["start", "die", "destroy", "kill", "update"] as const;
 const healthActions = ["health_status", "pause", "unpause"];
@@ -20,7 +20,7 @@ const eventFilters = JSON.stringify({
 });
 
 /**
- * Connects to Docker's API. `callMs` is the time-out of each call, and of opening the event stream. Error:
+ * Connects to Docker's API. `callMs` is the timeout for each call, and for opening the event stream. Throws
  * `DOCKER_TLS_UNREADABLE`.
  */
 export async function connectDocker(
@@ -30,6 +30,7 @@ export async function connectDocker(
 	const docker = await dockerClient(address);
 	const limit = () => ({ abortSignal: AbortSignal.timeout(callMs) });
 	let pinging: Promise<boolean> | undefined;
+
 	const call = async <T>(request: () => Promise<T>): Promise<T> => {
 		try {
 			return await request();
@@ -37,6 +38,7 @@ export async function connectDocker(
 			throw dockerError(error, address, callMs);
 		}
 	};
+
 	return {
 		address: address.text,
 		ping: async () => {
@@ -75,9 +77,10 @@ export async function connectDocker(
 			}),
 		follow: ({ signal, onOpen, onEvent }) =>
 			call(async () => {
-				// An engine sends the headers of its answer immediately, even if there are no events.
+				// An engine sends the response headers immediately, even if there are no events.
 				const silence = new AbortController();
 				const timer = setTimeout(() => silence.abort(), callMs);
+
 				try {
 					// dockerode accepts this signal in every call, but its types declare it only for some.
 					const options: Dockerode.GetEventsOptions & { abortSignal: AbortSignal } = {
@@ -86,6 +89,7 @@ export async function connectDocker(
 					};
 					const stream = await docker.getEvents(options);
 					clearTimeout(timer);
+
 					onOpen();
 					for await (const line of lines(stream)) {
 						const event = readEvent(line, logger);
@@ -106,13 +110,17 @@ async function* lines(stream: NodeJS.ReadableStream): AsyncGenerator<string> {
 		rest += chunk.toString();
 		const complete = rest.split("\n");
 		rest = complete.pop() ?? "";
+
 		if (rest.length > eventBytesMax)
 			throw new Error(`a line of the event stream is longer than ${eventBytesMax} bytes`);
 		yield* complete;
 	}
 }
 
-/** Reads an event like `parseEvent`. An unreadable line is only logged, because the next listing corrects the missed event. */
+/**
+ * Parses an event like `parseEvent`, but only logs an unreadable line, because the next listing makes up for the missed
+ * event.
+ */
 function readEvent(line: string, logger: Logger): DockerEvent | undefined {
 	try {
 		return parseEvent(line);
@@ -122,15 +130,17 @@ function readEvent(line: string, logger: Logger): DockerEvent | undefined {
 	}
 }
 
-/** Reads a line of the event stream; returns undefined if it is not an event that we use. */
+/** Parses a line of the event stream. Returns undefined if it is not an event that the registrator uses. */
 export function parseEvent(line: string): DockerEvent | undefined {
 	if (line.trim() === "") return undefined;
+
 	const event = JSON.parse(line) as {
 		readonly Type?: string;
 		readonly Action?: string;
 		readonly Actor?: { readonly ID?: string; readonly Attributes?: Readonly<Record<string, string>> };
 		readonly timeNano?: number;
 	} | null;
+
 	const actor = event?.Actor;
 	const timeMs = (event?.timeNano ?? 0) / 1e6;
 	if (event?.Type === "network") {
@@ -139,22 +149,26 @@ export function parseEvent(line: string): DockerEvent | undefined {
 		return { kind: "network", containerId, containerName: containerId, timeMs, exitCode: undefined, signal: undefined };
 	}
 
-	// Podman calls `destroy` `remove`.
+	// Podman's name for the `destroy` event is `remove`.
 	const action = event?.Action === "remove" ? "destroy" : event?.Action;
 	const name = actor?.Attributes?.["name"] ?? "";
-	// Compose names a successor after the ID and the name of the container that it replaces.
+
+	// Compose names a replacement container after the ID and name of the one that it replaces.
 	const isSuccessor = action === "create" && actor?.Attributes?.["com.docker.compose.project"] !== undefined;
 	const replaced = isSuccessor ? /^([0-9a-f]{12})_/.exec(name)?.[1] : undefined;
-	// The action is `health_status: healthy`; some engines leave out the state.
+
+	// A health action looks like `health_status: healthy`, but some engines omit the state.
 	const own = healthActions.some((start) => action?.startsWith(start))
 		? "health"
 		: kinds.find((known) => known === action);
 	const kind = replaced === undefined ? own : "replace";
 	if (kind === undefined || actor?.ID === undefined) return undefined;
+
 	const number = (key: string) => {
 		const value = actor.Attributes?.[key];
 		return value === undefined ? undefined : Number(value);
 	};
+
 	return {
 		kind,
 		containerId: replaced ?? actor.ID,
@@ -166,18 +180,21 @@ export function parseEvent(line: string): DockerEvent | undefined {
 }
 
 export function parseListing(container: Dockerode.ContainerInfo): DockerListing {
-	// Lists can be missing or `null` if they are empty, depending on the engine.
+	// Depending on the engine, an empty list can be missing or `null`.
 	const { Id: id, State: state, Status: status = "" } = container;
 	const names = container.Names ?? [];
 	const ports = container.Ports ?? [];
+
 	const name = (names.find((candidate) => candidate.lastIndexOf("/") === 0) ?? names[0] ?? "").replace(/^\//, "");
 	const health = state === "paused" ? state : (/\((?:healthy|unhealthy|health: starting)\)/.exec(status)?.[0] ?? "");
 	const exitCode = /^Exited \((\d+)\)/.exec(status)?.[1];
+
 	const addresses = Object.entries(container.NetworkSettings?.Networks ?? {}).map(([network, settings]) => [
 		network,
 		settings?.IPAddress ?? "",
 	]);
 	const shownPorts = ports.map((port) => JSON.stringify([port.IP, port.PrivatePort, port.PublicPort, port.Type]));
+
 	return {
 		id,
 		name,
@@ -194,11 +211,14 @@ function listedNetworks({ NetworkSettings, HostConfig }: Dockerode.ContainerInfo
 	return networks.length === 0 && HostConfig?.NetworkMode === undefined ? ["host"] : networks;
 }
 
-/** File modes do not restrict root, so its access is denied by SELinux, or because it is root only in a user namespace. */
+/**
+ * Returns advice for a permission error on Docker's socket. File modes do not restrict root, so if root is denied
+ * access, the cause is either SELinux or a user namespace.
+ */
 export function permissionAdvice(uid: number | undefined): string {
 	return uid === 0
 		? "start the container with --security-opt label=disable under SELinux, or with --userns=host if Docker remaps users"
-		: "run as root or as a member of the group docker";
+		: "run as root or as a member of the docker group";
 }
 
 function dockerError(error: unknown, address: DockerAddress, callMs: number): DiscoError {
@@ -209,21 +229,29 @@ function dockerError(error: unknown, address: DockerAddress, callMs: number): Di
 			retryable: true,
 		});
 	}
+
+	return new DiscoError(
+		"DOCKER_UNREACHABLE",
+		`cannot reach Docker at ${address.text}: ${explainConnectionError(error, address, callMs)}`,
+		{ cause: error, retryable: true },
+	);
+}
+
+function explainConnectionError(error: unknown, address: DockerAddress, callMs: number): string {
 	const code = errorCode(error) ?? "";
-	const advice =
-		address.kind === "socket" && code === "ENOENT"
-			? "no such socket; start Docker, mount the socket there, or set DOCKER_HOST"
-			: code === "EACCES"
-				? `no permission to open the socket; ${permissionAdvice(process.getuid?.())}`
-				: code === "ECONNREFUSED"
-					? "the connection was refused; is Docker running?"
-					: code === "ECONNRESET"
-						? "the connection broke"
-						: code === "ABORT_ERR"
-							? `it accepts connections but did not answer in ${callMs / 1000} s; is the engine overloaded or stopped?`
-							: errorMessage(error);
-	return new DiscoError("DOCKER_UNREACHABLE", `cannot reach Docker at ${address.text}: ${advice}`, {
-		cause: error,
-		retryable: true,
-	});
+	if (address.kind === "socket" && code === "ENOENT")
+		return "no such socket; start Docker, mount the socket there, or set DOCKER_HOST";
+
+	switch (code) {
+		case "EACCES":
+			return `no permission to open the socket; ${permissionAdvice(process.getuid?.())}`;
+		case "ECONNREFUSED":
+			return "the connection was refused; is Docker running?";
+		case "ECONNRESET":
+			return "the connection was reset";
+		case "ABORT_ERR":
+			return `it accepts connections but did not respond within ${callMs / 1000} s; is the engine overloaded or stopped?`;
+		default:
+			return errorMessage(error);
+	}
 }

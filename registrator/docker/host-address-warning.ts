@@ -3,8 +3,8 @@ import { networkInterfaces } from "node:os";
 import { join } from "node:path";
 
 /**
- * Returns why the address that a host's name resolves to is probably not the host's, as a clause that can follow the
- * address in a warning. Returns undefined if there is no such sign. `root` and `interfaces` are for tests.
+ * Checks the address that the hostname resolves to. If it is probably not the host's real address, returns the reason
+ * as a clause that can follow the address in a warning. `root` and `interfaces` are for tests.
  */
 export function doubtHostAddress(address: string, root = "/", interfaces = networkInterfaces): string | undefined {
 	if (address === "") return "because the host's name does not resolve";
@@ -22,7 +22,7 @@ export function doubtHostAddress(address: string, root = "/", interfaces = netwo
 	return isOwn ? "which belongs to the registrator's own container and not to the host" : undefined;
 }
 
-/** Returns whether a device is linked to another one, as a veth or macvlan device is. */
+/** Returns whether a network device is linked to another one, as veth and macvlan devices are. */
 function isVirtual(device: string): boolean {
 	const read = (name: string) => readFileSync(join(device, name), "utf8");
 	return existsSync(device) && read("iflink") !== read("ifindex");

@@ -3,13 +3,19 @@ import type { DockerListing } from "./docker.ts";
 
 const modePrefix = "container:";
 
-/** Tracks the containers that use the network of another one (`--network container:vpn`), because their address is valid only while it runs. */
+/**
+ * Tracks containers that share the network of another container (`--network container:vpn`), because their address is
+ * valid only while that owner is running.
+ */
 export class SharedNetworks {
-	/** The IDs of the containers on which each such container depends. */
+	/** Maps each such container to the IDs of the containers that it depends on. */
 	readonly #owners = new Map<string, Set<string>>();
 	#digests: ReadonlyMap<string, string> = new Map();
 
-	/** Returns the container that owns the network of this one; undefined if it has its own, or if the owner has stopped. */
+	/**
+	 * Returns the container whose network this one uses. Returns undefined if it has its own network, or if the owner has
+	 * stopped.
+	 */
 	async findOwner(
 		container: Container,
 		inspectRunning: (id: string) => Promise<Container | undefined>,
@@ -17,7 +23,7 @@ export class SharedNetworks {
 		const chain = new Set<string>();
 		let owner: Container | undefined = container;
 
-		// The named container can itself use the network of a third one.
+		// The referenced container can itself use the network of a third one.
 		while (owner?.networkMode.startsWith(modePrefix)) {
 			const reference = owner.networkMode.slice(modePrefix.length);
 			if (chain.has(reference)) return undefined;
@@ -34,7 +40,10 @@ export class SharedNetworks {
 		return [...this.#owners].flatMap(([id, owners]) => (owners.has(ownerId) ? id : []));
 	}
 
-	/** Returns the containers whose owner has stopped or changed since the previous listing, which covers lost events. */
+	/**
+	 * Returns the containers whose owner has stopped or changed since the previous listing. This makes up for missed
+	 * events.
+	 */
 	outdated(listing: readonly DockerListing[]): readonly string[] {
 		const previous = this.#digests;
 		const digests = new Map(listing.filter(({ running }) => running).map(({ id, digest }) => [id, digest]));

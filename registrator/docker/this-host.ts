@@ -5,11 +5,14 @@ import { promisify } from "node:util";
 
 /** The machine that the registrator runs on. */
 export interface ThisHost {
-	/** First part of the services' ids, unless `-owner` is given. */
+	/** The first part of each service ID, unless `-owner` is given. */
 	readonly name: string;
-	/** Address at which published ports are reached; empty if it is not known. */
+	/** The address at which published ports can be reached, or empty if unknown. */
 	readonly address: string;
-	/** Containers run in a virtual machine, so only published ports lead to them, and only from this machine. */
+	/**
+	 * True if containers run in a virtual machine. They can then be reached only through published ports, and only from
+	 * this machine.
+	 */
 	readonly inVirtualMachine: boolean;
 }
 
@@ -20,7 +23,8 @@ export async function thisHost(compat: boolean, platform = process.platform, run
 	if (platform !== "darwin" || compat) {
 		return { name: hostname(), address: await addressOfHost(hostname()), inVirtualMachine: false };
 	}
-	// The host name of a Mac changes with its network, but this name changes only if the user changes it.
+
+	// A Mac's hostname changes with its network, whereas `LocalHostName` changes only when the user edits it.
 	const name = await run("scutil", ["--get", "LocalHostName"]).catch(() => "");
 	return { name: name === "" ? hostname() : `${name}.local`, address: "127.0.0.1", inVirtualMachine: true };
 }
@@ -31,8 +35,8 @@ async function printed(program: string, words: readonly string[]): Promise<strin
 }
 
 /**
- * Returns the IPv4 address that the host's name resolves to, which the original registrator registers for `0.0.0.0`; empty if it
- * does not resolve.
+ * Resolves a hostname to an IPv4 address, or to an empty string if the lookup fails. The original registrator registers
+ * this address for ports that are bound to `0.0.0.0`.
  */
 export async function addressOfHost(hostName: string): Promise<string> {
 	try {

@@ -2,28 +2,31 @@ import { type Container, findNetwork } from "../docker/container.ts";
 import type { ServicePort } from "./ports.ts";
 
 export interface AddressOptions {
-	/** Register the container's own address and port (`-internal`). */
+	/** Whether to register the container's own address and port (`-internal`). */
 	readonly internal: boolean;
-	/** Address from `-ip`; empty if not given. */
+	/** The value of `-ip`, or empty if not given. */
 	readonly ip: string;
-	/** Name of the label that contains the address (`-useIpFromLabel`); empty if not given. */
+	/** The name of the label that contains the address (`-useIpFromLabel`), or empty if not given. */
 	readonly addressLabel: string;
-	/** Network through which containers are reached if they are in it (`-network`); empty if not given. */
+	/** The network through which its containers are reached (`-network`), or empty if not given. */
 	readonly network: string;
-	/** Network whose address is used if the container is reached at its own address, and no other option names one. */
+	/** The network to use when a container is reached at its own address and no other option selects a network. */
 	readonly preferredNetwork?: string | undefined;
-	/** Returns whether an address is on a bridge of this machine. It is set only if the balancer runs next to the registrator. */
+	/**
+	 * Returns whether an address is on a bridge of this machine. It is set only if the balancer runs next to the
+	 * registrator.
+	 */
 	readonly isBridged?: ((address: string) => boolean) | undefined;
-	/** The address that the host's name resolves to; empty if it does not resolve. */
+	/** The address that the hostname resolves to, or empty if it does not resolve. */
 	readonly hostAddress: string;
-	/** Why `hostAddress` is probably not the address of the host; undefined if there is no such sign. */
+	/** The reason why `hostAddress` is probably not the host's real address, if there is one. */
 	readonly hostAddressDoubt?: string | undefined;
-	/** Only this machine can reach its containers, so a loopback address is correct. */
+	/** True if only this machine can reach the containers, in which case a loopback address is correct. */
 	readonly localOnly: boolean;
 	readonly compat: boolean;
 }
 
-/** The address and port of a service. An empty address means that of the agent's own node. */
+/** The address and port of a service. An empty address stands for the address of the agent's node. */
 export interface Endpoint {
 	readonly address: string;
 	readonly port: number;
@@ -32,12 +35,15 @@ export interface Endpoint {
 }
 
 /**
- * Returns the address and port with which a port of a container is registered; undefined if the port cannot be reached.
+ * Returns the address and port to register for a container's port, or undefined if the port cannot be reached.
  *
- * `peer` is the container whose network this one uses (`--net=container:X`), if there is one. `network` is the result of
- * `networkOfPort`: the container is then reached at its own address and port in this network, even if the port is not published.
- * By default, address and port always belong together. With `compat`, a published port in a user network gets the container's
- * address with the host's port, which no client can reach, and a container without a network is registered with an empty address.
+ * `peer` is the container whose network this one uses (`--net=container:X`), if any. `network` is the result of
+ * `selectNetwork`. If it is set, the container is reached at its own address and port in that network, even if the port
+ * is not published.
+ *
+ * By default, the address and the port always belong together. With `compat`, a published port in a user-defined
+ * network gets the container's address but the host's port, which no client can reach, and a container without a
+ * network is registered with an empty address.
  */
 export function endpointOfPort(
 	container: Container,
@@ -48,20 +54,23 @@ export function endpointOfPort(
 ): Endpoint | undefined {
 	const registeredPort = options.internal || network !== undefined ? port.innerPort : port.binding?.hostPort;
 	if (registeredPort === undefined) return undefined;
+
 	const labelled = addressFromLabel(container, options.addressLabel);
 	const own = network === undefined ? undefined : addressIn(container, network);
 	if (options.compat) {
 		return { address: addressInReference(container, port, peer, labelled, options), port: registeredPort };
 	}
+
 	const address = labelled ?? own ?? addressOfPort(container, port, peer, options);
 	if (address === undefined) return undefined;
+
 	const ipv6 = labelled === undefined ? ipv6OfPort(container, port, network, options) : undefined;
 	return { address, port: registeredPort, ...(ipv6 === undefined || ipv6.address === address ? {} : { ipv6 }) };
 }
 
 /**
- * Returns the container's own IPv6 address if the service is reached at the container's address, otherwise a published IPv6
- * address of the host.
+ * Returns the container's own IPv6 endpoint if the service is reached at the container's address. Otherwise returns the
+ * host's IPv6 endpoint at which the port is published.
  */
 function ipv6OfPort(
 	container: Container,
@@ -73,14 +82,15 @@ function ipv6OfPort(
 		const address = container.addresses6[network ?? mainNetwork(container, options) ?? ""];
 		return address === undefined ? undefined : { address, port: port.innerPort };
 	}
+
 	const bindings = container.bindings[`${port.innerPort}/${port.protocol}`] ?? [];
 	const binding = bindings.find(({ hostAddress }) => hostAddress.includes(":") && hostAddress !== "::");
 	return binding === undefined ? undefined : { address: binding.hostAddress, port: binding.hostPort };
 }
 
 /**
- * Returns the network through which a service is reached: the one in its metadata, or else `-network`. Returns undefined
- * if the container is in neither of them.
+ * Returns the network through which a service is reached: the one in its metadata, or else `-network`. Returns
+ * undefined if the container is in neither of them.
  */
 export function networkOfPort(
 	container: Container,
@@ -93,7 +103,10 @@ export function networkOfPort(
 	return options.network !== "" && addressIn(container, options.network) !== undefined ? options.network : undefined;
 }
 
-/** Returns a warning if the container is not in the network that its metadata names, or if nothing chooses among several. */
+/**
+ * Returns a warning if the container is not in the network that its metadata specifies, or if it is in several networks
+ * and no option selects one.
+ */
 export function networkWarnings(
 	container: Container,
 	named: string | undefined,
@@ -114,8 +127,9 @@ export function networkWarnings(
 }
 
 /**
- * Returns a bridge network for the routes of a container whose main network is of another kind, because a machine cannot reach its own
- * containers through macvlan, ipvlan or overlay networks. Returns undefined if the main network is a bridge, or if none is.
+ * Returns a bridge network to use for routes if the container's main network is not a bridge, because a machine cannot
+ * reach its own containers through macvlan, ipvlan or overlay networks. Returns undefined if the main network is a
+ * bridge, or if the container is in no bridge network.
  */
 export function fallbackBridge(container: Container, options: AddressOptions): string | undefined {
 	const { isBridged } = options;
@@ -127,8 +141,8 @@ export function fallbackBridge(container: Container, options: AddressOptions): s
 }
 
 /**
- * Returns the label's value up to its last slash, so that `10.1.2.3/24` is accepted; undefined if the container does not have
- * this label.
+ * Returns the label's value up to its last slash, so that `10.1.2.3/24` is accepted; undefined if the container does
+ * not have this label.
  */
 function addressFromLabel(container: Container, label: string): string | undefined {
 	const value = label === "" ? undefined : container.labels[label];
@@ -149,6 +163,7 @@ function addressOfPort(
 	if (mode === "host") return options.ip || options.hostAddress;
 	if (options.internal) return isDisconnected(container) ? undefined : ownAddress(container, options);
 	if (options.ip !== "") return options.ip;
+
 	const bound = port.binding?.hostAddress ?? "";
 	return bound === "" || bound === "0.0.0.0" || bound === "::" ? options.hostAddress : bound;
 }
@@ -164,16 +179,18 @@ function sharedAddress(container: Container, owner: Container, options: AddressO
 }
 
 /**
- * Returns whether a started container is in no network. Its empty address would mean that of the machine, where another program may have
- * the port. Services from files have no start time, and do mean the machine.
+ * Returns whether a started container is not in any network. Its empty address would stand for the machine's address,
+ * where another program may be using the port. Services from files have no start time, and for them the machine's
+ * address is correct.
  */
 function isDisconnected(container: Container): boolean {
 	return container.startedAtMs > 0 && networksOf(container).length === 0;
 }
 
 /**
- * Returns the address that the original registrator would use. The address of the other container (in the default bridge network)
- * overrides everything, and a published port in a user network gets the container's address there.
+ * Returns the address that the original registrator would use. The peer's address in the default bridge network
+ * overrides everything else, and a published port in a user-defined network gets the container's address in that
+ * network.
  */
 function addressInReference(
 	container: Container,
@@ -185,9 +202,11 @@ function addressInReference(
 	const mode = container.networkMode;
 	if (mode.startsWith("container:") && peer !== undefined) return peer.addresses["bridge"] ?? "";
 	if (labelled !== undefined) return labelled;
+
 	if (options.internal) return ownAddress(container, options);
 	if (options.ip !== "") return options.ip;
 	if (!["bridge", "default", "host"].includes(mode)) return container.addresses[mode] ?? "";
+
 	const bound = port.binding?.hostAddress ?? "";
 	return bound === "" || bound === "0.0.0.0" ? options.hostAddress : bound;
 }
@@ -197,7 +216,10 @@ function ownAddress(container: Container, options: AddressOptions): string {
 	return addressIn(container, mainNetwork(container, options) ?? "") ?? "";
 }
 
-/** Returns the first of these that the container is in: the preferred network, the one that it was started with, and the first one by name. */
+/**
+ * Returns the container's main network: the preferred network if it is in it, or else the one that it was started with,
+ * or else the first by name.
+ */
 function mainNetwork(container: Container, { preferredNetwork = "" }: AddressOptions): string | undefined {
 	const mode = container.networkMode === "default" ? "bridge" : container.networkMode;
 	return [preferredNetwork, mode].find((each) => addressIn(container, each) !== undefined) ?? networksOf(container)[0];
@@ -213,7 +235,10 @@ function networksOf(container: Container): string[] {
 	return [...new Set([...Object.keys(container.addresses), ...Object.keys(container.addresses6)])].sort();
 }
 
-/** Returns whether a container is in the default network of rootless Podman, where only its published ports can be reached. */
+/**
+ * Returns whether a container is in the default network of rootless Podman, where only its published ports can be
+ * reached.
+ */
 export function hasUserModeNetwork({ networkMode }: Container): boolean {
 	return /^(?:slirp4netns|pasta)(?::|$)/.test(networkMode);
 }

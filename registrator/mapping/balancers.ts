@@ -20,8 +20,9 @@ export function balancersOf(listing: readonly DockerListing[]): readonly Balance
 }
 
 /**
- * Adds a warning and Meta for each service in a network to which no load balancer is connected. Docker drops packets between its
- * networks, so the load balancer answers 503 although the service is healthy. `owner` is the container that has the addresses.
+ * Adds a warning and Meta keys to each service whose network has no load balancer connected to it. Docker drops packets
+ * between its networks, so the load balancer returns 503 even though the service is healthy. `owner` is the container
+ * that owns the addresses.
  */
 export function withUnconnected(
 	mapped: MappingResult,
@@ -30,18 +31,22 @@ export function withUnconnected(
 ): MappingResult {
 	const [balancer] = balancers;
 	const connected = new Set(balancers.flatMap(({ networks }) => networks));
-	// The host reaches all of its bridge networks.
+	// A balancer in the host's network can reach every bridge network.
 	if (balancer === undefined || connected.has("host")) return mapped;
+
 	const addresses = [...Object.entries(owner.addresses), ...Object.entries(owner.addresses6)];
 	const warnings = [...mapped.warnings];
 	const services = mapped.services.map((service) => {
 		const network = addresses.find(([, address]) => address === service.address)?.[0];
 		if (network === undefined || connected.has(network)) return service;
+
 		warnings.push(
 			`the load balancer cannot reach service ${service.id}, because it is not connected to the network ${network}; run: docker network connect ${network} ${balancer.name}`,
 		);
+
 		const meta = { ...service.meta, [unconnectedKeys.network]: network, [unconnectedKeys.balancer]: balancer.name };
 		return Object.keys(meta).length > pairsMax ? service : { ...service, meta };
 	});
+
 	return { ...mapped, services, warnings };
 }

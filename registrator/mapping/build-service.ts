@@ -14,7 +14,7 @@ export interface BuiltService extends NamedPort {
 	readonly service: WantedService;
 }
 
-/** Completes the service of a port with its tags, Meta, checks and draining time. */
+/** Builds the complete service for a port, with its tags, Meta, checks and drain time. */
 export function buildService(
 	named: NamedPort,
 	container: Container,
@@ -57,8 +57,8 @@ export function buildService(
 }
 
 /**
- * Returns the metadata of a port without secrets, and with the route keys that apply to it instead of the written ones.
- * The route keys come first, so that Meta has room for them, and the warnings of routes come last.
+ * Returns the metadata to publish for a port. Secrets are removed, and the route keys as written are replaced by those
+ * that apply to this port. Route keys come first, so that they are sure to fit into Meta, and route warnings come last.
  */
 function publishedMetadata(
 	named: NamedPort,
@@ -72,20 +72,20 @@ function publishedMetadata(
 	const written = [...metadata.values].filter(([key]) => !routes?.replaces(key) && !routeKeys.has(key));
 	const { kept, warnings } = withoutSecrets(written, metadata.ofLabels, options.spelling.prefix);
 
-	// The log has the warnings that do not fit.
+	// Warnings that do not fit into Meta still appear in the log.
 	const shown = [...routeWarnings].slice(0, Math.max(0, pairsMax - routeKeys.size - kept.length));
 	const values = new Map([...routeKeys, ...Object.entries(check?.settings ?? {}), ...kept, ...shown]);
 	return { metadata: { ...metadata, values }, warnings };
 }
 
-/** Returns why balancers on other machines cannot reach a port, if they depend on its being published. */
+/** Returns why balancers on other machines cannot reach a port, in cases where they need it to be published. */
 function findPublishingProblem({ port, network }: NamedPort, options: MappingOptions): string | undefined {
 	if (options.internal || options.hasLink || network !== undefined) return undefined;
 	if (options.ip === "" && port.binding !== undefined) return undefined;
 	return publishingProblem(port, options.ip || options.hostAddress);
 }
 
-/** Returns the check of a service. Translated labels can give it another port and a Host header. */
+/** Builds the check of a service. Translated labels can give the check a different port and a Host header. */
 function buildCheck(
 	{ port, endpoint, portRoutes }: NamedPort,
 	metadata: Metadata,
@@ -101,7 +101,10 @@ function buildCheck(
 	return { check: { ...check, Header: { Host: [hostHeader], ...check.Header } }, warnings };
 }
 
-/** Splits a list at its commas, and drops empty elements. `\,` means a comma. `compat` keeps spaces around elements. */
+/**
+ * Splits a comma-separated list and drops empty elements. `\,` is a literal comma. With `compat`, spaces around
+ * elements are kept.
+ */
 function splitTags(text: string, compat: boolean): string[] {
 	return text
 		.split(/(?<!\\),/)
@@ -110,9 +113,9 @@ function splitTags(text: string, compat: boolean): string[] {
 }
 
 /**
- * Returns the tags of a service: its own, then those of `-tags`, then that of its protocol.
+ * Returns the tags of a service: its own, then those from `-tags`, then the protocol tag.
  *
- * Each list keeps its order; `compat` reverses both, as the original registrator does.
+ * The first two lists keep their order, except that `compat` reverses each of them, as the original registrator does.
  */
 function serviceTags(own: string, forced: string, protocolTag: string | undefined, compat: boolean): string[] {
 	const ordered = (text: string) => (compat ? splitTags(text, compat).reverse() : splitTags(text, compat));

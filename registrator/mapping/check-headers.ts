@@ -1,6 +1,9 @@
 const headerName = /^[\w!#$%&'*+.^`|~-]+$/;
 
-/** Reads `Name: value`, or a JSON object like `Header` in Consul's API. Returns undefined if the text is neither, or cannot be sent. */
+/**
+ * Parses `Name: value`, or a JSON object like `Header` in Consul's API. Returns undefined if the text is neither, or if
+ * it contains an invalid header.
+ */
 export function parseCheckHeaders(text: string): Record<string, string[]> | undefined {
 	const given = text.startsWith("{") ? jsonEntries(text) : lineEntries(text);
 	if (given === undefined) return undefined;

@@ -18,18 +18,23 @@ interface CheckResult {
 	readonly warnings: readonly string[];
 }
 
-/** One kind of check, which `SERVICE_CHECK_<key>` selects. The caller adds the interval and the other common settings. */
+/**
+ * One kind of check, which `SERVICE_CHECK_<key>` selects. The caller adds the interval and the other common settings.
+ */
 interface CheckKind {
 	readonly key: string;
-	/** False for TTL checks: other programs report their result, so they have neither an interval nor a timeout. */
+	/** False for TTL checks, which have neither an interval nor a timeout because other programs report their results. */
 	readonly probes: boolean;
-	/** Returns the settings of the check except for the common ones. For `compat` see `checkOfService`. */
+	/** Returns the settings that are specific to this kind. See `buildServiceCheck` for `compat`. */
 	readonly define: (value: string, subject: CheckSubject, compat: boolean) => AgentCheckRegistration;
 	/** Whether the original registrator supports `SERVICE_CHECK_TIMEOUT` for this kind. */
 	readonly timeout: boolean;
 }
 
-/** The kinds in the original registrator's order of precedence: a service gets only one check, from the first key that is set. */
+/**
+ * The kinds of check, in the original registrator's order of precedence. A service gets only one check, from the first
+ * key that is set.
+ */
 const kinds: readonly CheckKind[] = [
 	{ key: "check_http", probes: true, timeout: true, define: webCheck("http") },
 	{ key: "check_https", probes: true, timeout: true, define: webCheck("https") },
@@ -67,32 +72,39 @@ export const checkOptions: ReadonlyMap<string, readonly string[]> = new Map([
 const intervalDefault = "10s";
 
 /**
- * Returns the check that `SERVICE_[port_]CHECK_*` defines, if any.
+ * Builds the check that `SERVICE_[port_]CHECK_*` defines, if any.
  *
- * With `compat` every value is passed on unchanged, and one invalid value makes the registry refuse the whole service. By default
- * an invalid setting is left out with a warning, and the service is registered. By default `SERVICE_CHECK_ADDRESS` also replaces
- * the service's address in the check.
+ * By default, an invalid setting is dropped with a warning so that the service is still registered, and
+ * `SERVICE_CHECK_ADDRESS` replaces the service's address in the check. With `compat`, every value is passed on
+ * unchanged, so one invalid value makes the registry reject the whole service.
  */
 export function checkOfService(service: CheckSubject, compat: boolean): CheckResult {
 	const address = compat ? undefined : metadataValue(service.metadata, "check_address");
 	const subject = address === undefined ? service : { ...service, endpoint: { ...service.endpoint, address } };
+
 	const [kind, ...surplus] = kinds.filter(({ key }) => isSet(subject.metadata, key, compat));
 	if (kind === undefined) return { check: undefined, warnings: [] };
+
 	const warnings = (compat ? [] : surplus).map(
 		({ key }) =>
-			`SERVICE_${key.toUpperCase()} is ignored, because a service gets one check, and has ${kind.key.toUpperCase()}`,
+			`SERVICE_${key.toUpperCase()} is ignored, because a service can have only one check, and ${kind.key.toUpperCase()} takes precedence`,
 	);
+
 	const duration = (key: string): string | undefined => {
 		const value = metadataValue(subject.metadata, key);
 		if (value === undefined || compat || (tryParseDurationMs(value) ?? 0) > 0) return value;
 		warnings.push(`SERVICE_${key.toUpperCase()}: "${value}" is not a duration such as 10s; ignored`);
 		return undefined;
 	};
+
 	const value = metadataValue(subject.metadata, kind.key) ?? "";
 	if (!kind.probes && duration(kind.key) === undefined) return { check: undefined, warnings };
-	const timeout = kind.timeout || (kind.probes && !compat) ? duration("check_timeout") : undefined;
+
+	const supportsTimeout = kind.timeout || (kind.probes && !compat);
+	const timeout = supportsTimeout ? duration("check_timeout") : undefined;
 	const status = initialStatus(subject.metadata, compat, warnings);
 	const deregisterAfter = duration("check_deregister_after");
+
 	const check: AgentCheckRegistration = {
 		...kind.define(value, subject, compat),
 		...(kind.probes ? { Interval: duration("check_interval") ?? intervalDefault } : {}),
@@ -104,8 +116,9 @@ export function checkOfService(service: CheckSubject, compat: boolean): CheckRes
 
 	if (/^https?:\/\//i.test(value))
 		warnings.push(
-			`SERVICE_${kind.key.toUpperCase()} is a URL, but is used as a path; write only the path, such as /health`,
+			`SERVICE_${kind.key.toUpperCase()} is a URL, but is used as a path; specify only the path, such as /health`,
 		);
+
 	return { check: { ...check, ...requestHeaders(subject.metadata, warnings) }, warnings };
 }
 
@@ -115,12 +128,16 @@ function requestHeaders(metadata: Metadata, warnings: string[]): Pick<AgentCheck
 
 	const Header = parseCheckHeaders(text);
 	if (Header !== undefined) return { Header };
-	// The value is not shown, because it often has credentials.
+
+	// The warning omits the value, because it often contains credentials.
 	warnings.push('SERVICE_CHECK_HEADER is neither "Name: value" nor JSON such as {"Name": ["value"]}; ignored');
 	return {};
 }
 
-/** Runs a command line with the shell. The original registrator passes the whole line as the name of a program. */
+/**
+ * Defines a script check, which runs its command line in a shell if necessary. The original registrator treats the
+ * whole line as the name of a program.
+ */
 function scriptCheck(script: string, { endpoint }: CheckSubject, compat: boolean): AgentCheckRegistration {
 	const unbraced = compat ? script : script.replaceAll(/\$\{(SERVICE_(?:IP|PORT))\}/g, "$$$1");
 	const line = unbraced
@@ -131,8 +148,8 @@ function scriptCheck(script: string, { endpoint }: CheckSubject, compat: boolean
 }
 
 /**
- * Returns whether a key has a value that does not mean "no". In the original registrator every value turns the check on, even
- * `false`.
+ * Returns whether a key has a value that does not mean "no". In the original registrator every value turns the check
+ * on, even `false`.
  */
 function isSet(metadata: Metadata, key: string, compat: boolean): boolean {
 	const value = metadataValue(metadata, key);
@@ -144,6 +161,7 @@ function webCheck(scheme: "http" | "https"): CheckKind["define"] {
 		const method = metadataValue(metadata, `check_${scheme}_method`);
 		const skipVerify = !compat && scheme === "https" && isSet(metadata, "check_tls_skip_verify", compat);
 		const slash = compat || path.startsWith("/") ? "" : "/";
+
 		return {
 			HTTP: `${scheme}://${hostAndPort(endpoint)}${slash}${path}`,
 			...(method === undefined ? {} : { Method: method }),
@@ -166,6 +184,7 @@ function initialStatus(metadata: Metadata, compat: boolean, warnings: string[]):
 	const status = metadataValue(metadata, "check_initial_status");
 	if (status === undefined) return undefined;
 	if (compat || status === "passing" || status === "warning" || status === "critical") return status as CheckStatus;
+
 	warnings.push(`SERVICE_CHECK_INITIAL_STATUS: "${status}" is not passing, warning or critical; ignored`);
 	return undefined;
 }

@@ -6,7 +6,7 @@ import type { Candidate, PortSelection } from "./select-ports.ts";
 import { findOptOut, type Settings } from "./settings.ts";
 import { unusedSettings } from "./unused-settings.ts";
 
-/** Returns all warnings about a container. Each appears once, even if several ports cause it. */
+/** Returns all warnings about a container. Each appears only once, even if several ports cause it. */
 export function diagnose(
 	settings: Settings,
 	ports: PortSelection,
@@ -24,36 +24,39 @@ export function diagnose(
 	return [...new Set([...ofRoutes, ...settingWarnings(settings, ports, options), ...ofServices])];
 }
 
-/** Returns why a container has no service. `refusals` has the reasons of its usable ports. */
+/** Explains why a container has no services. `refusals` lists the reasons why its usable ports were not registered. */
 export function explainAbsence({ all, usable }: PortSelection, refusals: readonly string[]): string {
 	if (usable.length > 0) return [...new Set(refusals)].join("; ");
-	if (all.length === 0) return "it exposes no port; SERVICE_REGISTER=ip registers it without one";
+	if (all.length === 0) return "it exposes no port; set SERVICE_REGISTER=ip to register it without a port";
 	return `it publishes none of its ports (${listPorts(all)}); publish one, or register its own address with -internal or -network`;
 }
 
-/** Returns the warnings about settings without an effect, unless the container has opted out. */
+/** Returns warnings about settings that have no effect, unless the container has opted out. */
 function settingWarnings({ metadata }: Settings, ports: PortSelection, options: MappingOptions): readonly string[] {
 	const general = metadata.forPort(0);
 	if (options.compat || findOptOut(general, false) !== undefined) return [];
 
 	const unused = unusedSettings(metadata, ports);
 
-	// With -explicit, most containers are skipped, and disco-edge does not log them.
+	// With -explicit, most containers are skipped and disco-edge does not log why, so this mistake needs its own warning.
 	const hasNoPort = ports.all.length + ports.usable.length === 0;
 	if (!options.explicit || !hasNoPort || metadataValue(general, "name") === undefined) return unused;
 
 	const { prefix } = options.spelling;
-	return [...unused, `${prefix}NAME is ignored, because the container exposes no port; write ${prefix}<port>_NAME`];
+	return [...unused, `${prefix}NAME is ignored, because the container exposes no port; use ${prefix}<port>_NAME`];
 }
 
 function addressWarnings({ name, endpoint, addressProblem }: BuiltService): readonly string[] {
 	if (addressProblem === undefined) return [];
 
 	const address = endpoint.address || "the address of the agent's node";
-	return [`${name} is registered at ${address}, ${addressProblem}; give an address with -ip`];
+	return [`${name} is registered at ${address}, ${addressProblem}; specify an address with -ip`];
 }
 
-/** A setting for a port that the image does not expose is often left over from a previous version of the image. */
+/**
+ * Warns about a setting for a port that the image does not expose, which is often left over from a previous version of
+ * the image.
+ */
 function declaredPortWarnings(
 	{ name, port, metadata, isDeclared }: BuiltService,
 	{ all }: PortSelection,

@@ -12,15 +12,17 @@ export interface ServiceHealth {
 const outputCharactersMax = 4096;
 
 /**
- * Returns the health of a service from its container's HEALTHCHECK; undefined if there is none, or if `SERVICE_CHECK_DOCKER` is
- * `off`.
+ * Derives the health of a service from its container's HEALTHCHECK. Returns undefined if there is no HEALTHCHECK, or if
+ * `SERVICE_CHECK_DOCKER` is `off`.
  *
- * A container that is still `starting` is critical, because it is not ready for requests. A paused one is always critical.
+ * A container that is still `starting` is critical, because it is not ready for requests. A paused container is always
+ * critical.
  */
 export function serviceHealth(container: Container, metadata: Metadata): ServiceHealth | undefined {
 	const { health, paused } = container;
 	if (paused) return { status: "critical", output: "paused" };
 	if (health === undefined || isOff(metadataValue(metadata, "check_docker"))) return undefined;
+
 	return {
 		status: health.state === "healthy" ? "passing" : "critical",
 		output: `${health.state}: ${health.output}`.trim().replace(/:$/, "").slice(0, outputCharactersMax),

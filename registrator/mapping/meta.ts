@@ -13,17 +13,18 @@ interface MetaResult {
 }
 
 /**
- * Returns the service's Meta, which is the metadata without the keys that control the registration.
+ * Returns the service's Meta, which is its metadata minus the keys that control the registration.
  *
- * With `compat` only `name`, `id` and `tags` are removed and nothing is checked. So settings of checks remain, and one key that
- * the registry refuses prevents the whole registration. By default all settings are removed, and keys that the registry would
- * refuse are left out with a warning.
+ * By default, all settings are removed, and keys that the registry would reject are dropped with a warning. With
+ * `compat`, only `name`, `id` and `tags` are removed and nothing is validated, so check settings remain, and a single
+ * invalid key makes the whole registration fail.
  */
 export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
 	if (compat) {
 		const kept = [...metadata.values].filter(([key]) => key !== "name" && key !== "id" && key !== "tags");
 		return { meta: Object.fromEntries(kept), warnings: [] };
 	}
+
 	const meta: Record<string, string> = {};
 	const warnings: string[] = [];
 	for (const [key, value] of metadata.values) {
@@ -37,8 +38,8 @@ export function serviceMeta(metadata: Metadata, compat: boolean): MetaResult {
 }
 
 /**
- * Returns routes whose keys all fit into Meta. A key that does not fit may be the one that protects a route, so the routes then keep only their
- * addresses, and get a problem.
+ * Returns the routes unchanged if all of their keys fit into Meta. Otherwise keeps only their addresses and disables
+ * them with a problem, because the key that does not fit may be the one that protects a route.
  */
 export function fittingRoutes(routes: RouteMeta): RouteMeta {
 	const refusals = [...routes].flatMap(([key, value]) => {
@@ -46,13 +47,15 @@ export function fittingRoutes(routes: RouteMeta): RouteMeta {
 		return refusal === undefined ? [] : [`${key.toUpperCase().slice(0, keyBytesMax)} cannot be registered: ${refusal}`];
 	});
 	if (routes.size > pairsMax) refusals.push(`the routes of a port can have only ${pairsMax} keys`);
+
 	const [problem] = refusals;
 	if (problem === undefined) return routes;
+
 	const addresses = [...routes].filter(([key]) => isAddressKey(key) && refusalOf(key, "") === undefined);
 	return withProblem(new Map(addresses.slice(0, pairsMax / 2).map(([key, list]) => [key, fittingList(list)])), problem);
 }
 
-/** Returns the first addresses of a list that is too long. */
+/** Truncates a list of addresses to those that fit into one Meta value. */
 function fittingList(list: string): string {
 	if (Buffer.byteLength(list) <= valueBytesMax) return list;
 	const start = Buffer.from(list)
@@ -61,8 +64,9 @@ function fittingList(list: string): string {
 	return start.replace(/[\s,][^\s,]*$/, "");
 }
 
+/** Returns why the registry would reject this Meta key or value, if it would. */
 function refusalOf(key: string, value: string): string | undefined {
-	if (!/^[a-zA-Z0-9_-]+$/.test(key)) return "its key may have only letters, digits, - and _";
+	if (!/^[a-zA-Z0-9_-]+$/.test(key)) return "its key may contain only letters, digits, - and _";
 	if (key.length > keyBytesMax) return `its key is longer than ${keyBytesMax} characters`;
 	if (key.startsWith(reservedPrefix)) return `keys that begin with ${reservedPrefix} are reserved`;
 	if (Buffer.byteLength(value) > valueBytesMax) return `its value is longer than ${valueBytesMax} bytes`;

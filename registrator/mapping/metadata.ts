@@ -2,7 +2,10 @@ import { tryParseDurationMs } from "../../lib/duration.ts";
 import { DiscoError } from "../../lib/errors.ts";
 import type { Container } from "../docker/container.ts";
 
-/** Keys that control the registration instead of describing the service; those of checks are recognized by their prefix. */
+/**
+ * The keys that control the registration rather than describe the service. Check settings are recognized by their
+ * prefix instead.
+ */
 const settings = new Set(["drain", "enable_tag_override", "id", "ignore", "name", "network", "register", "tags"]);
 
 /** Returns whether a key controls the registration. All other keys become Meta. */
@@ -10,12 +13,14 @@ export function isSetting(key: string): boolean {
 	return settings.has(key) || key.startsWith("check_");
 }
 
-/** The values of `SERVICE_*` for one port of a container. The keys are in lower case, without the prefix and the port. */
+/**
+ * The values of `SERVICE_*` for one port of a container. The keys are in lower case, without the prefix and the port.
+ */
 export interface Metadata {
 	readonly values: ReadonlyMap<string, string>;
-	/** Keys that were set for specific ports (`SERVICE_80_NAME`), which some rules treat differently. */
+	/** The keys that were set for specific ports (`SERVICE_80_NAME`), which some rules treat differently. */
 	readonly ofPort: ReadonlySet<string>;
-	/** Keys whose values come from labels, which the application cannot read. */
+	/** The keys whose values come from labels, which the application cannot read. */
 	readonly ofLabels: ReadonlySet<string>;
 }
 
@@ -23,37 +28,45 @@ export interface Metadata {
 export interface MetadataSpelling {
 	/** Prefix of variables and labels, including the underscore: `SERVICE_`. */
 	readonly prefix: string;
-	/** Prefix of labels in reverse-DNS notation, including the dot: `disco.service.`; if empty, they are not supported. */
+	/**
+	 * The prefix of labels in reverse-DNS notation, including the dot: `disco.service.`. If it is empty, such labels are
+	 * not supported.
+	 */
 	readonly labelPrefix: string;
 	/**
-	 * Whether lists and ranges of ports (`SERVICE_80,9300-9400_NAME`) and ports with a protocol (`SERVICE_53_UDP_NAME`) are
-	 * supported.
+	 * Whether lists and ranges of ports (`SERVICE_80,9300-9400_NAME`) and ports with a protocol (`SERVICE_53_UDP_NAME`)
+	 * are supported.
 	 */
 	readonly portSets: boolean;
 }
 
 /**
- * Returns the default notation, changed by `-prefix`: `ACME` replaces `SERVICE`, and `com.acme.service` replaces `disco.service`.
- * With `compat`, as in the original registrator, only `SERVICE_` and single ports are supported unless `-prefix` is given. Error:
- * `OPTION_INVALID`.
+ * Returns the notation to use, given the values of `-prefix`: `ACME` replaces `SERVICE`, and `com.acme.service`
+ * replaces `disco.service`. With `compat`, only single ports are supported, and only `SERVICE_` unless `-prefix` is
+ * given, as in the original registrator. Throws `OPTION_INVALID`.
  */
 export function metadataSpelling(prefixes: readonly string[], compat: boolean): MetadataSpelling {
 	let prefix = "SERVICE_";
 	let labelPrefix = compat ? "" : "disco.service.";
+
 	for (const given of prefixes) {
 		if (/^[A-Za-z][A-Za-z0-9-]*(\.[A-Za-z0-9-]+)+$/.test(given)) labelPrefix = `${given}.`;
 		else if (/^[A-Za-z][A-Za-z0-9]*(_[A-Za-z0-9]+)*_?$/.test(given)) prefix = given.endsWith("_") ? given : `${given}_`;
 		else {
 			throw new DiscoError(
 				"OPTION_INVALID",
-				`-prefix: "${given}" is not a prefix; write ACME (for ACME_NAME) or com.acme.service (for com.acme.service.name)`,
+				`-prefix: "${given}" is not a valid prefix; use a form such as ACME (for ACME_NAME) or com.acme.service (for com.acme.service.name)`,
 			);
 		}
 	}
+
 	return { prefix, labelPrefix, portSets: !compat };
 }
 
-/** How specifically a key refers to a port. More specific keys override others; of two equally specific keys the later one is used. */
+/**
+ * How specifically a key refers to a port. A more specific key overrides a less specific one, and on a tie the later
+ * key wins.
+ */
 type Closeness = 0 | 1 | 2 | 3 | 4;
 
 /** A port to which metadata can refer. */
@@ -63,7 +76,7 @@ interface NamedPort {
 	readonly protocol: string;
 }
 
-/** A variable or label that has the prefix. */
+/** A variable or label that starts with the prefix. */
 export interface WrittenSetting {
 	/** Its name as a variable, for messages: `SERVICE_80_NAME`. */
 	readonly variable: string;
@@ -71,24 +84,24 @@ export interface WrittenSetting {
 	readonly fullKey: string;
 	/** Its key in `Metadata`: `name`. */
 	readonly key: string;
-	/** The ports as they are written; undefined if it applies to all. */
+	/** The ports as written, or undefined if the setting applies to all ports. */
 	readonly ports: string | undefined;
 	readonly protocol: string | undefined;
 	readonly value: string;
 	readonly isLabel: boolean;
 }
 
-/** The variables and labels of one container that have the prefix. The constructor is their only reader. */
+/** The variables and labels of one container that start with the prefix. They are parsed once, in the constructor. */
 export class ContainerMetadata {
 	readonly spelling: MetadataSpelling;
-	/** In the order in which later ones override earlier ones. */
+	/** All settings, ordered so that later ones override earlier ones. */
 	readonly written: readonly WrittenSetting[];
 	/**
-	 * The text after the prefix of each variable without `=`. Docker keeps these if the shell did not have the variable,
-	 * or if a Compose list had `NAME:value`.
+	 * The text after the prefix of each variable that has no `=`. Docker keeps such an entry if the variable was not set
+	 * in the shell, or if a Compose list contained `NAME:value`.
 	 */
 	readonly withoutValue: readonly string[];
-	/** The keys that name no port. */
+	/** The keys that were set without a port. */
 	readonly generalKeys: ReadonlySet<string>;
 	readonly #byPort = new Map<string, Metadata>();
 
@@ -105,9 +118,9 @@ export class ContainerMetadata {
 	}
 
 	/**
-	 * Returns the metadata of a port. A key for the port with its protocol overrides one for the port, which overrides
-	 * one for several ports, which overrides the general one. Among equal ones a label overrides a variable, even if the
-	 * label comes from the image.
+	 * Returns the metadata of a port. From highest to lowest precedence, a key can specify the port with its protocol,
+	 * the port alone, several ports, or no port. On a tie, a label overrides a variable, even if the label comes from the
+	 * image.
 	 */
 	forPort(innerPort: number, protocol = "tcp"): Metadata {
 		const name = `${innerPort}/${protocol}`;
@@ -120,7 +133,10 @@ export class ContainerMetadata {
 		return keyForPort(fullKey, port, this.spelling).name !== undefined;
 	}
 
-	/** Returns the TCP ports that the wanted keys name one by one, because most ports of a range do not exist. */
+	/**
+	 * Returns the TCP ports that the wanted keys list individually. Ranges are ignored, because most ports in a range do
+	 * not exist.
+	 */
 	namedPorts(isWanted: (key: string) => boolean): number[] {
 		return this.written.flatMap(({ key, ports = "", protocol = "tcp" }) => {
 			if (protocol !== "tcp" || !isWanted(key)) return [];
@@ -146,7 +162,7 @@ export class ContainerMetadata {
 	}
 }
 
-/** `variables` are the texts after the prefix. */
+/** Parses variables whose prefix has already been removed. */
 function* readVariables(variables: readonly string[], { prefix }: MetadataSpelling): Iterable<WrittenSetting> {
 	for (const variable of variables) {
 		const equals = variable.indexOf("=");
@@ -176,13 +192,14 @@ function parseName(name: string, prefix: string): Omit<WrittenSetting, "value" |
 }
 
 /**
- * Returns a value without characters that were added by accident. `docker run --env-file` keeps quotes, and the carriage returns
- * of files from Windows; lists in Compose files also keep quotes (`- SERVICE_NAME="web"`). Values for Meta keep their text, and
+ * Strips characters that were added by accident. `docker run --env-file` keeps quotes and Windows carriage returns, and
+ * lists in Compose files keep quotes too (`- SERVICE_NAME="web"`). Meta values lose only the carriage return, and
  * commands keep their quotes.
  */
 function intended(key: string, value: string): string {
 	const text = value.replace(/\r$/, "");
 	if (!isSetting(key)) return text;
+
 	const trimmed = text.trim();
 	return key === "check_cmd" || key === "check_script"
 		? trimmed
@@ -190,13 +207,17 @@ function intended(key: string, value: string): string {
 }
 
 /**
- * Returns the value of a key; undefined if it is missing or empty, because both mean the same for all keys that control the
- * registration.
+ * Returns the value of a key, or undefined if it is missing or empty. The two cases mean the same for every key that
+ * controls the registration.
  */
 export function metadataValue(metadata: Metadata, key: string): string | undefined {
 	return metadata.values.get(key) || undefined;
 }
 
+/**
+ * Matches a key against a port. Returns the key without its port part (undefined if it is for another port), and how
+ * specific the match is.
+ */
 function keyForPort(
 	key: string,
 	{ innerPort, protocol }: NamedPort,
@@ -207,18 +228,22 @@ function keyForPort(
 		if (match === null) return { name: key, closeness: 0 };
 		return { name: match[1] === String(innerPort) ? match[2] : undefined, closeness: 3 };
 	}
+
 	const match = portsKey.exec(key);
 	if (match?.[1] === undefined) return { name: key, closeness: 0 };
+
 	const [, ports, ofProtocol, name] = match;
 	const holds = holdsPort(ports, innerPort) && (ofProtocol === undefined || ofProtocol === protocol);
 	const several = /\D/.test(ports);
-	const closeness = ofProtocol === undefined ? (several ? 1 : 3) : several ? 2 : 4;
+	const withoutProtocol = several ? 1 : 3;
+	const withProtocol = several ? 2 : 4;
+	const closeness = ofProtocol === undefined ? withoutProtocol : withProtocol;
 	return { name: holds ? name : undefined, closeness };
 }
 
 /** As in the original registrator, everything that Go's Atoi accepts as a number is a port, including a sign. */
 const referenceKey = /^([+-]?\d{1,18})_(.*)$/s;
-/** Groups: ports, protocol, key. */
+/** Matches a key that starts with ports. The groups capture the ports, the protocol and the rest of the key. */
 const portsKey = /^(\d+(?:-\d+)?(?:,\d+(?:-\d+)?)*)_(?:(tcp|udp|sctp)_)?(.*)$/s;
 
 function holdsPort(set: string, port: number): boolean {
@@ -234,16 +259,17 @@ export function isOff(value: string | undefined): boolean {
 }
 
 interface DrainResult {
-	/** How long the service drains after its container received the stop signal; 0: it does not drain. */
+	/** How long the service drains after its container receives the stop signal. 0 disables draining. */
 	readonly drainMs: number;
 	readonly warnings: readonly string[];
 }
 
-/** Returns the value of `SERVICE_DRAIN` (a duration, or `off`), or else of `-drain`. */
+/** Returns the drain time from `SERVICE_DRAIN` (a duration, or `off`), or else from `-drain`. */
 export function serviceDrain(metadata: Metadata, drainMs: number): DrainResult {
 	const value = metadataValue(metadata, "drain");
 	if (value === undefined) return { drainMs, warnings: [] };
 	if (isOff(value)) return { drainMs: 0, warnings: [] };
+
 	const own = tryParseDurationMs(value);
 	if (own !== undefined && own >= 0) return { drainMs: own, warnings: [] };
 	return { drainMs, warnings: [`SERVICE_DRAIN: "${value}" is neither a duration such as 10s nor off; ignored`] };

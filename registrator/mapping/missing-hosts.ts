@@ -5,20 +5,23 @@ import type { ServiceSource } from "./service-source.ts";
 const containersMax = 10_000;
 const namesMax = 64;
 
-/** These variables declare a name, or exempt it from a proxy, and do not call it. */
+/** Matches variables that declare a name or exempt it from a proxy, rather than connect to it. */
 const declaration = /^(?:SERVICE_(?:[\d,-]+_)?(?:TCP_)?ROUTE|VIRTUAL_HOST|NO_PROXY$)/i;
 
 interface Mentions {
 	readonly container: string;
-	/** The variable that mentions each name that was not reported yet. */
+	/** Maps each name that has not been reported yet to the variable that mentions it. */
 	readonly variables: Map<string, string>;
 }
 
-/** Finds containers whose variables mention an internal name that they cannot resolve. The name's route may appear later than the container. */
+/**
+ * Finds containers whose variables mention an internal name that they cannot resolve. The route for a name may appear
+ * after the container has started.
+ */
 export class MissingHosts {
 	readonly #byId = new BoundedMap<string, Mentions>({ entriesMax: containersMax });
 
-	/** Returns the same source, which also looks at the variables of each container. */
+	/** Wraps a service source so that it also records the internal names in each container's variables. */
 	recording(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, ...others) => {
 			const mapped = await servicesOf(container, peer, ...others);
@@ -28,7 +31,10 @@ export class MissingHosts {
 		};
 	}
 
-	/** Returns each warning about the running containers once. It has no other part of the value than a name from `readKnown`. */
+	/**
+	 * Returns the warnings about running containers that have not been returned before. A warning reveals no part of a
+	 * variable's value other than a name from `readKnown`.
+	 */
 	async newWarnings(
 		runningIds: readonly string[],
 		readKnown: () => Promise<ReadonlySet<string>>,
@@ -51,7 +57,10 @@ export class MissingHosts {
 	}
 }
 
-/** `peer` is the container whose network and /etc/hosts this one shares. */
+/**
+ * Maps each `.internal` name that the container cannot resolve to a variable that mentions it. `peer` is the container
+ * whose network and /etc/hosts this one shares.
+ */
 function unresolvedNames(container: Container, peer: Container | undefined): Map<string, string> {
 	const owner = peer ?? container;
 	const aliases = Object.keys(owner.addresses).flatMap((network) => networkAliases(owner, network));

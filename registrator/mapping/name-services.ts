@@ -7,7 +7,7 @@ import type { ResolvedPort } from "./resolve-addresses.ts";
 export interface NamedPort extends ResolvedPort {
 	readonly id: string;
 	readonly name: string;
-	/** The tag that tells it apart from a TCP service. */
+	/** The tag that distinguishes the service from a TCP service. */
 	readonly protocolTag: string | undefined;
 }
 
@@ -31,7 +31,7 @@ function nameService(resolved: ResolvedPort, container: Container, { owner, comp
 	const name = givenName ?? (isRouted ? routes?.name : undefined) ?? nameFromImage(container.image, compat);
 	const id = metadataValue(metadata, "id") ?? serviceId(owner, container.name, port.innerPort, port.protocol);
 
-	// In the original registrator an empty name for the port also counts as set, so the image's name gets no suffix.
+	// In the original registrator, even an empty name for the port counts as set, so the image's name gets no suffix.
 	const hasOwnName = (compat || givenName !== undefined) && metadata.ofPort.has("name");
 	const suffix = needsSuffix && !hasOwnName ? `-${port.innerPort}` : "";
 
@@ -39,7 +39,8 @@ function nameService(resolved: ResolvedPort, container: Container, { owner, comp
 	const warnings = [name, id]
 		.filter((text) => clean(text) !== text)
 		.map(
-			(text) => `${JSON.stringify(text)} contains characters that URLs cannot contain; registered as ${clean(text)}`,
+			(text) =>
+				`${JSON.stringify(text)} contains characters that are not allowed in URLs; registered as ${clean(text)}`,
 		);
 
 	return {
@@ -52,11 +53,11 @@ function nameService(resolved: ResolvedPort, container: Container, { owner, comp
 }
 
 /**
- * Changes an ID that several ports have, because the registry keeps only one service for each ID.
+ * Changes an ID that several ports share, because the registry keeps only one service per ID.
  *
- * A general `SERVICE_ID` applies to all ports, so the port is added to it, and also the protocol if it is not TCP.
- * Without `SERVICE_ID`, only SCTP and TCP services on the same port have the same ID. The SCTP service then gets the
- * suffix `:sctp` and the tag `sctp`; otherwise it has neither.
+ * A general `SERVICE_ID` applies to all ports, so the port is appended to it, followed by the protocol if that is not
+ * TCP. Without `SERVICE_ID`, only SCTP and TCP services on the same port share an ID. Only in that case does the SCTP
+ * service get the suffix `:sctp` and the tag `sctp`.
  */
 function withUniqueId(named: NamedPort): NamedPort {
 	const { innerPort, protocol } = named.port;

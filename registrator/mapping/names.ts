@@ -1,4 +1,7 @@
-/** Returns the last path element of an image reference without its tag or digest: `redis` for `localhost:5000/team/redis:7`. */
+/**
+ * Returns the last path element of an image reference without its tag or digest: `redis` for
+ * `localhost:5000/team/redis:7`.
+ */
 export function nameFromImage(image: string, compat: boolean): string {
 	const last = image.slice(image.lastIndexOf("/") + 1);
 	const name = last.split(":", 1)[0] ?? "";
@@ -6,14 +9,17 @@ export function nameFromImage(image: string, compat: boolean): string {
 	return compat ? name : (name.split("@", 1)[0] ?? "");
 }
 
-/** Returns the id `owner:container:port`, with `:udp` for UDP. It is unique for each port of each container on this host. */
+/**
+ * Returns the ID `owner:container:port`, with `:udp` appended for UDP. It is unique for each port of each container on
+ * this host.
+ */
 export function serviceId(owner: string, container: string, innerPort: number, protocol: string): string {
 	return `${owner}:${container}:${innerPort}${protocol === "udp" ? ":udp" : ""}`;
 }
 
 /**
- * Returns the container's name in an id with this owner; undefined for all other ids. With `compat` the name must be one that
- * Docker allows; other sources allow more.
+ * Extracts the container name from a service ID. Returns undefined unless the ID belongs to this owner. With `compat`,
+ * the name must also be valid in Docker; other sources allow more names.
  */
 export function containerOfOwnId(owner: string, id: string, compat: boolean): string | undefined {
 	if (!id.startsWith(`${owner}:`)) return undefined;
@@ -22,8 +28,8 @@ export function containerOfOwnId(owner: string, id: string, compat: boolean): st
 }
 
 /**
- * Replaces characters that URLs of the registry's API cannot contain (line breaks, other control characters and invisible
- * characters) by hyphens. A service with such a character could be registered, but not removed.
+ * Replaces line breaks, other control characters and invisible characters with hyphens. They are not allowed in the
+ * URLs of the registry's API, so a service that contained one could be registered but never removed.
  */
 export function printable(text: string): string {
 	return text.replace(/[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/gu, "-");

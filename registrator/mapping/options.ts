@@ -5,14 +5,14 @@ import type { RouteOptions } from "./routes.ts";
 import type { ContainerPattern } from "./selection.ts";
 
 export interface MappingOptions extends AddressOptions, RouteOptions {
-	/** First part of every id: the host's name or `-owner`. */
+	/** The first part of every service ID: the hostname, or the value of `-owner`. */
 	readonly owner: string;
 	readonly spelling: MetadataSpelling;
-	/** Register only services that have a name or a route in their metadata (`-explicit`). */
+	/** Whether to register only services that have a name or a route in their metadata (`-explicit`). */
 	readonly explicit: boolean;
-	/** Balancers reach the ports that are not published, so these are registered, too. */
+	/** Whether balancers can reach unpublished ports through the mTLS link. If so, those ports are registered too. */
 	readonly hasLink?: boolean;
-	/** Draining time of services without `SERVICE_DRAIN` (`-drain`); 0: they do not drain. */
+	/** The drain time of services without `SERVICE_DRAIN` (`-drain`). 0 disables draining. */
 	readonly drainMs: number;
 	/** Patterns of `-only` and `-exclude`; empty lists select all containers. */
 	readonly only: readonly ContainerPattern[];
@@ -20,8 +20,8 @@ export interface MappingOptions extends AddressOptions, RouteOptions {
 }
 
 /**
- * Returns the options that apply to one container. In a user-mode network only published ports can be reached, and an
- * inner port without an address would lead to whichever program has that port on the machine.
+ * Returns the options that apply to one container. In a user-mode network, only published ports can be reached.
+ * Registering an inner port without an address would send clients to whichever program uses that port on the machine.
  */
 export function optionsForContainer(container: Container, options: MappingOptions): MappingOptions {
 	return hasUserModeNetwork(container) && !options.compat ? { ...options, internal: false, hasLink: false } : options;

@@ -5,16 +5,18 @@ export interface ServicePort {
 	readonly innerPort: number;
 	/** `tcp`, `udp` or `sctp`. */
 	readonly protocol: string;
-	/** The host's address and port that lead to it, if there are any. */
+	/** The host address and port at which it is published, if any. */
 	readonly binding: PortBinding | undefined;
 }
 
 /**
  * Returns all exposed and published ports, sorted by number and protocol.
  *
- * In the host's network, an exposed port is a port of the host. Without a network, or in another container's network, ports
- * cannot be published, so an exposed port is also used as it is. With `compat` the first binding in Docker's order is used, as in
- * the original registrator. Otherwise the choice is always the same: IPv4 before IPv6, then the lowest port.
+ * In the host's network, an exposed port is a port of the host. A container without a network, or in another
+ * container's network, cannot publish ports, so its exposed ports are also used as they are.
+ *
+ * If a port has several bindings, the choice is deterministic: IPv4 before IPv6, then the lowest port. With `compat`,
+ * the first binding in Docker's order is used, as in the original registrator.
  */
 export function servicePorts(container: Container, compat: boolean): ServicePort[] {
 	const names = new Set([...container.exposedPorts, ...Object.keys(container.bindings)]);
@@ -34,16 +36,15 @@ function isUnpublishable(networkMode: string): boolean {
 function parsePort(name: string, container: Container, compat: boolean): ServicePort[] {
 	const match = /^(\d+)(?:\/(\w+))?$/.exec(name);
 	if (match === null) return [];
+
 	const innerPort = Number(match[1]);
 	const bindings = container.bindings[name] ?? [];
-	// The original registrator treats every port that is not in Docker's list of bindings as a port of the host, whether it is
-	// published or not.
+
+	// The original registrator treats every port that is not in Docker's list of bindings as a port of the host, whether
+	// it is published or not.
 	const ofHost = compat ? container.bindings[name] === undefined : isUnpublishable(container.networkMode);
-	const binding = ofHost
-		? { hostAddress: "0.0.0.0", hostPort: innerPort }
-		: compat
-			? bindings[0]
-			: [...bindings].sort(byFamilyAndPort)[0];
+	const pickBinding = () => (compat ? bindings[0] : [...bindings].sort(byFamilyAndPort)[0]);
+	const binding = ofHost ? { hostAddress: "0.0.0.0", hostPort: innerPort } : pickBinding();
 	return [{ innerPort, protocol: match[2] ?? "tcp", binding }];
 }
 

@@ -7,19 +7,22 @@ export interface WantedService {
 	readonly name: string;
 	readonly tags: readonly string[];
 	readonly meta: Readonly<Record<string, string>>;
-	/** Address of the service; empty: the agent's own node. */
+	/** The service's address. An empty address stands for that of the agent's node. */
 	readonly address: string;
 	readonly port: number;
 	/** IPv6 address and port, in addition to an IPv4 `address`. */
 	readonly ipv6?: { readonly address: string; readonly port: number };
-	/** Where its own machine reaches it, if the registry must not say that. */
+	/**
+	 * The address and port at which the service is reached from its own machine, if these must not appear in the
+	 * registry.
+	 */
 	readonly local?: { readonly address: string; readonly port: number };
 	readonly check?: AgentCheckRegistration;
 	/** State of the container's HEALTHCHECK, if the service has a check for it. */
 	readonly health?: ServiceHealth;
-	/** Other programs can change its tags in the catalog, and these changes are kept. */
+	/** Lets other programs change the service's tags in the catalog without the changes being reverted. */
 	readonly tagOverride?: true;
-	/** How long it drains after its container received the stop signal; 0: it does not drain. */
+	/** How long the service drains after its container receives the stop signal. 0 disables draining. */
 	readonly drainMs: number;
 	readonly innerPort: number;
 	/** The host name inside the container. */

@@ -10,7 +10,7 @@ const portMax = 65_535;
 
 export interface ResolvedPort extends SelectedPort {
 	readonly endpoint: Endpoint;
-	/** Why clients probably cannot use the address, as a clause that follows it. */
+	/** Why clients probably cannot use the address, as a clause that can follow the address in a warning. */
 	readonly addressProblem: string | undefined;
 	readonly warnings: readonly string[];
 }
@@ -19,7 +19,9 @@ interface Refusal {
 	readonly refusal: string;
 }
 
-/** Returns the ports that get a service with their addresses, and the reasons why the others get none. */
+/**
+ * Resolves the address of each port that gets a service, and collects the reasons why the other ports do not get one.
+ */
 export function resolveAddresses(
 	ports: readonly SelectedPort[],
 	container: Container,
@@ -33,7 +35,10 @@ export function resolveAddresses(
 	};
 }
 
-/** With `-explicit`, a port needs a name, a route or `SERVICE_REGISTER`. */
+/**
+ * Rejects a port that has opted out. With `-explicit`, also rejects a port that has no name, route or
+ * `SERVICE_REGISTER`.
+ */
 function refuseUnwanted(
 	{ metadata, isRouted }: SelectedPort,
 	{ compat, explicit }: MappingOptions,
@@ -93,6 +98,6 @@ function findAddressProblem(
 
 function explainMissingNetwork({ networkMode }: Container): string {
 	return networkMode.startsWith("container:")
-		? "the container whose network it uses does not run, or has no address; if that one was restarted, restart this one too"
+		? "the container whose network it shares is not running or has no address; if that container was restarted, restart this one too"
 		: "the container has no network";
 }

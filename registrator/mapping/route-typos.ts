@@ -1,17 +1,29 @@
-/** Finds slips that would otherwise drop the protection of a route in silence. */
+/** Finds typos that would otherwise silently leave a route unprotected. */
 import type { NearLabel } from "./labels/index.ts";
 import type { ContainerMetadata } from "./metadata.ts";
 import { unquoted } from "./route-keys.ts";
 
-/** Groups: ports, number of the route, option, and what follows the name. */
+/**
+ * Matches a route variable that has no value. The groups capture the ports, the route number, the option, and any text
+ * after the name.
+ */
 const bareVariable = /^(?:(\d[\d,-]*)_(?:tcp_)?)?route(?![a-z0-9])(?:_(\d+))?([\w.-]*)(.*)$/is;
-/** A Compose file may take these from the shell only sometimes, and a route is as safe without them. */
+/**
+ * Matches the options that may lack a value. A Compose file may pass them through from a shell that does not always set
+ * them, and a route is just as safe without them.
+ */
 const harmless =
 	/^_(?:balance|compress|cors|failover|header_.+|hold|prefer|protocol|redirect_from|secure_headers|sticky|timeout|weight)$/i;
 
-/** Groups: ports, the key, and within it the number of the route and the option. */
+/**
+ * Matches a key that may be a route option with `ROUTE_` missing. The groups capture the ports, the whole key, and
+ * within the key the route number and the option.
+ */
 const shortKey = /^(?:(\d[\d,-]*)_(?:tcp_)?)?((?:(\d+)_)?([a-z_]+))$/;
-/** The values by which a protection differs from an application's own variable, such as `SERVICE_AUTH=http://auth:8080`. */
+/**
+ * These patterns distinguish the value of a protecting option from that of an application's own variable, such as
+ * `SERVICE_AUTH=http://auth:8080`.
+ */
 const names = /^(?!(?:true|false|none|on|off|yes|no|\d+)$)[\w., /-]+$/i;
 const protectingValues = new Map([
 	["allow", /^(?:lan\b|tailscale|cloudflare|\d+\.\d|[\da-f]*:)/i],
@@ -29,7 +41,7 @@ export function routeSlips(metadata: ContainerMetadata): readonly NearLabel[] {
 	return [...variablesWithoutValue(metadata), ...optionsWithoutRoute(metadata)];
 }
 
-/** Returns whether a container has a variable or label for addresses without a value, as after `${DOMAIN}` was not set. */
+/** Returns whether a variable or label for a route's addresses is empty, as happens when `${DOMAIN}` is not set. */
 export function hasEmptyRoute(metadata: ContainerMetadata): boolean {
 	const emptyKeys = metadata.written.flatMap(({ fullKey, value }) => (unquoted(value) === "" ? fullKey : []));
 	return [...emptyKeys, ...metadata.withoutValue].some((key) => /^(?:\d+_)?route(?:_\d+)?$/i.test(key));
@@ -41,15 +53,15 @@ function variablesWithoutValue(metadata: ContainerMetadata): readonly NearLabel[
 		if (option === undefined) return [];
 		if (tail === "" && (option === "" || harmless.test(option))) return [];
 
-		// A label may have the value.
+		// A label may supply the missing value.
 		const port = Number(ports) || undefined;
 		const route = number === undefined ? "route" : `route_${number}`;
 		const given = port ? metadata.forPort(port).ofPort : metadata.generalKeys;
 		if (tail === "" && given.has(route + option.toLowerCase())) return [];
 
-		// The message leaves the tail out, because it may be a secret.
+		// The message omits the text after the name, because it may be a secret.
 		const name = metadata.spelling.prefix + text.slice(0, text.length - tail.length);
-		const problem = `${name} has no value; write ${name}=VALUE`;
+		const problem = `${name} has no value; use ${name}=VALUE`;
 		const addresses = option === "" ? unquoted(tail.replace(/^[:\s]+/, "")) : undefined;
 		return { problem, metaKey: undefined, port, route: number === undefined ? undefined : route, addresses };
 	});
@@ -61,7 +73,7 @@ function optionsWithoutRoute(metadata: ContainerMetadata): readonly NearLabel[] 
 		if (!protectingValues.get(option)?.test(unquoted(value))) return [];
 
 		const meant = [ports, "route", metaKey].filter((part) => part !== undefined).join("_");
-		const problem = `${variable} is not a label of a route; write ${metadata.spelling.prefix}${meant.toUpperCase()}`;
+		const problem = `${variable} is not a route label; use ${metadata.spelling.prefix}${meant.toUpperCase()}`;
 		return {
 			problem,
 			metaKey,

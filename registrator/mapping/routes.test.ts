@@ -87,7 +87,7 @@ test.each<[Record<string, string>, string]>([
 		"ROUTE_ALLOW cannot be registered: its value is longer than 512 bytes",
 	],
 	[{ "SERVICE_5000_ROUTE.AUTH": "staff" }, "ROUTE.AUTH cannot be registered"],
-	[{ SERVICE_5001_ROUTE_AUTH: "staff" }, "port 5001 has options of a route, but no route"],
+	[{ SERVICE_5001_ROUTE_AUTH: "staff" }, "port 5001 has route options but no route"],
 	[headers(64, "SERVICE_ROUTE_HEADER_X"), "only 64 keys"],
 	[{ SERVICE_5000_ROUTE: `a.test,${"ü".repeat(300)}` }, "ROUTE cannot be registered"],
 ])("a key that may be lost disables the route (%#)", (more, problem) => {
@@ -114,7 +114,7 @@ test.each([
 	"ROUTE2_ALLOW",
 ])("%s is almost a label, and closes the route", (name) => {
 	const meta = metaOf({ environment: { ...environment, [name]: "staff" } });
-	expect(meta).toMatchObject({ ...route, route_problem: expect.stringContaining(`${name} is not a label`) });
+	expect(meta).toMatchObject({ ...route, route_problem: expect.stringContaining(`${name} is not a route label`) });
 });
 
 test.each(["SERVICE_5000_ROUTE2", "SERVICE_5000_ROUTES"])("%s closes only its own address", (name) => {
@@ -131,7 +131,7 @@ test("an option that is almost a label closes only the route with its number", (
 	expect(metaOf({ environment, labels })).toEqual({
 		...route,
 		route_2: "b.test",
-		route_2_problem: expect.stringContaining("write SERVICE_5000_ROUTE_2_ALLOW"),
+		route_2_problem: expect.stringContaining("use SERVICE_5000_ROUTE_2_ALLOW"),
 	});
 });
 
@@ -189,10 +189,10 @@ function withVariables(variables: readonly string[], options: Partial<MappingOpt
 }
 
 test.each([
-	["SERVICE_5000_ROUTE_ALLOW", "SERVICE_5000_ROUTE_ALLOW has no value; write SERVICE_5000_ROUTE_ALLOW=VALUE"],
-	["SERVICE_ROUTE_AUTH: staff", "SERVICE_ROUTE_AUTH has no value; write SERVICE_ROUTE_AUTH=VALUE"],
-	["SERVICE_5000_ALLOW=lan", "SERVICE_5000_ALLOW is not a label of a route; write SERVICE_5000_ROUTE_ALLOW"],
-	["SERVICE_AUTH=staff", "SERVICE_AUTH is not a label of a route; write SERVICE_ROUTE_AUTH"],
+	["SERVICE_5000_ROUTE_ALLOW", "SERVICE_5000_ROUTE_ALLOW has no value; use SERVICE_5000_ROUTE_ALLOW=VALUE"],
+	["SERVICE_ROUTE_AUTH: staff", "SERVICE_ROUTE_AUTH has no value; use SERVICE_ROUTE_AUTH=VALUE"],
+	["SERVICE_5000_ALLOW=lan", "SERVICE_5000_ALLOW is not a route label; use SERVICE_5000_ROUTE_ALLOW"],
+	["SERVICE_AUTH=staff", "SERVICE_AUTH is not a route label; use SERVICE_ROUTE_AUTH"],
 	["SERVICE_5000_ROUTE_WEIGHT", undefined],
 	["SERVICE_ROUTER", undefined],
 	["SERVICE_AUTH=http://auth:8080", undefined],

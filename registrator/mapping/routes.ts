@@ -26,7 +26,8 @@ import {
 } from "./route-keys.ts";
 import { hasEmptyRoute, routeSlips } from "./route-typos.ts";
 
-const emptyRoute = "ROUTE is empty, so the container has no route; is a variable of the Compose file not set?";
+const emptyRoute =
+	"ROUTE is empty, so the container has no route; does the Compose file use a variable that is not set?";
 
 export interface RouteOptions {
 	/** Other load balancers whose labels are translated (`-labels`). */
@@ -40,18 +41,24 @@ export interface RouteOptions {
 
 /** The routes of one TCP port. */
 export interface PortRoutes {
-	/** The keys that balancers need. If one of them does not fit into Meta, the routes are closed. */
+	/** The keys that balancers need. If any of them does not fit into Meta, the routes are disabled. */
 	readonly meta: RouteMeta;
-	/** The keys of the warnings that `disco routes` shows. */
+	/** The Meta keys that hold the warnings shown by `disco routes`. */
 	readonly warnings?: RouteMeta;
 	readonly check?: TranslatedCheck | undefined;
 }
 
-/** The routes that a container asks for. */
+/** The routes that a container declares. */
 export interface ContainerRoutes {
-	/** By TCP port. Undefined if the container has no route, so that keys such as `route_table` stay ordinary Meta. */
+	/**
+	 * The routes by TCP port. Undefined if the container has no route, so that keys such as `route_table` remain ordinary
+	 * Meta.
+	 */
 	readonly ports: ReadonlyMap<number, PortRoutes> | undefined;
-	/** The name of routed services without `SERVICE_NAME`. Undefined if no route has an address, so that a mere problem renames no service. */
+	/**
+	 * The name of routed services that have no `SERVICE_NAME`. Undefined if no route has an address, so that a problem
+	 * alone never renames a service.
+	 */
 	readonly name: string | undefined;
 	/** The network that translated labels prefer. */
 	readonly network?: string | undefined;
@@ -112,7 +119,9 @@ export function containerRoutes(
 	};
 }
 
-/** Returns a port with only a problem, so that `disco routes` says why the container has no route. */
+/**
+ * Returns a port whose Meta holds only a problem, so that `disco routes` can explain why the container has no route.
+ */
 function problemWithoutAddress(
 	container: Container,
 	label: Pick<NearLabel, "problem" | "port">,
@@ -121,12 +130,16 @@ function problemWithoutAddress(
 	return new Map([[port, { meta: new Map([[`route_${problemOption}`, problemText(label.problem)]]) }]]);
 }
 
-/** Returns the route keys of each port. Addresses without a port apply to the only port, or else to 80. */
+/**
+ * Returns the route keys of each port. Addresses that specify no port apply to the container's only port, or else to
+ * port 80.
+ */
 function ownRoutes(container: Container, metadata: ContainerMetadata): ReadonlyMap<number, RouteMeta> {
 	const exposed = tcpPorts(container);
 	const main = (exposed.length === 1 ? exposed[0] : undefined) ?? 80;
 	const hasGeneral = [...metadata.generalKeys].some(isAddressKey);
 	const ports = new Set([...exposed, ...metadata.namedPorts(isRouteKey), ...(hasGeneral ? [main] : [])]);
+
 	return new Map(
 		[...ports].map((port) => {
 			const { ofPort } = metadata.forPort(port);
@@ -138,20 +151,25 @@ function ownRoutes(container: Container, metadata: ContainerMetadata): ReadonlyM
 
 function routeMetaOfPort(metadata: ContainerMetadata, innerPort: number): RouteMeta {
 	const { values } = metadata.forPort(innerPort);
-	// Only the value of a header may need its quotes. Empty quotes are meant to remove the header.
+	// Only a header value may need its quotes. Empty quotes are still stripped, because they are meant to remove the
+	// header.
 	const intended = (key: string, value: string) =>
 		key.includes("_header_") && unquoted(value) !== "" ? value : unquoted(value);
+
 	return new Map(
 		[...values].flatMap(([key, value]) => (isRouteKey(key) ? [[key, intended(key, value)] as const] : [])),
 	);
 }
 
-/** Adds the container's own options to each translated route, because users cannot know the numbers of those. */
+/**
+ * Adds the container's own options to every translated route, because users cannot know how those routes are numbered.
+ */
 function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
 	const meta = new Map(translated);
 	for (const prefix of [...translated.keys()].filter(isAddressKey)) {
 		for (const [key, value] of own) {
 			if (isAddressKey(key)) continue;
+
 			const target = key.replace(/^route/, prefix);
 			const previous = key === "route_use" || key === "route_except" ? meta.get(target) : undefined;
 			meta.set(target, previous === undefined ? value : `${previous},${value}`);
@@ -160,32 +178,38 @@ function withOptions(translated: RouteMeta, own: RouteMeta): RouteMeta {
 	return meta;
 }
 
-/** Returns a problem if an option names a port without a route, because it was probably meant to protect another port. */
+/**
+ * Returns a problem if an option is set for a port that has no route, because it was probably meant to protect another
+ * port.
+ */
 function strayOption(metadata: ContainerMetadata, routed: ReadonlySet<number>): string | undefined {
 	const isOption = (key: string) => isRouteKey(key) && !isAddressKey(key);
 	const hasEmptyAddress = new Set(metadata.namedPorts(isAddressKey));
 	const port = metadata.namedPorts(isOption).find((each) => !routed.has(each) && !hasEmptyAddress.has(each));
 	return port === undefined
 		? undefined
-		: `port ${port} has options of a route, but no route; the routed ports are ${[...routed].join(", ")}`;
+		: `port ${port} has route options but no route; the routed ports are ${[...routed].join(", ")}`;
 }
 
 /**
- * Returns a name that stays the same when the container is replaced, because the first service keeps a route. Two Compose projects can use the
- * same image, so their services are named after the project.
+ * Returns a service name that stays the same when the container is replaced, because a route stays with the first
+ * service that claims it. Two Compose projects can use the same image, so Compose services are named after their
+ * project instead.
  */
 function stableName({ labels, image }: Container): string {
 	const [project, service, number] = ["project", "service", "container-number"].map(
 		(name) => labels[`com.docker.compose.${name}`],
 	);
-	// Images that Compose has built have the first two labels, too.
+	// Images built by Compose also carry the first two labels, so the container number is required as well.
 	return project && service && number ? `${project}-${service}` : nameFromImage(image, false);
 }
 
-/** Returns why load balancers cannot reach a port that must be published at `address`; undefined if they can. */
+/** Returns why load balancers cannot reach a port that must be published at `address`, or undefined if they can. */
 export function publishingProblem({ innerPort, binding }: ServicePort, address: string): string | undefined {
-	const at = address === "" || isLoopback(address) ? "ADDRESS" : address.includes(":") ? `[${address}]` : address;
+	const bracketed = address.includes(":") ? `[${address}]` : address;
+	const at = address === "" || isLoopback(address) ? "ADDRESS" : bracketed;
 	const advice = `publish it with -p ${at}::${innerPort}, or in Compose with ports: ["${at}::${innerPort}"]`;
+
 	if (binding === undefined) return `port ${innerPort} is not published, so other machines cannot reach it; ${advice}`;
 	return ["", "0.0.0.0", "::", address].includes(binding.hostAddress)
 		? undefined

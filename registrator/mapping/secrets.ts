@@ -2,18 +2,21 @@ import { isSetting } from "./metadata.ts";
 
 type Pair = readonly [key: string, value: string];
 
-/** Longer names and values never become Meta, so the rest needs no search. */
+/** Longer names and values never become Meta, so only this many characters are searched. */
 const searchedLengthMax = 512;
 
-/** Words that mean a secret, even as a part of a longer word such as `dbpassword`. */
+/** Words that indicate a secret, even as part of a longer word such as `dbpassword`. */
 const secretWord = /password|passwd|passphrase|secret(?!ar)|credential/;
-/** Words that usually mean a secret. They must end there, because of `keycloak`, `tokenizer` and `passive`. */
+/**
+ * Words that usually indicate a secret. They must be followed by a word boundary, so that `keycloak`, `tokenizer` and
+ * `passive` do not match.
+ */
 const likelySecretWord =
 	/(?:^|_)(?:[a-z]*tokens?|(?:api|access|account|admin|app|auth|client|crypto|encryption|license|master|priv|private|service|session|shared|sign|signing|ssh|ssl|tls)?keys?|(?:admin|db|ftp|mail|root|smtp|user|[a-z]*sql|redis|require)?(?:pass|pwd|pw)|salt|pepper|creds|psk|jwt|bearer|authorization)\d*(?:_|$)/;
 
-/** Keys that unlock nothing. */
+/** Kinds of keys that are not secret. */
 const harmlessKey = /(?<=^|_)(?:public|routing|partition|shard|sort|cache|idempotency|foreign)_keys?(?=_|$)/g;
-/** Endings of names that only describe a secret. */
+/** Suffixes of names that describe a secret rather than contain it. */
 const describingEnd =
 	/_(?:file|path|dir|url|uri|endpoint|name|ttl|length|enabled|required|policy|algorithm|rotation|expiry|expiration|lifetime|timeout)$/;
 /** Names in which a word such as `key` or `token` only describes something, as in `key_prefix` and `max_tokens`. */
@@ -31,7 +34,8 @@ const secretValues = [
 	/(?:^|\s)(?:-u|--user)[\s=]*["']?[^\s:]+:(?!\d+(?:\s|$))\S|\bmysql\w*\s(?:.*\s)?-p\S/,
 	// A URL with a password, or with a token as its user.
 	/:\/\/[^\s/:@]*:(?!\d+[/?#,;])\S+@|:\/\/[\w-]{20,}@/,
-	// `user:password@host` without a scheme. Mail addresses and images with a digest look alike.
+	// `user:password@host` without a scheme. Email addresses and image references with a digest look similar, and are
+	// excluded.
 	/(?:^|[\s,;="'])(?!(?:mailto|sips?|xmpp|acct|npm):)[\w.%+-]*:(?!\/\/)[^\s@]+@(?!sha\d+:)/,
 	// Oracle's `user/password@host`.
 	/^jdbc:oracle:\w+:[^\s/@]+\/\S+@/,
@@ -45,8 +49,8 @@ const secretValues = [
 ];
 
 /**
- * Removes the variables that are evidently an application's own secrets, because every reader of the catalog sees Meta.
- * Applications cannot read labels, so the keys in `ofLabels` are always meant for the catalog.
+ * Removes variables that appear to be an application's own secrets, because anyone who can read the catalog can see
+ * Meta. Applications cannot read labels, so the keys in `labelKeys` are always meant for the catalog and are kept.
  */
 export function withoutSecrets(
 	pairs: readonly Pair[],
@@ -83,25 +87,25 @@ function isSecretPair(name: string, value: string): boolean {
 	return (isLogin || likelySecretWord.test(words)) && !describingName.test(words);
 }
 
-/** Returns whether a command line has a secret as the word after its option, as in `--password hunter2`. */
+/** Returns whether a command line passes a secret as the argument of an option, as in `--password hunter2`. */
 function hasSecretOption(text: string): boolean {
 	const options = text.matchAll(/(?:^|\s)--?([\w.-]+)(?=\s+([^\s-]\S*))/g);
 	return [...options].some(({ 1: name = "", 2: value = "" }) => isSecretPair(name.toLowerCase(), value));
 }
 
-/** Returns whether a connection string, a query, a list of options or JSON has a field with a secret. */
+/** Returns whether a connection string, query string, option list or JSON text contains a field with a secret. */
 function hasSecretField(text: string): boolean {
 	const fields = text.matchAll(/(?<![\w.-])([\w.-]+)(?:\s*=|["']\s*:|:\s)\s*["']?(?=([^\s;&,"']*))/g);
 
 	return [...fields].some(({ 1: name = "", 2: value = "", index }) => {
 		const words = name.replaceAll(/(?<=[a-z])(?=[A-Z])/g, "_").toLowerCase();
-		// Outside of a query, these are ordinary words, as in `key=value`.
+		// Outside a query string, these are ordinary words, as in `key=value`.
 		if (/^(?:key|sig|signature)$/.test(words)) return value !== "" && /[?&]/.test(text[index - 1] ?? "");
 		return isSecretPair(words, value);
 	});
 }
 
-/** Returns whether a text has `Basic` and a user and password in base64. */
+/** Returns whether a text contains `Basic` followed by a base64-encoded user and password. */
 function hasBasicAuth(text: string): boolean {
 	const encoded = /\bbasic\s+([\w+/]{4,}=*)/i.exec(text)?.[1] ?? "";
 	return /^[ -~]*:/.test(Buffer.from(encoded, "base64").toString("latin1"));

@@ -17,12 +17,15 @@ export interface Candidate {
 	/** The routes of this port. */
 	readonly portRoutes: PortRoutes | undefined;
 	readonly isRouted: boolean;
-	/** Only the settings say that this port exists. */
+	/** True if the port is declared only in the settings, and is neither exposed nor published. */
 	readonly isDeclared: boolean;
 }
 
 export interface SelectedPort extends Candidate {
-	/** The container has several services, so the name gets the port unless the port has its own name. */
+	/**
+	 * True if the container has several services. The port number is then appended to the name, unless the port has its
+	 * own name.
+	 */
 	readonly needsSuffix: boolean;
 }
 
@@ -50,8 +53,8 @@ export function selectPorts(container: Container, settings: Settings, options: M
 	const direct = reachable.length > 0 ? reachable : portlessCandidates(container, settings, options);
 	const linked = options.hasLink ? linkedCandidates(all, direct) : [];
 
-	// Names must stay the same when a port is ignored, linked or implied, or when the new image of a routed service
-	// exposes another port. So ignored ports count, and the others do not.
+	// Service names must not change when a port is ignored, linked or implied, or when a new image of a routed service
+	// exposes another port. Ignored ports are therefore counted, and the other kinds are not.
 	const isCounted = ({ port }: Candidate) => !implied.includes(port.innerPort);
 	const count = direct.filter(isCounted).length || all.filter(isCounted).length;
 	const usable = [...direct, ...linked].map((candidate) => {
@@ -75,8 +78,8 @@ function toCandidate(port: ServicePort, container: Container, settings: Settings
 }
 
 /**
- * Returns the TCP ports that exist only because `SERVICE_<port>_NAME` or `_REGISTER` names them. The host's side of a
- * published port does not count, because nothing listens at that number in the container.
+ * Returns the TCP ports that exist only because `SERVICE_<port>_NAME` or `_REGISTER` mentions them. The host side of a
+ * published port does not count, because nothing listens on that port inside the container.
  */
 function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]): number[] {
 	const taken = new Set(known.flatMap(({ innerPort, binding }) => [innerPort, binding?.hostPort]));
@@ -91,8 +94,8 @@ function impliedPorts(metadata: ContainerMetadata, known: readonly ServicePort[]
 }
 
 /**
- * Returns whether `SERVICE_NAME` already gives this name to the container's only port. The name for another port is then
- * left over from a previous image, and would add a dead instance to a healthy service.
+ * Returns whether `SERVICE_NAME` already gives this name to the container's only port. If so, the same name on another
+ * port is left over from a previous image, and would add a dead instance to a healthy service.
  */
 function repeatsOnlyPort(
 	name: string | undefined,
@@ -113,7 +116,10 @@ function portlessCandidates(container: Container, settings: Settings, options: M
 	return [toCandidate({ innerPort: 0, protocol: "tcp", binding: undefined }, container, settings, options)];
 }
 
-/** Returns the unpublished ports that balancers link to: those with their own name, or all if none is published. */
+/**
+ * Returns the unpublished ports that balancers reach through the mTLS link: those that have their own name, or all of
+ * them if no port is published.
+ */
 function linkedCandidates(all: readonly Candidate[], direct: readonly Candidate[]): readonly Candidate[] {
 	if (direct.length === 0) return all;
 	return all.filter((candidate) => !direct.includes(candidate) && candidate.metadata.ofPort.has("name"));

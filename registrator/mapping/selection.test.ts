@@ -26,5 +26,5 @@ test.each([
 });
 
 test.each(["", "web", "name=", "id=x"])('"%s" is refused', (text) => {
-	expect(() => parsePattern("only", text)).toThrow(`-only: "${text}" is not a pattern; write `);
+	expect(() => parsePattern("only", text)).toThrow(`-only: "${text}" is not a valid pattern; use `);
 });

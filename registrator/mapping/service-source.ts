@@ -6,7 +6,10 @@ import type { Neighbourhood, Neighbours } from "./labels/index.ts";
 import { isSelected } from "./selection.ts";
 import { type MappingOptions, type MappingResult, servicesFromContainer } from "./services-from-container.ts";
 
-/** Returns the services of a container; `peer` is the container whose network it uses, and `balancers` must be able to reach it. */
+/**
+ * Returns the services of a container. `peer` is the container whose network it uses, and `balancers` are the load
+ * balancers that must be able to reach it.
+ */
 export type ServiceSource = (
 	container: Container,
 	peer: Container | undefined,
@@ -19,17 +22,19 @@ export interface ForcedTags {
 	render(inspect: unknown): Promise<string>;
 }
 
-/** Maximum number of containers whose last tags are kept. */
+/** The maximum number of containers whose last rendered tags are remembered. */
 const containersMax = 10_000;
 
 /**
- * Returns the function that maps containers to services, with the tags of `-tags`. If their template fails for a container, the
- * original registrator ends (`TAGS_FAILED`, with `compat`). By default the container keeps the last tags that were rendered for
- * it, or is registered without them, with a warning. If a document of the template could not be fetched, the result is
- * `incomplete`.
+ * Creates the function that maps containers to services and adds the tags from `-tags`.
+ *
+ * If the `-tags` template fails for a container, a warning is added, and the container keeps the tags that were last
+ * rendered for it, if any. If the cause is a document that could not be fetched, the result is marked `incomplete`.
+ * With `compat`, the function throws `TAGS_FAILED` instead, because the original registrator exits.
  */
 export function serviceSource(tags: ForcedTags, options: MappingOptions): ServiceSource {
 	const rendered = new BoundedMap<string, string>({ entriesMax: containersMax });
+
 	return async (container, peer, balancers = [], neighbourhood = undefined) => {
 		const warnings: string[] = [];
 		let incomplete = false;
@@ -39,13 +44,17 @@ export function serviceSource(tags: ForcedTags, options: MappingOptions): Servic
 		} catch (error) {
 			const message = `container ${container.name}: -tags: ${errorMessage(error)}`;
 			if (options.compat) throw new DiscoError("TAGS_FAILED", message, { cause: error });
-			warnings.push(`${message}; registered ${rendered.has(container.id) ? "with its last" : "without these"} tags`);
+			warnings.push(
+				`${message}; registered ${rendered.has(container.id) ? "with its previous" : "without these"} tags`,
+			);
 			incomplete = isDocumentFailure(error);
 		}
+
 		const map = (neighbours?: Neighbours) =>
 			servicesFromContainer(container, peer, rendered.get(container.id) ?? "", { ...options, neighbours });
 		const isNeighbour = options.dialects.includes("traefik") && isSelected(container, options.only, options.exclude);
 		const found = isNeighbour && neighbourhood !== undefined ? neighbourhood.visit(container, map) : map();
+
 		const mapped = options.compat ? found : withUnconnected(found, peer ?? container, balancers);
 		return { ...mapped, warnings: [...warnings, ...mapped.warnings], ...(incomplete ? { incomplete } : {}) };
 	};

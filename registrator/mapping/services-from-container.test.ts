@@ -225,14 +225,14 @@ describe("better by default", () => {
 		const { services, warnings } = map({ published: one, environment }, plain);
 		expect(services[0]?.meta).toEqual({ region: "us" });
 		expect(warnings).toEqual([
-			"container web: SERVICE_FOO.BAR is not registered as Meta: its key may have only letters, digits, - and _",
+			"container web: SERVICE_FOO.BAR is not registered as Meta: its key may contain only letters, digits, - and _",
 		]);
 	});
 
 	test("a loopback address is registered, with a warning", () => {
 		const { warnings } = map({ published: one }, { ...plain, hostAddress: "127.0.1.1" });
 		expect(warnings).toEqual([
-			"container web: foobar is registered at 127.0.1.1, which other machines cannot reach; give an address with -ip",
+			"container web: foobar is registered at 127.0.1.1, which other machines cannot reach; specify an address with -ip",
 		]);
 	});
 });

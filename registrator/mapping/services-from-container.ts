@@ -13,13 +13,13 @@ export type { MappingOptions };
 
 export interface MappingResult {
 	readonly services: readonly WantedService[];
-	/** Warnings about settings that were left out or look wrong, with the container's name. */
+	/** Warnings about settings that were dropped or look wrong. Each includes the container's name. */
 	readonly warnings: readonly string[];
-	/** Why the container has no services, with its name; undefined if it has some. */
+	/** A message that says why the container has no services. Undefined if it has some. */
 	readonly skipped?: string;
 	/** Set if `-only` or `-exclude` leaves the container to another registrator. */
 	readonly isExcluded?: true;
-	/** Set if some information is temporarily missing, so that another attempt is useful. */
+	/** Set if some information is temporarily missing, so that it is worth retrying. */
 	readonly incomplete?: true;
 }
 
@@ -38,7 +38,8 @@ export function servicesFromContainer(
 	const options = optionsForContainer(container, given);
 	if (!isSelected(container, options.only, options.exclude))
 		return { ...skip(container, "-only or -exclude does not select it"), isExcluded: true };
-	if (isOneOffTask(container) && !options.compat) return skip(container, "it is a task of docker compose run");
+	if (isOneOffTask(container) && !options.compat)
+		return skip(container, "it is a one-off task started by docker compose run");
 
 	const settings = parseSettings(container, options);
 	const ports = selectPorts(container, settings, options);
@@ -51,7 +52,10 @@ export function servicesFromContainer(
 	return { services: built.map(({ service }) => service), warnings };
 }
 
-/** `docker compose run` gives a task the variables, labels and health check of a service that it does not provide. */
+/**
+ * Returns whether `docker compose run` started the container. Such a task inherits a service's variables, labels and
+ * health check, but does not provide the service.
+ */
 function isOneOffTask({ labels }: Container): boolean {
 	return labels["com.docker.compose.oneoff"] === "True";
 }

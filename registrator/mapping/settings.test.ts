@@ -42,7 +42,7 @@ it.each<[Record<string, string>, RegExp]>([
 	[{ SERVICE_81_NAME: "a" }, /port 81 is not published/],
 	[{ SERVICE_CHECK_HTPP: "/" }, /HTPP.*did you mean CHECK_HTTP\?/],
 	[{ SERVICE_5000_CHEK_TCP: "true" }, /did you mean CHECK_TCP\?/],
-	[{ SERVICE_CHECK_EXPECTED: "200" }, /EXPECTED is not a setting/],
+	[{ SERVICE_CHECK_EXPECTED: "200" }, /EXPECTED is not a check setting/],
 	[{ SERVICE_CHECK_INTERVAL: "1s" }, /needs a check/],
 	[{ SERVICE_CHECK_HTTPS: "/", SERVICE_CHECK_HTTP_METHOD: "HEAD" }, /HTTP_METHOD is ignored/],
 	[{ SERVICE_CHECK_HTTP: "/", SERVICE_CHECK_TCP: "true" }, /CHECK_TCP is ignored/],
@@ -117,7 +117,7 @@ it("ignores a named port that is not exposed, if the only exposed one has the sa
 it("warns about each service that has a doubtful address of the host", () => {
 	const warnings = (draft: ContainerDraft, options: Partial<MappingOptions> = {}) =>
 		map(draft, { hostAddressDoubt: "which is doubtful", ...options }).warnings;
-	const guessed = ["container web: foobar is registered at 192.0.2.1, which is doubtful; give an address with -ip"];
+	const guessed = ["container web: foobar is registered at 192.0.2.1, which is doubtful; specify an address with -ip"];
 
 	expect(warnings({ published })).toEqual(guessed);
 	expect(warnings({ exposed: ["80/tcp"], networkMode: "host" }, { internal: true })).toEqual(guessed);
@@ -139,7 +139,7 @@ it.each<ContainerDraft>([
 	expect(map(task("True"), { internal: true })).toEqual({
 		services: [],
 		warnings: [],
-		skipped: "container web is skipped: it is a task of docker compose run",
+		skipped: "container web is skipped: it is a one-off task started by docker compose run",
 	});
 	expect(endpoints(task("False"), { internal: true })).toHaveLength(1);
 });

@@ -4,7 +4,7 @@ import { ContainerMetadata, isOff, type Metadata, metadataValue } from "./metada
 import type { MappingOptions } from "./options.ts";
 import { type ContainerRoutes, containerRoutes } from "./routes.ts";
 
-/** Everything that the variables and labels of a container ask for. Later steps do not read these again. */
+/** Everything that a container's variables and labels configure. Later steps use this instead of reading them again. */
 export interface Settings {
 	readonly metadata: ContainerMetadata;
 	/** Undefined with `compat`. */
@@ -17,14 +17,15 @@ export function parseSettings(container: Container, options: MappingOptions): Se
 	const completed = withLoginNames(container, options.traefik);
 	const metadata = new ContainerMetadata(completed, options.spelling);
 
-	// A port for forward auth must not change which port is the only one, because a route without a port goes there.
+	// Routes use the original container, because a route without a port goes to the only exposed port, and an added
+	// forward auth port must not change that.
 	const routes = options.compat ? undefined : containerRoutes(container, metadata, options);
 	return { metadata, routes, exposedPorts: completed.exposedPorts };
 }
 
 /**
- * Returns the setting with which a port declines its registration, if it has one. In the original registrator every
- * value of `SERVICE_IGNORE` ignores the port, even `false`.
+ * Returns the setting with which a port opts out of registration, if any. In the original registrator, any value of
+ * `SERVICE_IGNORE` ignores the port, even `false`.
  */
 export function findOptOut(metadata: Metadata, compat: boolean): string | undefined {
 	const ignore = metadataValue(metadata, "ignore");

@@ -3,8 +3,9 @@ import { hasAddress } from "./route-keys.ts";
 import type { ServiceSource } from "./service-source.ts";
 
 /**
- * Registers the services that only this machine reaches with its address and the port 0. On another machine, the container's own address would
- * lead to a stranger. Balancers reach them across the link.
+ * Wraps a service source so that services which only this machine can reach are registered with the machine's address
+ * and port 0. On another machine, the container's own address could belong to an unrelated container. Balancers reach
+ * these services through the mTLS link.
  */
 export function withHiddenAddresses(
 	servicesOf: ServiceSource,

@@ -6,7 +6,9 @@ import type { Candidate, PortSelection } from "./select-ports.ts";
 
 const checkKeys = [...checkKinds, ...checkOptions.keys(), "check_docker"];
 
-/** Returns a warning for each setting that has no effect. Routes report their own keys. */
+/**
+ * Returns a warning for each setting that has no effect. Route keys are skipped, because the route code reports them.
+ */
 export function unusedSettings(metadata: ContainerMetadata, selection: PortSelection): readonly string[] {
 	return metadata.written.flatMap((setting) => {
 		if (setting.value === "" || isRouteKey(setting.key) || setting.key === "ignore") return [];
@@ -25,7 +27,7 @@ function portProblem(
 	if (ports === undefined || usable.some(applies)) return undefined;
 
 	if (all.some(applies)) {
-		// Without any usable port, the reason for skipping the container says the same.
+		// If no port is usable, the message about skipping the container already says this.
 		if (usable.length === 0 || key !== "name") return undefined;
 		return `is ignored, because port ${ports} is not published; publish it, or use -internal or -network`;
 	}
@@ -34,15 +36,15 @@ function portProblem(
 	if (inner === undefined) return `is ignored, because the container has no such port; expose or publish ${ports}`;
 
 	const meant = variable.replace(`_${ports}_`, `_${inner.port.innerPort}_`);
-	return `is ignored, because ${ports} is the host's port; name the container's port: ${meant}`;
+	return `is ignored, because ${ports} is the host's port; use the container's port instead: ${meant}`;
 }
 
 function checkProblem({ key }: WrittenSetting, concerned: readonly Candidate[]): string | undefined {
 	if (!checkKeys.includes(key)) {
 		const meant = nearest(key, checkKeys);
-		if (meant !== undefined) return `is not a setting of a check; did you mean ${meant.toUpperCase()}?`;
+		if (meant !== undefined) return `is not a check setting; did you mean ${meant.toUpperCase()}?`;
 		const isCheckKey = key.startsWith("check_");
-		return isCheckKey ? "is not a setting of a check; see docs/reference/registrator.md#health-checks" : undefined;
+		return isCheckKey ? "is not a check setting; see docs/reference/registrator.md#health-checks" : undefined;
 	}
 
 	const needed = checkOptions.get(key);

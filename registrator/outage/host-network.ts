@@ -6,11 +6,14 @@ import { isBridged } from "../../lib/node/bridges.ts";
 /** The kernel's view of the containers in this process's network, which does not depend on Docker. */
 export interface HostNetwork {
 	isBridged(address: string): boolean;
-	/** Returns the names of all interfaces. A container on a bridge has its own, which ends with it. */
+	/**
+	 * Returns the names of all interfaces. Each container on a bridge has its own interface, which disappears when the
+	 * container stops.
+	 */
 	interfaces(): ReadonlySet<string>;
-	/** Returns the interface behind which a bridge has recently seen each MAC address. */
+	/** Maps each MAC address that a bridge has recently seen to the interface on which it was seen. */
 	interfacesByMac(): ReadonlyMap<string, string>;
-	/** Makes containers send a packet, so that their bridges see them. */
+	/** Prompts containers to send a packet, so that their bridges learn their MAC addresses. */
 	probe(addresses: readonly string[]): Promise<void>;
 	/** Returns the inodes of the listening TCP sockets by port. */
 	listeners(): ReadonlyMap<number, readonly string[]>;
@@ -37,7 +40,10 @@ export const hostNetwork: HostNetwork = {
 	},
 };
 
-/** Returns nothing for an interface that is not a bridge, or that changes while it is read. */
+/**
+ * Reads the forwarding table of a bridge. Returns no entries if the interface is not a bridge, or if it changes while
+ * it is being read.
+ */
 function forwardingEntries(bridge: string): (readonly [mac: string, port: string])[] {
 	const directory = `${interfacesDirectory}/${bridge}`;
 
@@ -62,7 +68,10 @@ export function parseForwardingTable(table: Buffer, ports: ReadonlyMap<number, s
 	return entries;
 }
 
-/** The container's kernel answers an empty datagram with ARP or ICMP. An address that it cannot be sent to stays unseen. */
+/**
+ * Sends an empty datagram to each address, to which the container's kernel replies with ARP or ICMP. If sending fails,
+ * that address simply stays unseen.
+ */
 async function probe(addresses: readonly string[]): Promise<void> {
 	const socket = createSocket("udp4");
 	const failure = new Promise<never>((_, reject) => socket.on("error", reject));
@@ -71,7 +80,10 @@ async function probe(addresses: readonly string[]): Promise<void> {
 	await Promise.race([Promise.all(sent), failure]).finally(() => socket.close());
 }
 
-/** The kernel lists the listeners first, so the connections of a busy machine are not read. */
+/**
+ * Reads the listening sockets from a table in /proc. The kernel lists them first, so reading stops before the many
+ * connections of a busy machine.
+ */
 function listeningRows(path: string): string[][] {
 	const file = openSync(path, "r");
 	const buffer = Buffer.alloc(4096);

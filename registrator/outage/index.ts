@@ -1,3 +1,3 @@
-/** Keeps the registrations true while Docker is unreachable, and reaches it again after it has restarted. */
+/** Keeps registrations accurate while Docker is unreachable, and reconnects after Docker has restarted. */
 export { protectFromOutages } from "./protection.ts";
 export type { SelfRestart } from "./replaced-socket.ts";

@@ -8,9 +8,15 @@ import type { ServiceSource } from "../mapping/service-source.ts";
 import type { HostNetwork } from "./host-network.ts";
 import { type Footprint, Outage } from "./outage.ts";
 
-/** Docker needs longer than this to remove a container and start another one at its address. */
+/**
+ * The polling interval, which is shorter than the time that Docker needs to remove a container and start another at the
+ * same address.
+ */
 const pollMs = 50;
-/** The polls at which containers that no bridge has seen are probed. A stale ARP entry is refreshed within five seconds. */
+/**
+ * The poll counts at which containers that no bridge has seen yet are probed. A stale ARP entry is refreshed within
+ * five seconds.
+ */
 const probingPolls = new Set([0, 1, 2, 20, 120, 140]);
 
 interface OutageGuardOptions {
@@ -21,15 +27,16 @@ interface OutageGuardOptions {
 }
 
 /**
- * Deregisters the containers that end while Docker is unreachable, because the next container may get their addresses.
- * All others keep their services. It polls only from the end of the event stream until the next listing.
+ * Deregisters containers that stop while Docker is unreachable, because a new container may be given their addresses.
+ * All other containers keep their services. The guard polls only from the end of the event stream until the next
+ * listing.
  */
 export class OutageGuard {
 	readonly #docker: Docker;
 	readonly #options: OutageGuardOptions;
 	readonly #footprints = new Map<string, Footprint>();
 	#isFollowing = false;
-	/** Ends the polling; undefined while Docker is reachable. */
+	/** Stops the polling. Undefined while Docker is reachable. */
 	#polling: AbortController | undefined;
 
 	constructor(docker: Docker, options: OutageGuardOptions) {
@@ -37,7 +44,10 @@ export class OutageGuard {
 		this.#options = options;
 	}
 
-	/** Returns the same Docker, which reports a lost container as destroyed. A listing brings it back if it still runs. */
+	/**
+	 * Returns a wrapper around the Docker client that reports a lost container as destroyed. If the container is still
+	 * running, the next listing brings it back.
+	 */
 	get docker(): Docker {
 		const docker = this.#docker;
 
@@ -56,7 +66,7 @@ export class OutageGuard {
 		};
 	}
 
-	/** Returns the same source, but remembers where each container gets its requests. */
+	/** Wraps a service source so that it records where each container receives its requests. */
 	recording(servicesOf: ServiceSource): ServiceSource {
 		return async (container, peer, ...others) => {
 			const mapped = await servicesOf(container, peer, ...others);
@@ -94,7 +104,7 @@ export class OutageGuard {
 
 		this.#polling = new AbortController();
 		this.#poll(onEvent, AbortSignal.any([signal, this.#polling.signal])).catch((error: unknown) => {
-			logger.error(`failed to watch the containers without Docker: ${errorMessage(error)}`);
+			logger.error(`failed to monitor containers while Docker is unreachable: ${errorMessage(error)}`);
 			for (const id of [...this.#footprints.keys()]) this.#reportLost(id, onEvent);
 		});
 	}
@@ -123,7 +133,7 @@ export class OutageGuard {
 		const containerName = this.#footprints.get(containerId)?.name ?? containerId;
 		this.#footprints.delete(containerId);
 
-		logger.warn(`container ${containerName} may have ended while Docker is unreachable; removing its services`);
+		logger.warn(`container ${containerName} may have stopped while Docker is unreachable; removing its services`);
 		const details = { timeMs: clock.nowMs(), exitCode: undefined, signal: undefined };
 		onEvent({ kind: "destroy", containerId, containerName, ...details });
 	}

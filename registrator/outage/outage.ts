@@ -1,6 +1,6 @@
 import type { HostNetwork } from "./host-network.ts";
 
-/** The places at which a container gets requests. */
+/** The addresses and ports at which a container receives requests. */
 export interface Footprint {
 	readonly name: string;
 	/** Its addresses on the bridges of this machine. */
@@ -10,9 +10,11 @@ export interface Footprint {
 }
 
 /**
- * Finds the containers that end while Docker cannot be asked. Neither an address nor a MAC address identifies a
- * container, because old engines derive the one from the other. But each start creates a new interface on the bridge,
- * and in the host's network a new listening socket. So this class records these when the outage begins.
+ * Detects containers that stop while Docker is unreachable.
+ *
+ * Neither an IP address nor a MAC address identifies a container, because old engines derive one from the other.
+ * However, each start creates a new interface on the bridge or, in the host's network, a new listening socket. This
+ * class records the interfaces and sockets when the outage begins, and watches them for changes.
  */
 export class Outage {
 	readonly #network: HostNetwork;
@@ -21,7 +23,7 @@ export class Outage {
 	readonly #listeners: ReadonlyMap<number, readonly string[]>;
 	readonly #interfaceByMac = new Map<string, string>();
 
-	/** `footprints` has the running containers by ID. */
+	/** `footprints` describes the running containers, by container ID. */
 	constructor(footprints: ReadonlyMap<string, Footprint>, network: HostNetwork) {
 		this.#network = network;
 		this.#footprints = new Map(footprints);
@@ -29,7 +31,7 @@ export class Outage {
 		this.#listeners = this.#readListeners();
 	}
 
-	/** Looks up the interfaces that are still unknown, and returns the addresses whose interfaces it has not found. */
+	/** Looks up the interfaces that are still unknown, and returns the addresses for which no interface was found. */
 	locate(): readonly string[] {
 		const unlocated = () =>
 			[...this.#footprints.values()]
@@ -41,19 +43,19 @@ export class Outage {
 		const seen = this.#network.interfacesByMac();
 		for (const { mac } of wanted) {
 			const name = seen.get(mac);
-			// A newer interface belongs to a successor with the same MAC address.
+			// An interface created after the outage began belongs to a new container with the same MAC address.
 			if (name !== undefined && this.#interfaces.has(name)) this.#interfaceByMac.set(mac, name);
 		}
 		return unlocated().map(({ address }) => address);
 	}
 
-	/** Returns the IDs of the containers whose addresses can no longer be trusted, each of them once. */
+	/** Returns the IDs of the containers whose addresses can no longer be trusted. Each ID is returned only once. */
 	takeLost(): readonly string[] {
 		const interfaces = this.#network.interfaces();
 		const hasNewInterface = [...interfaces].some((name) => !this.#interfaces.has(name));
 		const hasLeft = ({ mac }: Footprint["endpoints"][number]) => {
 			const name = this.#interfaceByMac.get(mac);
-			// An address without a known interface is safe only until another container could have got it.
+			// An address without a known interface is safe only until a new container appears that could have been given it.
 			return name === undefined ? hasNewInterface : !interfaces.has(name);
 		};
 

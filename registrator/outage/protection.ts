@@ -18,7 +18,7 @@ interface ProtectionOptions {
 	readonly signal: AbortSignal;
 }
 
-/** A connection to Docker, and a function through which its source of services must pass. */
+/** A Docker client, and a wrapper that must be applied to the service source that is used with it. */
 interface ProtectedDocker {
 	readonly docker: Docker;
 	readonly recording: (servicesOf: ServiceSource) => ServiceSource;
@@ -26,7 +26,10 @@ interface ProtectedDocker {
 
 const reloadSignals = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
 
-/** disco-edge starts its registrator again after a rollback, when the mounted socket may already be dead. */
+/**
+ * The last contact with each socket. It is kept at module level because disco-edge restarts its registrator after a
+ * rollback, by which time the mounted socket may be dead.
+ */
 const contacts = new Map<string | undefined, LastContact>();
 
 function contactWith(socketPath: string | undefined): LastContact {
@@ -36,7 +39,8 @@ function contactWith(socketPath: string | undefined): LastContact {
 	const contact = noContact();
 	contacts.set(socketPath, contact);
 
-	// The event of `docker kill` is missed while the socket is dead. Process 1 ignores these signals even without a listener.
+	// While the socket is dead, the event for `docker kill` is missed, so listen for the signals directly. This changes
+	// nothing else, because PID 1 ignores these signals even without a listener.
 	for (const signal of process.pid === 1 ? reloadSignals : []) {
 		process.on(signal, () => {
 			contact.wasSignalled = true;
@@ -45,7 +49,7 @@ function contactWith(socketPath: string | undefined): LastContact {
 	return contact;
 }
 
-/** Adds the recovery from a replaced socket and the guard against stale addresses, each where it can work. */
+/** Adds recovery from a replaced socket and the guard against stale addresses, each only where it can work. */
 export function protectFromOutages(plain: Docker, options: ProtectionOptions): ProtectedDocker {
 	const mount = options.socketPath === undefined ? undefined : findSocketMount(options.socketPath);
 	const docker =

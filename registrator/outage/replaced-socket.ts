@@ -6,21 +6,21 @@ import type { Docker } from "../docker/docker.ts";
 import type { DaemonListeners, SocketMount } from "./socket-mount.ts";
 
 /**
- * A daemon counts as started when its sockets have listened for this long. Upgrades often restart it twice, and a daemon
- * that stops again cannot start this container.
+ * A daemon counts as started once its sockets have been listening for this long. Upgrades often restart it twice, and a
+ * daemon that stops again cannot start this container.
  */
 const settleMs = 10_000;
-/** The same for an engine that has no socket which shows the end of its start. */
+/** Replaces `settleMs` for an engine that has no socket to signal that it has finished starting. */
 const blindSettleMs = 15_000;
 
-/** Makes the container of this process exit with a failure. */
+/** Makes the container in which this process runs exit with an error. */
 export type SelfRestart = (reason: DiscoError) => void;
 
-/** The facts from the time when Docker could be reached. They outlast a registrator that its process starts again. */
+/** What was known when Docker was last reachable. It survives a restart of the registrator within the same process. */
 export interface LastContact {
 	listeners: DaemonListeners;
 	hasRestartPolicy: boolean;
-	/** After `docker kill` with any signal, Docker treats the container as stopped by hand, and may not restart it. */
+	/** After `docker kill` with any signal, Docker treats the container as manually stopped, and may not restart it. */
 	wasSignalled: boolean;
 }
 
@@ -37,9 +37,11 @@ interface ReplacedSocketOptions {
 }
 
 /**
- * Notices that Docker has restarted with live-restore. The daemon then has a new socket, and only a new start of this
- * container mounts it. Exiting helps only if the daemon runs again and a restart policy applies, and both must be known.
- * A process that has never reached Docker does not know its policy, so a restart that did not help is not repeated.
+ * Detects that Docker has restarted with live-restore, and restarts this container to reach it again.
+ *
+ * The restarted daemon has a new socket, which is mounted only when this container starts again. The process exits only
+ * if it knows that the daemon is running again and that a restart policy applies. A process that has never reached
+ * Docker does not know its policy, so a restart that did not help is not repeated.
  */
 export class ReplacedSocket {
 	readonly #docker: Docker;
@@ -54,7 +56,10 @@ export class ReplacedSocket {
 		this.#name = options.mount.containerId.slice(0, 12);
 	}
 
-	/** Returns the same Docker. Its errors name the deleted socket, and each failed request may lead to the restart. */
+	/**
+	 * Returns a wrapper around the Docker client. Its errors explain that the socket was deleted, and any failed request
+	 * may trigger the restart.
+	 */
 	get docker(): Docker {
 		const docker = this.#docker;
 		const explain = (error: unknown): never => {
@@ -111,7 +116,7 @@ export class ReplacedSocket {
 		selfRestart(
 			new DiscoError(
 				"DOCKER_SOCKET_REPLACED",
-				"Docker has restarted with a new socket; exiting, so that the restart policy starts this container with it",
+				"Docker has restarted with a new socket; exiting so that the restart policy restarts this container with that socket mounted",
 			),
 		);
 	}
@@ -119,15 +124,17 @@ export class ReplacedSocket {
 	#isDaemonBack(): boolean {
 		const { mount, lastContact, clock } = this.#options;
 		const [before, now] = [lastContact.listeners, mount.listeners()];
+
 		const known = new Set([...before.api, ...before.controller].map(({ inode }) => inode));
 		const api = now.api.find(({ path, inode }) => !known.has(inode) && before.api.some((each) => each.path === path));
 		const controller = now.controller.find(({ inode }) => !known.has(inode));
 
-		// The API's socket also listens while the daemon is still starting, and systemd's listens without any daemon.
+		// The API socket alone proves nothing: it listens while the daemon is still starting, and under systemd even when
+		// no daemon is running.
 		const needsController = before.controller.length > 0;
 		if (api === undefined || (needsController && controller === undefined)) return false;
 
-		// A daemon that fails at each start gets new sockets each time.
+		// A daemon that keeps failing at startup gets new sockets each time, which restarts the wait.
 		const inodes = `${api.inode} ${controller?.inode}`;
 		if (this.#successor?.inodes !== inodes) this.#successor = { inodes, sinceMs: clock.monotonicMs() };
 		return clock.monotonicMs() - this.#successor.sinceMs >= (needsController ? settleMs : blindSettleMs);
@@ -137,7 +144,7 @@ export class ReplacedSocket {
 		if (errorCode(error) !== "DOCKER_UNREACHABLE" || !this.#options.mount.isDeleted()) return error;
 
 		const cause = "the daemon has stopped or restarted, and this container still has its previous socket";
-		const remedy = `when Docker runs, restart the container with "docker restart ${this.#name}"`;
+		const remedy = `once Docker is running, restart the container with "docker restart ${this.#name}"`;
 		return new DiscoError("DOCKER_UNREACHABLE", `cannot reach Docker at ${this.#docker.address}: ${cause}; ${remedy}`, {
 			cause: error,
 			retryable: true,

@@ -5,14 +5,14 @@ import { containerIdIn } from "../../lib/node/own-container.ts";
 /** Docker's socket, mounted as a single file into the container of this process. */
 export interface SocketMount {
 	readonly containerId: string;
-	/** Returns whether the host has deleted the file. The mount then leads nowhere until the container starts again. */
+	/** Returns whether the host has deleted the file. The mount is then dead until the container restarts. */
 	isDeleted(): boolean;
-	/** Returns the daemon's listening sockets. Only the host's network shows them. */
+	/** Returns the daemon's listening sockets, which are visible only from the host's network. */
 	listeners(): DaemonListeners;
 }
 
 export interface DaemonListeners {
-	/** The sockets with the name that the mounted file has on the host. */
+	/** The sockets that have the same name as the mounted file has on the host. */
 	readonly api: readonly SocketListener[];
 	/** The sockets of dockerd's network controller, which starts after the daemon has restored its containers. */
 	readonly controller: readonly SocketListener[];
@@ -26,7 +26,10 @@ interface SocketListener {
 /** The flag of a listening socket in /proc/net/unix. */
 const acceptsConnections = "00010000";
 
-/** Returns undefined unless this process runs in a container into which the socket is mounted by itself. */
+/**
+ * Finds the mount of Docker's socket. Returns undefined unless this process runs in a container and the socket is
+ * mounted as a single file.
+ */
 export function findSocketMount(path: string): SocketMount | undefined {
 	if (process.platform !== "linux" || statSync(path, { throwIfNoEntry: false })?.isSocket() !== true) return undefined;
 

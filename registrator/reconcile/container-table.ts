@@ -17,64 +17,73 @@ interface Claim {
 	readonly entry: RegistryEntry;
 }
 
-/** The claim of the container to which an entry belongs. */
+/** The claim that owns an entry, out of all claims to it. */
 export interface Winner extends Claim {
-	/** Epoch of the container. */
+	/** The container's epoch. */
 	readonly epoch: number;
 	readonly drainingUntilMs: number | undefined;
 }
 
 interface ContainerRecord {
 	readonly name: string;
-	/** When the last information about the container arrived. */
+	/** The generation in which the latest information about the container arrived. */
 	readonly generation: number;
 	readonly phase: ContainerPhase;
 	readonly startedAtMs: number;
 	/**
-	 * Epoch of the claims. It increases with each start, so that an entry which two containers claim belongs to the one that
-	 * started last.
+	 * The epoch of the claims. It increases with each start, so that if two containers claim an entry, the one that
+	 * started last wins.
 	 */
 	readonly epoch: number;
-	/** The value of `epoch` after the inspection's answer; until then the claims are those of the previous run. */
+	/** The value that `epoch` takes once the inspection returns. Until then, the claims are those of the previous run. */
 	readonly nextEpoch: number;
 	readonly claims: readonly Claim[];
 	readonly digest: string | undefined;
 	readonly stopSignal?: number | undefined;
-	/** When its stop signal was sent, in Docker's time. */
+	/** When its stop signal was sent, by Docker's clock. */
 	readonly drainingSinceMs?: number | undefined;
-	/** A die event that arrived during an inspection. It can belong to an earlier run than the one that the answer describes. */
+	/**
+	 * A die event that arrived during an inspection. It may belong to an earlier run than the one that the inspection
+	 * describes.
+	 */
 	readonly ended?: { readonly timeMs: number; readonly keep: boolean };
 }
 
 interface Options extends Pick<ReconcilerOptions, "entryOf" | "repair"> {
 	readonly generations: Generations;
-	/** Called without `repair` when a container has failed and keeps its services, which are not changed any more. */
+	/**
+	 * Called, only without `repair`, when a failed container keeps its services. Their entries are never changed again.
+	 */
 	readonly onAbandoned: (entries: readonly RegistryEntry[]) => void;
 }
 
 /**
- * The containers that Docker runs, and the services that they claim. `Reconciler` describes the methods with the same names.
+ * Tracks the containers that Docker runs and the services that they claim. The methods that `Reconciler` also has are
+ * documented there.
  */
 export class ContainerTable {
 	readonly #options: Options;
 	readonly #containers = new Map<string, ContainerRecord>();
 	#epoch = 0;
 	#isListed = false;
-	/** The result of `claims`, which stays valid until a container changes. */
+	/** The cached result of `claims`, which stays valid until a container changes. */
 	#winners: ReadonlyMap<string, Winner> | undefined;
 
 	constructor(options: Options) {
 		this.#options = options;
 	}
 
-	/** Whether Docker was listed at least once, so that all containers are known. */
+	/** Whether Docker's containers have been listed at least once, so that all of them are known. */
 	get isListed(): boolean {
 		return this.#isListed;
 	}
 
-	/** Returns the claimed entries by key. An entry that several containers claim belongs to the one that started last. */
+	/**
+	 * Returns the claimed entries by key. An entry that several containers claim belongs to the one that started last.
+	 */
 	claims(): ReadonlyMap<string, Winner> {
 		if (this.#winners !== undefined) return this.#winners;
+
 		const winners = new Map<string, Winner>();
 		for (const record of this.#containers.values()) {
 			const { epoch } = record;
@@ -88,11 +97,15 @@ export class ContainerTable {
 				});
 			}
 		}
+
 		this.#winners = winners;
 		return winners;
 	}
 
-	/** Returns the names of containers whose services are not known yet, so that no entries with their names may be removed. */
+	/**
+	 * Returns the names of containers whose services are not known yet. Entries with these container names must not be
+	 * removed.
+	 */
 	undecidedNames(): ReadonlySet<string> {
 		return new Set(
 			[...this.#containers.values()]
@@ -101,7 +114,7 @@ export class ContainerTable {
 		);
 	}
 
-	/** Returns a function that says whether a container with this name has a service with this name. */
+	/** Returns a function that tests whether the named container has the named service. */
 	serviceNames(): (container: string, service: string) => boolean {
 		const known = new Set(
 			[...this.#containers.values()].flatMap(({ name, claims }) =>
@@ -114,6 +127,7 @@ export class ContainerTable {
 	started(containerId: string, name: string, timeMs: number): Inspection {
 		const before = this.#containers.get(containerId);
 		const isDraining = before?.drainingSinceMs !== undefined && timeMs <= before.drainingSinceMs;
+
 		const epoch = ++this.#epoch;
 		return this.#inspect(containerId, {
 			name,
@@ -123,7 +137,7 @@ export class ContainerTable {
 			claims: before?.claims ?? [],
 			digest: undefined,
 			stopSignal: before?.stopSignal,
-			// A restart ends the draining, but a delayed or duplicated event of the same run does not.
+			// A restart ends the drain, but a delayed or duplicate event from the same run does not.
 			drainingSinceMs: isDraining ? before.drainingSinceMs : undefined,
 		});
 	}
@@ -131,11 +145,13 @@ export class ContainerTable {
 	inspected({ containerId, generation }: Inspection, response: InspectionResponse | undefined): void {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || record.generation !== generation) return;
+
 		const { ended, ...rest } = record;
 		if (response === undefined || (ended !== undefined && response.startedAtMs <= ended.timeMs)) {
 			this.#end(containerId, record, ended?.keep ?? false);
 			return;
 		}
+
 		const { drainingSinceMs } = record;
 		const isSameRun = drainingSinceMs !== undefined && response.startedAtMs <= drainingSinceMs;
 		this.#put(containerId, {
@@ -173,7 +189,8 @@ export class ContainerTable {
 		const record = this.#containers.get(containerId);
 		if (record === undefined || record.phase === "kept" || timeMs < record.startedAtMs) return;
 		if (record.stopSignal !== signal || record.drainingSinceMs !== undefined) return;
-		// This does not change the generation, because it says nothing about the services, so that an inspection in progress
+
+		// A signal says nothing about the services, so the generation is left unchanged and any inspection in progress
 		// stays valid.
 		this.#put(containerId, { ...record, drainingSinceMs: timeMs });
 	}
@@ -207,39 +224,45 @@ export class ContainerTable {
 		return [...missing, ...listed.flatMap((container) => this.#compare(listedAt, container, missedEvents) ?? [])];
 	}
 
-	/** Removes the containers that are not in the listing. Returns inspections for those that are being inspected. */
+	/**
+	 * Removes the containers that are missing from the listing, except those that are being inspected, for which it
+	 * returns new inspections.
+	 */
 	#dropMissing(listedAt: number, listed: readonly ListedContainer[]): readonly Inspection[] {
 		const inspections: Inspection[] = [];
 		const present = new Set(listed.map(({ id }) => id));
 		for (const [id, record] of this.#containers) {
 			if (present.has(id) || record.generation > listedAt) continue;
-			// During an inspection, its answer decides, because it can be newer than the listing.
+			// If an inspection is in progress, let an inspection decide, because its result can be newer than the listing.
 			if (record.phase === "inspecting") inspections.push(this.#inspect(id, record));
 			else this.destroyed(id);
 		}
 		return inspections;
 	}
 
-	/** Compares a listed container with what is known about it. Returns an inspection if that is necessary. */
+	/** Compares a listed container with what is known about it, and returns an inspection if one is needed. */
 	#compare(listedAt: number, listed: ListedContainer, missedEvents: boolean): Inspection | undefined {
 		const { repair, generations } = this.#options;
 		const { id, name, digest } = listed;
 		const record = this.#containers.get(id);
 		if (record !== undefined && record.generation > listedAt) return undefined;
+
 		if (listed.state === "kept") {
 			const generation = generations.next();
 			const known = record ?? { startedAtMs: 0, epoch: 0, nextEpoch: 0, claims: [], digest: undefined };
 			if (repair) this.#put(id, { ...known, name, generation, phase: "kept" });
 			return undefined;
 		}
+
 		const isSettled = record?.phase === "up" && (!repair || record.digest === digest);
 		if (isSettled && !missedEvents) return undefined;
 		if (record !== undefined) return this.#inspect(id, { ...record, name, digest });
+
 		const epoch = ++this.#epoch;
 		return this.#inspect(id, { startedAtMs: 0, epoch, nextEpoch: epoch, claims: [], name, digest });
 	}
 
-	/** Gives all claims a new epoch, so that they count as not registered. */
+	/** Gives all claims a new epoch, so that they count as unregistered. */
 	registerAgain(): void {
 		for (const [id, record] of this.#containers) {
 			const epoch = ++this.#epoch;
@@ -274,8 +297,8 @@ export class ContainerTable {
 }
 
 /**
- * Returns when the draining should end; undefined if the service is not draining, because its container was not stopped or
- * draining is turned off.
+ * Returns when a service's drain should end. Returns undefined if the service is not draining, either because its
+ * container has not been signalled to stop or because draining is disabled.
  */
 function drainingUntilMs({ drainingSinceMs }: ContainerRecord, { drainMs }: WantedService): number | undefined {
 	return drainingSinceMs === undefined || drainMs === 0 ? undefined : drainingSinceMs + drainMs;

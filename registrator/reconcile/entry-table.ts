@@ -12,17 +12,17 @@ import type {
 } from "./types.ts";
 import { unknownName } from "./types.ts";
 
-/** How often an entry that we did not register may be removed. If it comes back once more, another registrator owns it. */
+/** How many times to remove an entry that we did not register. If it still comes back, another registrator owns it. */
 const foundRemovalsMax = 2;
-/** Maximum number of entries for which this is counted. */
+/** The maximum number of entries whose removals are counted. */
 const foundEntriesMax = 10_000;
 
-/** An entry that is in the registry, or may be. */
+/** An entry that is, or may be, in the registry. */
 interface Standing {
 	readonly entry: RegistryEntry;
 	/**
-	 * Epoch of the claim that we registered. 0: the entry was found in the registry. -1: the registry did not answer, so it may have the
-	 * entry.
+	 * The epoch of the claim that we registered. It is 0 if the entry was merely found in the registry, and -1 if the
+	 * registry did not respond, so that the entry may or may not exist.
 	 */
 	readonly epoch: number;
 	readonly generation: number;
@@ -39,35 +39,44 @@ export class EntryTable {
 	readonly #options: Options;
 	readonly #standing = new Map<string, Standing>();
 	readonly #underWay = new Map<string, Operation>();
-	/** Conditions by entry; entries without one are not draining and have no health from us. */
+	/**
+	 * The last written condition, by entry key. An entry without one is not draining, and we have not reported its
+	 * health.
+	 */
 	readonly #conditions = new Map<string, WrittenCondition>();
-	/** Epoch of the claim that the registry refused, by entry; 0 for a refused removal. */
+	/** The epoch of the claim that the registry rejected, by entry key. 0 stands for a rejected removal. */
 	readonly #refused = new Map<string, number>();
-	/** How often an entry was removed that we found but did not register. Reset when we register the entry ourselves. */
+	/**
+	 * How many times we have removed each entry that we found but did not register. The count is reset when we register
+	 * the entry ourselves.
+	 */
 	readonly #foundRemovals = new BoundedMap<string, number>({ entriesMax: foundEntriesMax });
 
 	constructor(options: Options) {
 		this.#options = options;
 	}
 
-	/** Handles a listing (`Reconciler.registryListed`); `wanted` are the claims of the containers. */
+	/** Implements `Reconciler.registryListed`. `wanted` holds the containers' claims. */
 	listed(
 		listedAt: number,
 		entries: readonly RegistryEntry[],
 		wanted: ReadonlyMap<string, Winner>,
 		draining: ReadonlySet<string> | undefined,
 	): readonly RegistryEntry[] {
-		const contested: RegistryEntry[] = [];
+		// Forget the entries that have disappeared from the registry.
 		const present = new Set(entries.map(({ key }) => key));
 		for (const [key, { generation: touchedAt }] of this.#standing) {
 			if (present.has(key) || this.#underWay.has(key) || touchedAt >= listedAt) continue;
 			this.#standing.delete(key);
 			this.#conditions.delete(key);
 		}
+
+		const contested: RegistryEntry[] = [];
 		for (const entry of entries) {
 			const { key } = entry;
 			const known = this.#standing.get(key);
 			if (this.#underWay.has(key) || (known !== undefined && known.generation > listedAt)) continue;
+
 			if (known !== undefined || wanted.has(key)) {
 				this.#standing.set(key, { entry, epoch: known?.epoch ?? 0, generation: known?.generation ?? 0 });
 				const condition = this.#conditions.get(key) ?? noCondition;
@@ -78,8 +87,8 @@ export class EntryTable {
 	}
 
 	/**
-	 * Records an entry that no container claims, so that it is removed. Returns true once if it has come back after each removal;
-	 * it is then left alone.
+	 * Records an entry that no container claims, so that it gets removed. If the entry has come back after every removal,
+	 * returns true, but only the first time. The entry is then left alone.
 	 */
 	#isContested(entry: RegistryEntry): boolean {
 		const removals = this.#foundRemovals.get(entry.key) ?? 0;
@@ -127,21 +136,26 @@ export class EntryTable {
 			const operation = this.#correction(winner);
 			if (operation !== undefined) operations.push(operation);
 		}
+
 		const undecided = containers.undecidedNames();
 		for (const [key, { entry, epoch }] of this.#standing) {
 			if (operations.length >= operationsMax) break;
 			if (wanted.has(key) || this.#underWay.has(key) || this.#refused.get(key) === 0) continue;
-			// Remove entries of earlier runs only after the first listing of Docker.
+			// Entries from previous runs are removed only after Docker's containers have been listed.
 			if (epoch === 0 && !containers.isListed) continue;
 			const container = this.#options.containerOfOwn(entry);
 			if (container !== undefined && (undecided.has(container) || undecided.has(unknownName))) continue;
 			operations.push({ kind: "deregister", entry });
 		}
+
 		for (const operation of operations) this.#underWay.set(operation.entry.key, operation);
 		return operations;
 	}
 
-	/** Returns the operation that a claimed entry needs; undefined if it is correct, refused, or being changed. */
+	/**
+	 * Returns the operation that a claimed entry needs, or undefined if the entry is up to date, was rejected, or is
+	 * already being changed.
+	 */
 	#correction(winner: Winner): Operation | undefined {
 		const { entry, service, epoch } = winner;
 		if (this.#underWay.has(entry.key)) return undefined;
@@ -155,12 +169,15 @@ export class EntryTable {
 	#conditionOperation({ entry, service, drainingUntilMs }: Winner): Operation | undefined {
 		if (!this.#options.conditions) return undefined;
 		const before = this.#conditions.get(entry.key) ?? noCondition;
+
 		const draining = drainingUntilMs !== undefined;
 		const health = service.health === undefined ? "" : JSON.stringify(service.health);
 		const again = draining === before.draining && health === before.health;
 		if (again && !before.due) return undefined;
+
+		const drainEnd: ConditionChange = before.draining ? { drain: "ended" } : {};
 		const change: ConditionChange = {
-			...(draining ? { drain: { untilMs: drainingUntilMs } } : before.draining ? { drain: "ended" as const } : {}),
+			...(draining ? { drain: { untilMs: drainingUntilMs } } : drainEnd),
 			...(service.health === undefined ? {} : { health: service.health }),
 		};
 		if (Object.keys(change).length === 0) return undefined;
@@ -172,9 +189,10 @@ export class EntryTable {
 		const { key } = operation.entry;
 		const generation = this.#options.generations.next();
 		this.#underWay.delete(key);
+
 		switch (operation.kind) {
 			case "condition": {
-				// A refused condition is not repeated until the entry is registered again or its conditions are refreshed.
+				// A rejected condition is not retried until the entry is registered again or its conditions are refreshed.
 				if (outcome !== "unreachable") this.#conditions.set(key, operation.written);
 				const known = this.#standing.get(key);
 				if (known !== undefined) this.#standing.set(key, { ...known, generation });
@@ -192,9 +210,10 @@ export class EntryTable {
 		const { key } = entry;
 		this.#refused.delete(key);
 		this.#foundRemovals.delete(key);
-		// The registry may have the check of an earlier registration, or the initial one of this registration. So the current
-		// condition is written again.
+		// The registry may now have the check status from an earlier registration, or the initial status from this one, so
+		// the current condition must be written again.
 		this.#makeDue(key);
+
 		if (outcome === "done") this.#standing.set(key, { entry, epoch, generation });
 		else if (outcome === "unreachable" && this.#options.repair) {
 			this.#standing.set(key, { entry, epoch: -1, generation });
@@ -216,8 +235,10 @@ export class EntryTable {
 			.map(({ service, entry, epoch, drainingUntilMs }) => {
 				const { id, name, address, port, health } = service;
 				const found = this.#standing.get(entry.key);
-				const stands = found?.entry.fingerprint === entry.fingerprint && found.epoch >= epoch;
-				const state = stands ? "registered" : this.#refused.get(entry.key) === epoch ? "refused" : "pending";
+
+				const isRegistered = found?.entry.fingerprint === entry.fingerprint && found.epoch >= epoch;
+				const unregisteredState = this.#refused.get(entry.key) === epoch ? "refused" : "pending";
+				const state = isRegistered ? "registered" : unregisteredState;
 				return {
 					id,
 					name,

@@ -2,16 +2,21 @@ import { ContainerTable } from "./container-table.ts";
 import { EntryTable } from "./entry-table.ts";
 import type { Generations, Reconciler, ReconcilerOptions } from "./types.ts";
 
-/** Creates the reconciler: `ContainerTable` knows what should be in the registry, and `EntryTable` what is there. */
+/**
+ * Creates the reconciler from two tables: `ContainerTable` tracks what should be in the registry, and `EntryTable`
+ * tracks what is there.
+ */
 export function createReconciler(options: ReconcilerOptions): Reconciler {
 	let generation = 0;
 	const generations: Generations = { current: () => generation, next: () => ++generation };
+
 	const entries = new EntryTable({ ...options, generations });
 	const containers = new ContainerTable({
 		...options,
 		generations,
 		onAbandoned: (abandoned) => entries.abandon(abandoned),
 	});
+
 	return {
 		started: (containerId, name, timeMs) => containers.started(containerId, name, timeMs),
 		inspected: (inspection, response) => containers.inspected(inspection, response),

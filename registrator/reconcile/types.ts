@@ -3,11 +3,11 @@ import type { WantedService } from "../mapping/registration.ts";
 
 /** A service in the registry, as its readers see it. */
 export interface RegistryEntry {
-	/** Identifies the entry in the backend: an id or a path. */
+	/** Identifies the entry in the backend, as an ID or a path. */
 	readonly key: string;
-	/** Service id. */
+	/** The service ID. */
 	readonly id: string;
-	/** Service name. */
+	/** The service name. */
 	readonly name: string;
 	/** Two entries have the same fingerprint if readers see no difference between them. */
 	readonly fingerprint: string;
@@ -21,23 +21,26 @@ export type Operation =
 			readonly entry: RegistryEntry;
 			readonly service: WantedService;
 			readonly epoch: number;
-			/** As far as we know, the registry already has this entry. */
+			/** True if, as far as we know, the registry already has this entry. */
 			readonly again: boolean;
 	  }
 	| {
 			readonly kind: "condition";
 			readonly entry: RegistryEntry;
 			readonly change: ConditionChange;
-			/** As far as we know, nothing has changed; the condition is repeated so that the check does not expire. */
+			/**
+			 * True if, as far as we know, nothing has changed, and the condition is only rewritten to keep the check from
+			 * expiring.
+			 */
 			readonly again: boolean;
 			/** The condition to remember after the write. */
 			readonly written: WrittenCondition;
 	  }
 	| { readonly kind: "deregister"; readonly entry: RegistryEntry };
 
-/** A change of whether clients should use a registered service. */
+/** A change to a service's condition (draining or health), which determines whether clients should use it. */
 export interface ConditionChange {
-	/** Starts maintenance because the container received its stop signal, or ends it. */
+	/** Starts maintenance because the container received its stop signal, or ends that maintenance. */
 	readonly drain?: { readonly untilMs: number } | "ended";
 	readonly health?: ServiceHealth;
 }
@@ -46,94 +49,103 @@ export interface ConditionChange {
 export interface WrittenCondition {
 	readonly draining: boolean;
 	readonly health: string;
-	/** Write the condition again, even if it has not changed. */
+	/** Whether the condition must be written again even if it has not changed. */
 	readonly due: boolean;
 }
 
-/** The result of a write. `refused`: the registry does not accept it. `unreachable`: it is unknown whether the write had an effect. */
+/**
+ * The result of a write. `refused` means that the registry rejected it, and `unreachable` that it may or may not have
+ * taken effect.
+ */
 export type Outcome = "done" | "refused" | "unreachable";
 
-/** A request to inspect a container. The answer is used only if there is no newer information about the container. */
+/**
+ * A request to inspect a container. The response is used only if no newer information about the container has arrived.
+ */
 export interface Inspection {
 	readonly containerId: string;
 	readonly generation: number;
 }
 
-/** A container in a listing of Docker. */
+/** A container in Docker's listing. */
 export interface ListedContainer {
 	readonly id: string;
 	readonly name: string;
 	/** `kept`: the container has failed and keeps its services because of `-deregister on-success`. */
 	readonly state: "running" | "kept";
-	/** Changes when something has changed that can affect its services (addresses, ports, name). */
+	/** Changes whenever something that can affect the container's services (addresses, ports, name) changes. */
 	readonly digest: string;
 }
 
 /**
- * Name of a container whose name cannot be read. Any of our entries could be its own, so none is removed until the container can
- * be read.
+ * The placeholder for a container name that cannot be read. Any of our entries could belong to such a container, so
+ * none is removed until the container can be read.
  */
 export const unknownName = "?";
 
 export interface ReconcilerOptions {
 	readonly entryOf: (service: WantedService) => RegistryEntry;
 	/**
-	 * Returns the container's name in an entry of this registrator (from this run or an earlier one); undefined for entries of
-	 * other programs.
+	 * Returns the name of the container that an entry belongs to, if this registrator wrote the entry in this run or a
+	 * previous one. Returns undefined for other programs' entries.
 	 */
 	readonly containerOfOwn: (entry: RegistryEntry) => string | undefined;
 	/**
-	 * True: correct every difference between Docker and the registry. False: only follow events, as the original registrator
-	 * does; failed writes are not repeated, and services that a failed container keeps are forgotten.
+	 * If true, every difference between Docker and the registry is corrected. If false, only events are followed, as in
+	 * the original registrator: failed writes are not retried, and the services that a failed container keeps are
+	 * forgotten.
 	 */
 	readonly repair: boolean;
 	/** Whether the registry supports `condition` operations; if not, draining and health have no effect. */
 	readonly conditions: boolean;
 }
 
-/** Docker's answer about a running container. */
+/** The result of inspecting a running container. */
 export interface InspectionResponse {
 	readonly name: string;
 	readonly startedAtMs: number;
-	/** Number of its stop signal; undefined if it is not known. */
+	/** The number of its stop signal, or undefined if unknown. */
 	readonly stopSignal?: number | undefined;
 	readonly services: readonly WantedService[];
 }
 
 /**
- * Compares the containers that Docker runs with the entries in the registry, and decides how to correct the differences.
+ * Compares the containers that Docker runs with the entries in the registry, and decides how to correct the
+ * differences.
  *
- * It has no side effects: the caller passes in information (events, listings, results) and carries out `plan`. Information can be
- * lost, duplicated, delayed or reordered. Each listing corrects the state, and generations prevent an old answer from overriding
- * newer information (a listing that began before a container's last event is ignored for this container). Each entry has at most
- * one operation in progress, so the registry cannot receive two of them in the wrong order.
+ * It has no side effects: the caller passes in information (events, listings, results) and carries out the operations
+ * from `plan`. Information can be lost, duplicated, delayed or reordered. Each listing corrects the state, and
+ * generations prevent an old response from overriding newer information (a listing that began before a container's last
+ * event is ignored for that container). Each entry has at most one operation in progress, so the registry cannot
+ * receive two of them in the wrong order.
  */
 export interface Reconciler {
-	/** Handles a start event; `timeMs` is its time in Docker. */
+	/** Handles a start event. `timeMs` is the event's time by Docker's clock. */
 	started(containerId: string, name: string, timeMs: number): Inspection;
-	/** Handles the answer to an inspection; undefined means that the container is not running (any more). */
+	/** Handles the response to an inspection. Undefined means that the container is not running. */
 	inspected(inspection: Inspection, response: InspectionResponse | undefined): void;
 	/**
-	 * Requests an inspection, because something about a container has changed; returns undefined if the container is not known to
-	 * be running.
+	 * Requests an inspection because something about a container has changed. Returns undefined if the container is not
+	 * known to be running.
 	 */
 	changed(containerId: string): Inspection | undefined;
 	/**
-	 * Handles a signal that was sent to a container. If it is the container's stop signal, its services drain until the container
-	 * ends.
+	 * Handles a signal that was sent to a container. If it is the container's stop signal, its services drain until the
+	 * container exits.
 	 */
 	signalled(containerId: string, signal: number, timeMs: number): void;
 	/**
-	 * Reports that Compose is about to stop the container whose ID begins with `idStart`. A routed container drains now, because requests are lost
-	 * if it closes its connections at the stop signal, before the balancer knows of it.
+	 * Reports that Compose is about to stop the container whose ID begins with `idPrefix`. A routed container starts
+	 * draining now. Otherwise it might close its connections on the stop signal before the balancer has been updated, and
+	 * requests would be lost.
 	 */
 	replacing(idStart: string, timeMs: number): void;
 	/**
-	 * Ends the draining of containers that are still running `graceMs` after their draining time, because the signal did not stop
-	 * them. Returns their names.
+	 * Ends the drain of containers that are still running `graceMs` after their drain time, because the signal did not
+	 * stop them. Returns their names.
 	 */
 	endOverdueDrains(nowMs: number, graceMs: number): readonly string[];
-	/** Lets all conditions be written again, so that their checks do not expire. */
+	/** Schedules all conditions to be written again, so that their checks do not expire. */
 	refreshConditions(): void;
 	/**
 	 * Handles a die event. `keep` means that the container failed and keeps its services. Events that are older than the
@@ -142,11 +154,14 @@ export interface Reconciler {
 	died(containerId: string, timeMs: number, keep: boolean): void;
 	/** Handles the removal of a container from Docker. */
 	destroyed(containerId: string): void;
-	/** Call this before requesting a listing of Docker or the registry. Pass the returned number together with the answer. */
+	/**
+	 * Call this before requesting a listing from Docker or the registry, and pass the returned generation along with the
+	 * listing.
+	 */
 	listingBegins(): number;
 	/**
-	 * Handles a complete listing of Docker; `missedEvents` means that the event stream was interrupted before. Returns the
-	 * necessary inspections.
+	 * Handles a complete listing from Docker, and returns the inspections that are needed. `missedEvents` means that the
+	 * event stream was interrupted before the listing.
 	 */
 	dockerListed(
 		generation: number,
@@ -154,9 +169,11 @@ export interface Reconciler {
 		options: { readonly missedEvents: boolean },
 	): readonly Inspection[];
 	/**
-	 * Handles a complete listing of the registry, which replaces the known entries; those of earlier runs will be removed.
-	 * `draining` contains the keys of entries that are draining in the registry. Returns entries that have come back after each
-	 * removal, because another program registers services with our owner name. They are ignored from then on.
+	 * Handles a complete listing of the registry, which replaces the known entries. Entries from previous runs will be
+	 * removed. `draining` holds the keys of the entries that are draining in the registry.
+	 *
+	 * Returns the entries that have come back after every removal, because another program registers services under our
+	 * owner name. They are ignored from then on.
 	 */
 	registryListed(
 		generation: number,
@@ -164,33 +181,39 @@ export interface Reconciler {
 		draining?: ReadonlySet<string>,
 	): readonly RegistryEntry[];
 	/**
-	 * Implements the original registrator's `-cleanup`: removes our entries if no known container has their container name and a
-	 * service with the same name.
+	 * Implements the original registrator's `-cleanup`: removes each of our entries unless a known container matches both
+	 * its container name and its service name.
 	 */
 	removeDangling(entries: readonly RegistryEntry[]): void;
-	/** Lets all services be registered again, even if the registry seems to have them. */
+	/** Schedules all services to be registered again, even if the registry seems to have them. */
 	registerAgain(): void;
-	/** Allows refused operations to be tried again. */
+	/** Allows rejected operations to be retried. */
 	forgetRefusals(): void;
-	/** Returns up to `operationsMax` operations to carry out now. They count as in progress until they are passed to `finished`. */
+	/**
+	 * Returns up to `operationsMax` operations to carry out now. They count as in progress until they are passed to
+	 * `finished`.
+	 */
 	plan(operationsMax: number): readonly Operation[];
 	finished(operation: Operation, outcome: Outcome): void;
-	/** Returns the services that the containers claim, whatever the registry has. */
+	/** Returns the services that the containers claim, regardless of what the registry has. */
 	wanted(): readonly WantedEntry[];
-	/** Returns the current state, for people. */
+	/** Returns the current state for display. */
 	overview(): Overview;
 }
 
 export interface WantedEntry {
 	readonly service: WantedService;
-	/** Undefined unless the service drains. */
+	/** Undefined unless the service is draining. */
 	readonly drainingUntilMs: number | undefined;
 }
 
-/** `inspecting`: the container is running, and keeps its previous services until the answer arrives. `kept`: see `ListedContainer`. */
+/**
+ * In the `inspecting` phase, the container is running and keeps its previous services until the inspection returns. For
+ * `kept`, see `ListedContainer`.
+ */
 export type ContainerPhase = "inspecting" | "up" | "kept";
 
-/** The state of the reconciler, sorted by names and ids. */
+/** The reconciler's state. Containers are sorted by name, and services by ID. */
 export interface Overview {
 	readonly containers: readonly {
 		readonly id: string;
@@ -202,18 +225,19 @@ export interface Overview {
 		readonly name: string;
 		readonly address: string;
 		readonly port: number;
-		/** `refused`: the registry does not accept the service. */
+		/** `refused` means that the registry rejected the service. */
 		readonly state: "registered" | "pending" | "refused";
-		/** When its container should have ended, in milliseconds since the epoch; absent if the service is not draining. */
+		/**
+		 * When its container is expected to have exited, in milliseconds since the epoch. Absent unless the service is
+		 * draining.
+		 */
 		readonly drainingUntilMs?: number | undefined;
 		/** State of the container's HEALTHCHECK. */
 		readonly health?: ServiceHealth["status"] | undefined;
 	}[];
 }
 
-/**
- * Counts all events, so that it is known whether an answer or a listing is older than other information.
- */
+/** A counter that orders all events, to tell whether a response or a listing is older than other information. */
 export interface Generations {
 	current(): number;
 	/** Begins a new generation and returns its number. */

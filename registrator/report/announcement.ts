@@ -2,30 +2,33 @@ import type { AnnouncedTool, ToolProblem } from "../../client/index.ts";
 import type { Overview } from "../reconcile/types.ts";
 import type { SyncStatus } from "./status.ts";
 
-/** A source of containers. It has no overview until its comparison with the registry has begun. */
+/** A source of containers. It has no overview until it starts syncing with the registry. */
 export interface AnnouncedSource {
 	readonly status: SyncStatus;
 	readonly overview: () => Overview | undefined;
 }
 
-/** Returns the state that the agent shows. */
+/** Summarizes the registrator's state for the announcement that it sends to the agent. */
 export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<AnnouncedTool["state"]> {
 	const overviews = sources.flatMap(({ overview }) => overview() ?? []);
 	const containers = overviews.flatMap((overview) => overview.containers);
 	const services = overviews.flatMap((overview) => overview.services);
 	const missing = services.filter(({ state }) => state !== "registered");
-	// A refused service is pending again during each further attempt.
+
+	// A rejected service goes back to pending during each retry, so look at the recorded rejections instead of its state.
 	const refusals = missing.flatMap(({ id }) => {
 		const reason = sources.map(({ status }) => status.refusals.get(id)).find((found) => found !== undefined);
-		return reason === undefined ? [] : [`the registry refuses the service ${id}: ${reason}`];
+		return reason === undefined ? [] : [`the registry rejected the service ${id}: ${reason}`];
 	});
 	const pending = missing.length - refusals.length;
+
 	const parts = [
 		counted(containers.length, "container"),
 		counted(services.length, "service"),
 		...(pending === 0 ? [] : [`${pending} not registered yet`]),
-		...(refusals.length === 0 ? [] : [`${refusals.length} refused by the registry`]),
+		...(refusals.length === 0 ? [] : [`${refusals.length} rejected by the registry`]),
 	];
+
 	const Problems = [...sources.flatMap(({ status }) => dockerProblems(status)), ...refusalProblems(refusals)];
 	const isListed = sources.some(({ status }) => status.dockerListed);
 	return {
@@ -36,7 +39,10 @@ export function announcedState(sources: readonly AnnouncedSource[]): ReturnType<
 	};
 }
 
-/** Returns one problem for each crashed container, although a loop that has used up its restarts is found twice. */
+/**
+ * Returns one problem per crashed container. A crash loop that has used up its restarts is found by both detectors, but
+ * is reported only once.
+ */
 function containerProblems({ crashLoops, crashes }: SyncStatus): readonly ToolProblem[] {
 	const down = crashes?.problems() ?? [];
 	const loops = crashLoops?.problems() ?? [];
@@ -45,14 +51,15 @@ function containerProblems({ crashLoops, crashes }: SyncStatus): readonly ToolPr
 
 function dockerProblems({ dockerProblem, dockerListed }: SyncStatus): readonly ToolProblem[] {
 	if (dockerProblem === undefined) return [];
+
 	const effect = dockerListed
-		? "Its services stay while their containers run, but changes are missed"
+		? "Its services stay registered while their containers run, but changes are missed"
 		: "Its services cannot be registered or confirmed";
 	const sentence = /[.?]$/.test(dockerProblem) ? dockerProblem : `${dockerProblem}.`;
 	return [{ Code: "docker-unreachable", Text: `${sentence} ${effect}` }];
 }
 
-/** Returns one problem for all refusals, because a missing permission concerns every service. */
+/** Combines all rejections into one problem, because a missing permission affects every service. */
 function refusalProblems([first, ...others]: readonly string[]): readonly ToolProblem[] {
 	if (first === undefined) return [];
 	return [

@@ -5,21 +5,29 @@ import { ChangeLog } from "../../lib/tools/change-log.ts";
 /** Maximum number of services and of containers that are tracked. */
 const servicesMax = 10_000;
 
-/** A write that begins later than this after an event has another cause, such as a registry that lost its data. */
+/**
+ * A write that begins more than this long after an event has some other cause, such as a registry that lost its data.
+ */
 const causeMsMax = 30_000;
 
-/** An event because of which a service has to be written. */
+/** An event that requires a service to be written. */
 interface Cause {
 	readonly eventMs: number;
-	/** Whether a write was tried because of it. It remains the cause until a write succeeds. */
+	/** Whether a write has been attempted for this event. If so, the event remains the cause until a write succeeds. */
 	isTried: boolean;
 }
 
-/** Measures the time from a container's event until its services are in the registry. The agent shows it in `disco trace`. */
+/**
+ * Measures the time from a container's event until its services are in the registry. The agent shows it in
+ * `disco trace`.
+ */
 export class ContainerTimes {
 	readonly #clock: Clock;
 	readonly log: ChangeLog;
-	/** Events of containers whose services are not known yet. Containers that have ended stay until newer ones replace them. */
+	/**
+	 * The time of the last event of each container whose services are not known yet. Containers that have exited stay
+	 * here until newer ones evict them.
+	 */
 	readonly #events = new BoundedMap<string, number>({ entriesMax: servicesMax });
 	readonly #containers = new BoundedMap<string, string>({ entriesMax: servicesMax });
 	readonly #causes = new BoundedMap<string, Cause>({ entriesMax: servicesMax });
@@ -29,34 +37,37 @@ export class ContainerTimes {
 		this.log = new ChangeLog(clock);
 	}
 
-	/** Called with each event of a container that may change its services. */
+	/** Records an event that may change a container's services. */
 	event(containerId: string): void {
 		const nowMs = this.#clock.monotonicMs();
 		this.#events.set(containerId, nowMs);
 		for (const [service, container] of this.#containers) if (container === containerId) this.#cause(service, nowMs);
 	}
 
-	/** Called when the services of a container are known. */
+	/** Records the services of a container once it has been inspected. */
 	inspected(containerId: string, serviceIds: readonly string[]): void {
 		const eventMs = this.#events.get(containerId);
 		this.#events.delete(containerId);
+
 		for (const id of serviceIds) {
-			// A new container with the name of an old one has its own events.
+			// A new container that reuses an old one's name does not inherit its events.
 			if (this.#containers.get(id) !== containerId) this.#causes.delete(id);
 			this.#containers.set(id, containerId);
 			if (eventMs !== undefined) this.#cause(id, eventMs);
 		}
 	}
 
-	/** Returns a function that must be called when a write that begins now has succeeded. */
+	/** Records that a write is starting. Call the returned function when the write has succeeded. */
 	writing({ id, name }: { readonly id: string; readonly name: string }, isRemoval: boolean): () => void {
 		const startMs = this.#clock.monotonicMs();
 		const cause = this.#causes.get(id);
 		const isCause = cause !== undefined && (cause.isTried || startMs - cause.eventMs <= causeMsMax);
 		if (isCause) cause.isTried = true;
+
 		return () => {
 			this.#causes.delete(id);
 			if (isRemoval) this.#containers.delete(id);
+
 			const endMs = this.#clock.monotonicMs();
 			const change = { Service: name, Instance: id };
 			if (isCause) this.log.add(change, ["event", "register"], [cause.eventMs, startMs, endMs]);

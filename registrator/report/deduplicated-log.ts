@@ -1,7 +1,7 @@
 import { BoundedMap } from "../../lib/collections/bounded-map.ts";
 import type { Fields, Logger } from "../../lib/log/index.ts";
 
-/** Maximum number of subjects whose last lines are kept. If there are more, some lines are logged again. */
+/** The maximum number of subjects whose last lines are remembered. Beyond that, some lines are logged again. */
 const subjectsMax = 10_000;
 
 interface Line {
@@ -13,18 +13,20 @@ interface Line {
 /** A log for loops that repeatedly find the same problem. */
 export interface NewsLog {
 	/**
-	 * Logs the lines, unless they are equal to the last ones of this subject. No lines mean that the subject has no problem any
-	 * more.
+	 * Logs the lines unless they are the same as the last ones for this subject. An empty list means that the subject's
+	 * problem is resolved.
 	 */
 	say(subject: string, lines: readonly Line[]): void;
 }
 
 export function createNewsLog(logger: Logger): NewsLog {
 	const last = new BoundedMap<string, string>({ entriesMax: subjectsMax });
+
 	return {
 		say(subject, lines) {
 			const text = lines.map((line) => line.text).join("\n");
 			if (text === (last.get(subject) ?? "")) return;
+
 			if (text === "") last.delete(subject);
 			else last.set(subject, text);
 			for (const { level, text: message, fields } of lines) logger[level](message, fields);

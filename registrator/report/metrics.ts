@@ -10,14 +10,14 @@ import { type CountName, countNames, type SyncStatus } from "./status.ts";
 
 const gauges = {
 	disco_registrator_containers: { type: "gauge", help: "Known containers." },
-	disco_registrator_registry_reachable: { type: "gauge", help: "1 while the registry answers." },
+	disco_registrator_registry_reachable: { type: "gauge", help: "1 while the registry is reachable." },
 	disco_registrator_services: { type: "gauge", help: "Services to register." },
 	disco_registrator_services_pending: { type: "gauge", help: "Services that are not in the registry yet." },
-	disco_registrator_services_refused: { type: "gauge", help: "Services that the registry has refused." },
+	disco_registrator_services_refused: { type: "gauge", help: "Services that the registry has rejected." },
 	disco_registrator_source_connected: { type: "gauge", help: "1 while events arrive from every source." },
 } as const satisfies MetricTable;
 
-/** All metrics of the registrator except those of the process. */
+/** All of the registrator's metrics, except the process metrics. */
 export const registratorMetrics: MetricTable = {
 	...gauges,
 	...Object.fromEntries(
@@ -38,6 +38,7 @@ export function registratorFamilies(
 	const all = (holds: (status: SyncStatus) => boolean) => Number(statuses.every(holds));
 	const inState = (isCounted: (state: string) => boolean) => services.filter(({ state }) => isCounted(state)).length;
 	const counters = Object.entries(counts).map(([name, value]) => [metricOf(name), value] as const);
+
 	return [
 		...familiesOf(registratorMetrics, {
 			disco_registrator_containers: containers.length,

@@ -474,7 +474,7 @@ test("announces that Docker is missing, also at the start, and that the registry
 	]);
 	expect(await after(() => Object.assign(docker, { failing: "nothing" }))).toEqual([
 		false,
-		"registration-refused: the registry refuses the service host:a:80: 400",
+		"registration-refused: the registry rejected the service host:a:80: 400",
 	]);
 	expect(await after(() => Object.assign(backend, { mode: "up" }))).toEqual([true]);
 	expect(await after(() => Object.assign(docker, { failing: "everything" }))).toEqual([

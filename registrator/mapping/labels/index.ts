@@ -1,4 +1,4 @@
-/** Translates the labels of other load balancers into the Meta of routes. */
+/** Translates the labels of other load balancers into route Meta. */
 import { DiscoError } from "../../../lib/errors.ts";
 import type { Container } from "../../docker/container.ts";
 import { nginxProxyRoutes } from "./nginx-proxy.ts";
@@ -14,7 +14,7 @@ const translators = { "nginx-proxy": nginxProxyRoutes, traefik: traefikRoutes } 
 
 export type LabelDialect = keyof typeof translators;
 
-/** Reads the value of `-labels`. Error: `OPTION_INVALID`. */
+/** Parses the value of `-labels`. Throws `OPTION_INVALID`. */
 export function parseDialects(text: string): readonly LabelDialect[] {
 	const names = text.toLowerCase().split(/[\s,]+/);
 	return [...new Set(names)].flatMap((name) => {
@@ -24,7 +24,10 @@ export function parseDialects(text: string): readonly LabelDialect[] {
 	});
 }
 
-/** Returns the routes of the dialect that the container uses. Addresses in two dialects are refused, because one could open what the other protects. */
+/**
+ * Returns the routes of the dialect that the container uses. If two dialects both define addresses, the routes are
+ * disabled, because one dialect could expose what the other protects.
+ */
 export function translateLabels(
 	container: Container,
 	dialects: readonly LabelDialect[],
@@ -34,8 +37,10 @@ export function translateLabels(
 	const all = translations.filter(({ routes }) => routes.length > 0);
 	const addressed = all.filter(({ routes }) => routes.some(({ addresses }) => addresses.length > 0));
 	const chosen = addressed[0] ?? all[0] ?? { routes: [], notes: translations.flatMap(({ notes }) => notes ?? []) };
-	const problem = "it has labels of both nginx-proxy and Traefik; remove one kind, or set SERVICE_ROUTE";
+
+	const problem = "the container has both nginx-proxy and Traefik labels; remove one of the two, or set SERVICE_ROUTE";
 	if (addressed.length > 1) return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, problem })) };
+
 	const others = all.flatMap((each) => (each === chosen ? [] : each.routes.flatMap((route) => route.problem ?? [])));
 	return { ...chosen, routes: chosen.routes.map((route) => ({ ...route, warnings: [...route.warnings, ...others] })) };
 }

@@ -68,7 +68,7 @@ describe("nginx-proxy", () => {
 			{ NETWORK_ACESS: "internal" },
 			["a-test", 80, { route: "http://a.test", warning_route: "NETWORK_ACESS is not known" }],
 		],
-		[{ virtual_port: "81" }, ["a-test", 80, { route: "http://a.test", warning_route: problem("write VIRTUAL_PORT") }]],
+		[{ virtual_port: "81" }, ["a-test", 80, { route: "http://a.test", warning_route: problem("use VIRTUAL_PORT") }]],
 		[
 			{ SSL_POLICY: "Mozilla-Modern" },
 			["a-test", 80, { route: "http://a.test", warning_route: problem("SSL_POLICY") }],
@@ -132,7 +132,10 @@ describe("Traefik", () => {
 			},
 			{ route: "a.test" },
 		],
-		[{ "routers.a.tls": "true" }, { route: "a.test", route_problem: problem("only the entry point of plain HTTP") }],
+		[
+			{ "routers.a.tls": "true" },
+			{ route: "a.test", route_problem: problem("its only entry point is for plain HTTP") },
+		],
 		[{ "routers.a.middleware": "m" }, { ...plain, route_problem: problem("middleware is not known") }],
 		[
 			{ "router.a.middlewares": "m" },
@@ -448,7 +451,7 @@ describe("Traefik", () => {
 		const labels = labelsOf({ "services.s.loadbalancer.healthcheck.path": "/up" });
 		const [service] = map({ labels, environment: { SERVICE_CHECK_TCP: "true" } }).services;
 		expect(service?.check).toEqual({ TCP: "172.17.0.2:80", Interval: "10s" });
-		expect(service?.meta["warning_route"]).toEqual(problem("SERVICE_CHECK of its own"));
+		expect(service?.meta["warning_route"]).toEqual(problem("its own SERVICE_CHECK"));
 	});
 
 	test.each<[string, Partial<MappingOptions>, string, string | undefined]>([
@@ -497,8 +500,8 @@ describe("Traefik", () => {
 	});
 
 	test.each<[Record<string, string>, object]>([
-		[{ "routers.a.rule": "HostRegexp(`{name:[a-z0-9-]+}.a.test`)" }, { route_problem: problem("syntax of Traefik 2") }],
-		[{ "routers.a.rule": "Host(`a.test`, `b.test`)" }, { route_problem: problem("syntax of Traefik 2") }],
+		[{ "routers.a.rule": "HostRegexp(`{name:[a-z0-9-]+}.a.test`)" }, { route_problem: problem("Traefik 2 syntax") }],
+		[{ "routers.a.rule": "Host(`a.test`, `b.test`)" }, { route_problem: problem("Traefik 2 syntax") }],
 		[{ "routers.a.rule": "Host(`a.test`) || HostRegexp(`{name:.+}.a.test`)" }, plain],
 		[
 			{ "routers.a.rule": "Host(`a.test`, `b.test`)", "routers.a.rulesyntax": "v2" },
@@ -515,7 +518,7 @@ describe("Traefik", () => {
 
 	test("too many routers are a problem", () => {
 		const rules = Array.from({ length: 100 }, (_, at) => [`routers.r${at}.rule`, `Host(\`${at}.test\`)`]);
-		expect(metaOf(Object.fromEntries(rules))).toEqual([{ route_problem: problem("more than 100 routers") }]);
+		expect(metaOf(Object.fromEntries(rules))).toEqual([{ route_problem: problem("more than 100 Traefik routers") }]);
 	});
 
 	test("uses the port of the service, or else the lowest one, and obeys traefik.enable", () => {

@@ -1,4 +1,6 @@
-/** The translations that the rows of middlewares in the table use. */
+/**
+ * Functions that translate Traefik middleware labels into route options. The middleware rows in table.ts refer to them.
+ */
 import { tryParseDurationMs } from "../../../lib/duration.ts";
 import type { MiddlewareLabel } from "./rows.ts";
 import { isTrue, listOf, type Options, type Settings } from "./translation.ts";
@@ -23,17 +25,18 @@ function isPlainPath(text: string): boolean {
 export function rateLimit({ settings }: MiddlewareLabel): Options {
 	const [average = "0", period = "1s"] = [settings.get("ratelimit.average"), settings.get("ratelimit.period")];
 	if (average === "0") return {};
+
 	const time = /^\d+$/.test(period) ? `${period}s` : period;
-	// A shorter time with the same rate keeps a small burst, but a limit counts at least one second.
-	// Rounding up to that may halve the rate. A still lower rate would refuse ordinary clients, so the burst is then left out.
+	// A small burst is preserved by using a shorter period with the same rate, but the period of a limit is at least one
+	// second. Rounding up to a second may halve the rate. An even lower rate would reject ordinary clients, so in that
+	// case the burst is ignored.
 	const burst = Number(settings.get("ratelimit.burst"));
 	const seconds = ((tryParseDurationMs(time) ?? 0) * burst) / Number(average) / 1000;
-	return {
-		limit: burst < Number(average) && seconds >= 0.5 ? `${burst}/${Math.ceil(seconds)}s` : `${average}/${time}`,
-	};
+	const keepsBurst = burst < Number(average) && seconds >= 0.5;
+	return { limit: keepsBurst ? `${burst}/${Math.ceil(seconds)}s` : `${average}/${time}` };
 }
 
-/** Splits the address of a login service. It has no host if it cannot be translated. */
+/** Splits the address of a forward auth service. The host is undefined if the address cannot be translated. */
 export function loginAddress(settings: Settings) {
 	const address = settings.get("forwardauth.address") ?? "";
 	const [, host, port = "80", path = "/"] = /^http:\/\/([\w-]+)(?::(\d{1,5}))?(\/\S*)?$/.exec(address) ?? [];
@@ -43,6 +46,7 @@ export function loginAddress(settings: Settings) {
 export function loginService({ settings, neighbours }: MiddlewareLabel): Options | undefined {
 	const { host, port, path } = loginAddress(settings);
 	if (host === undefined) return undefined;
+
 	const headers = listOf(settings.get("forwardauth.authresponseheaders")).join(",");
 	const sent = listOf(settings.get("forwardauth.authrequestheaders")).join(",");
 	return {
@@ -57,21 +61,26 @@ export function header(name: string, value: string): Options {
 	return value === "" ? {} : { [`header_${name.replaceAll("-", "_")}`]: value };
 }
 
-/** An empty value removes the header. */
+/** Translates a custom request or response header. An empty value removes the header. */
 export function customHeader({ key, value }: MiddlewareLabel): Options | undefined {
 	const [, side, name] = /^headers\.custom(request|response)headers\.([a-z0-9-]+)$/.exec(key) ?? [];
 	if (name === undefined) return undefined;
-	// Many set-ups have these for WebSockets, which pass without them.
+
+	// Many setups add these headers for WebSockets, which work without them here.
 	if (side === "request" && /^(?:connection|upgrade)$/.test(name) && value !== "") return {};
 	return { [`${side === "request" ? "request_" : ""}header_${name.replaceAll("-", "_")}`]: value };
 }
 
-/** `ROUTE_CORS` alone allows credentials and every method and header, so the headers are set to those of Traefik. */
+/**
+ * Translates the CORS labels. By itself, `ROUTE_CORS` allows credentials and every method and header, so the CORS
+ * headers are set explicitly to the values that Traefik sent.
+ */
 export function crossOrigin({ settings }: MiddlewareLabel): Options {
 	const list = (name: string) => listOf(settings.get(`headers.accesscontrol${name}`));
-	// Traefik compares origins as text, so an entry with a wildcard or a path matches none.
+	// Traefik compares origins literally, so an entry with a wildcard or a path never matches.
 	const origins = list("alloworiginlist").filter((each) => /^(?:\*|[a-z][a-z-]*:\/\/[^*/]+)$/.test(each));
 	if (origins.length === 0) return {};
+
 	return {
 		cors: origins.includes("*") ? "*" : origins.join(","),
 		header_access_control_allow_credentials: isTrue(list("allowcredentials")[0]) ? "true" : "",
@@ -82,7 +91,10 @@ export function crossOrigin({ settings }: MiddlewareLabel): Options {
 	};
 }
 
-/** Returns a translation for a header that has one label to turn it on with a `usual` value, and perhaps one for another value. */
+/**
+ * Returns the translator for a header that `label` turns on with `defaultValue`. The optional `custom` label supplies a
+ * different value.
+ */
 export function switchedHeader(name: string, usual: string, label: string, custom = "") {
 	return ({ settings }: MiddlewareLabel) =>
 		header(name, settings.get(`headers.${custom}`) || (isTrue(settings.get(`headers.${label}`)) ? usual : ""));
@@ -93,6 +105,7 @@ export function strictTransport({ settings, isSecure }: MiddlewareLabel): Option
 	const isOn = (label: string) => isTrue(settings.get(`headers.${label}`));
 	if (!/^\d+$/.test(seconds)) return undefined;
 	if (Number(seconds) === 0 || !(isSecure || isOn("forcestsheader"))) return {};
+
 	const more = `${isOn("stsincludesubdomains") ? "; includeSubDomains" : ""}${isOn("stspreload") ? "; preload" : ""}`;
 	return header("strict-transport-security", `max-age=${seconds}${more}`);
 }

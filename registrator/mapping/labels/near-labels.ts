@@ -1,4 +1,4 @@
-/** Finds variables and labels that were probably meant to be those of routes, such as `SERVICE_5000_ROUTE2`. */
+/** Finds variables and labels that look like misspelt route labels, such as `SERVICE_5000_ROUTE2`. */
 import { nearest } from "../../../lib/text/nearest.ts";
 import type { Container } from "../../docker/container.ts";
 import type { MetadataSpelling } from "../metadata.ts";
@@ -6,14 +6,14 @@ import { isAddressKey, isRouteKey, problemOption, problemText, type RouteMeta, u
 import { shownName } from "./rows.ts";
 
 export interface NearLabel {
-	/** Names the variable, and its right spelling. */
+	/** A message with the variable's name and its correct spelling. */
 	readonly problem: string;
 	/** The key under which it would otherwise become Meta, if it has the right prefix. */
 	readonly metaKey: string | undefined;
 	readonly port: number | undefined;
-	/** The key of the route whose number it has, such as `route_2`. */
+	/** The key of the route that its number refers to, such as `route_2`. */
 	readonly route: string | undefined;
-	/** Its value, if it has addresses and not an option. */
+	/** Its value, if that holds addresses rather than an option. */
 	readonly addresses: string | undefined;
 }
 
@@ -33,7 +33,10 @@ const options = [
 	"compress",
 	"hold",
 ];
-/** Reads a name without its separators. Groups: prefix, port, number of the route, option. */
+/**
+ * Matches a name whose separators have been removed. The groups capture the prefix, the port, the route number and the
+ * option.
+ */
 const squashedName = /^([a-z]*?)(\d*)(?:tcp|udp)?(?:routes?|rout|roue|rote|rute|rotue|ruote|roote)(\d*)([a-z0-9]*)$/;
 const address = /^(?:(?:https?|tls|tcp):\/\/.|(?:\*\.)?[\w-]+(?:\.[\w-]+)+(?:\/|$))/i;
 
@@ -48,24 +51,30 @@ export function nearLabels(container: Container, spelling: MetadataSpelling): re
 		value,
 		prefixes: [prefix, labelPrefix],
 	}));
+
 	const stems = [prefix, labelPrefix, labelPrefix.replace(/[^.]+\.$/, "")].map(squashed);
 	return [...variables, ...labels].flatMap(({ name, value, prefixes }) => {
 		const [, stem, port, number = "", rest = ""] = squashedName.exec(squashed(name.slice(0, nameLengthMax))) ?? [];
 		if (stem === undefined || Number(number) > numberMax) return [];
+
 		const metaKey = keyOf(name, prefixes);
 		if (isRouteKey(metaKey ?? "")) return [];
+
 		const text = unquoted(value);
 		const option = options.find((each) => squashed(each) === rest) ?? /^header(?=.)/.exec(rest)?.[0].concat("_NAME");
 		const isAddress = rest === "" && address.test(text.split(/[\s,]/, 1)[0] ?? "");
-		// An application may have its own ROUTE_AUTH=/login.
-		const isMeant =
-			stem === ""
-				? protecting.includes(option ?? "") && /^[^/](?!.*:\/\/)/s.test(text) && !/^(true|false)$/i.test(text)
-				: nearest(stem, stems) !== undefined && (isAddress || option !== undefined || (number !== "" && rest === ""));
+
+		// Without a prefix, the value must look like a protection, because an application may have its own
+		// ROUTE_AUTH=/login.
+		const looksLikeProtection =
+			protecting.includes(option ?? "") && /^[^/](?!.*:\/\/)/s.test(text) && !/^(true|false)$/i.test(text);
+		const looksLikeRouteLabel = isAddress || option !== undefined || (number !== "" && rest === "");
+		const isMeant = stem === "" ? looksLikeProtection : nearest(stem, stems) !== undefined && looksLikeRouteLabel;
 		if (!isMeant) return [];
+
 		const meant = [port, "route", number, option].filter((part) => part).join("_");
 		return {
-			problem: `${shownName(name.replaceAll(/[\s/]/g, "-"))} is not a label of a route; write ${prefix}${meant.toUpperCase()}`,
+			problem: `${shownName(name.replaceAll(/[\s/]/g, "-"))} is not a route label; use ${prefix}${meant.toUpperCase()}`,
 			metaKey,
 			port: port ? Number(port) : undefined,
 			route: number === "" ? undefined : `route_${Number(number)}`,
@@ -78,7 +87,10 @@ function squashed(name: string): string {
 	return name.toLowerCase().replaceAll(/[^a-z0-9]/g, "");
 }
 
-/** Returns the key of a name for TCP ports; undefined if it has none of the prefixes. */
+/**
+ * Returns the metadata key of a name, without the prefix and any TCP ports. Returns undefined if the name has none of
+ * the prefixes.
+ */
 function keyOf(name: string, prefixes: readonly string[]): string | undefined {
 	const prefix = prefixes.find((each) => each !== "" && name.startsWith(each));
 	if (prefix === undefined) return undefined;
@@ -87,8 +99,8 @@ function keyOf(name: string, prefixes: readonly string[]): string | undefined {
 }
 
 /**
- * Closes what near labels may have been meant for. Their addresses become closed routes. An option closes the route with its number, or
- * else all routes of its port, or else all routes.
+ * Disables the routes that misspelt labels may have been meant for. Misspelt address labels become disabled routes. A
+ * misspelt option disables the route with its number, or else all routes of its port, or else all routes.
  */
 export function withNearLabels(
 	ports: ReadonlyMap<number, RouteMeta>,
@@ -99,9 +111,11 @@ export function withNearLabels(
 			const meta = new Map(given);
 			const keys = [...given.keys()].filter(isAddressKey);
 			const own = near.filter((label) => label.port === port || !ports.has(label.port ?? 0));
+
 			const close = (key: string, problem: string) => {
 				if (!meta.has(`${key}_${problemOption}`)) meta.set(`${key}_${problemOption}`, problemText(problem));
 			};
+
 			const nearRoutes = new Set(own.flatMap(({ addresses, route }) => (addresses && route) || []));
 			let number = 100;
 			for (const label of own) {

@@ -4,7 +4,7 @@ import type { Neighbours, Settings } from "./translation.ts";
 
 type Services = readonly { readonly name: string; readonly innerPort: number }[];
 
-/** Returns the host names under which Traefik reached a container, in lower case. */
+/** Returns the hostnames by which Traefik could reach a container, in lower case. */
 export function dockerNames(container: Container): readonly string[] {
 	const aliases = Object.keys(container.addresses).flatMap((network) => [
 		container.hostName,
@@ -14,7 +14,7 @@ export function dockerNames(container: Container): readonly string[] {
 	return names.map((name) => name.toLowerCase());
 }
 
-/** The values that containers offer under names. */
+/** An index of named values, each of which is provided by a container. */
 class Offers<Value> {
 	readonly #byName = new Map<string, Map<string, Value>>();
 	readonly #names = new Map<string, readonly string[]>();
@@ -24,6 +24,7 @@ class Offers<Value> {
 			const values = this.#byName.get(name);
 			if (values?.delete(id) && values.size === 0) this.#byName.delete(name);
 		}
+
 		for (const [name, value] of offers) this.#byName.set(name, (this.#byName.get(name) ?? new Map()).set(id, value));
 		const names = offers.map(([name]) => name);
 		if (names.length === 0) this.#names.delete(id);
@@ -35,15 +36,18 @@ class Offers<Value> {
 	}
 }
 
-/** Knows the middlewares and names of the containers of one Docker, and which translations have used them. */
+/** Tracks the middlewares and names of the containers on one Docker host, and which translations depend on them. */
 export class Neighbourhood implements Neighbours {
 	readonly #middlewares = new Offers<Settings>();
 	readonly #hosts = new Offers<{ readonly services: Services; readonly networks: readonly string[] }>();
 	readonly #services = new Offers<true>();
-	/** For each container, functions that return whether an answer that it got has changed. */
+	/**
+	 * For each container, one function per lookup that its translation made. The function returns whether the result has
+	 * changed since.
+	 */
 	readonly #responses = new Map<string, (() => boolean)[]>();
 
-	/** Calls `translate`, and records what the container offers and what it has asked for. */
+	/** Calls `translate`, and records what the container provides and what its translation looked up. */
 	visit<Result extends { readonly services: Services }>(
 		container: Container,
 		translate: (neighbours: Neighbours) => Result,
@@ -55,6 +59,7 @@ export class Neighbourhood implements Neighbours {
 			responses.push(() => textOf(ask()) !== textOf(response));
 			return response;
 		};
+
 		const result = translate({
 			middleware: (name) =>
 				recorded(
@@ -63,10 +68,12 @@ export class Neighbourhood implements Neighbours {
 				),
 			serviceAt: (host, port) => recorded(() => this.serviceAt(host, port, networks), String),
 		});
+
 		const { id } = container;
 		const middlewares = [...offeredMiddlewares(container)].map(([name, each]) => [name.toLowerCase(), each] as const);
 		const hosts = dockerNames(container).map((name) => [name, { services: result.services, networks }] as const);
 		const services = result.services.map(({ name }) => [name, true] as const);
+
 		this.#responses.set(id, responses);
 		this.#middlewares.set(id, middlewares);
 		this.#hosts.set(id, hosts);
@@ -95,14 +102,19 @@ export class Neighbourhood implements Neighbours {
 		return new Set(all.map(settingsText)).size === 1 ? all[0] : undefined;
 	}
 
-	/** With `networks`, only containers in one of them count. */
+	/**
+	 * Returns the name of the service at a host and port. If `networks` is given, only containers in one of those
+	 * networks are considered.
+	 */
 	serviceAt(host: string, port: number, networks?: readonly string[]): string | undefined {
 		if (this.#services.get(host).length > 0) return host;
+
 		const names = this.#hosts
 			.get(host.toLowerCase())
 			.filter((each) => networks?.some((name) => each.networks.includes(name)) ?? true)
 			.map((each) => each.services.find(({ innerPort }) => innerPort === port)?.name);
-		// Another application that is treated as the login service could admit every client.
+		// The match must be unambiguous, because another application that is mistaken for the forward auth service could
+		// let every client in.
 		return new Set(names).size === 1 ? names[0] : undefined;
 	}
 }

@@ -14,7 +14,7 @@ const internalNetworks = "127.0.0.0/8,10.0.0.0/8,172.16.0.0/12,192.168.0.0/16,fc
 const labelPrefix = "com.github.nginx-proxy.nginx-proxy.";
 const methods = ["redirect", "noredirect", "nohttp", "nohttps"];
 const knownNames = table.nginxVariables.rows.flatMap(({ names }) => names);
-/** Shorter names are too close to those of applications. */
+/** The names that are checked for typos. Shorter names are too similar to applications' own variables. */
 const longNames = knownNames.filter((name) => name.length > 10);
 
 /** Translates the variables and labels of nginx-proxy and acme-companion. */
@@ -23,10 +23,12 @@ export function nginxProxyRoutes(container: Container): Translation {
 	const variable = (name: string) => variables.get(name);
 	const exposed = tcpPorts(container);
 	const defaultPort = (exposed.length === 1 ? exposed[0] : undefined) ?? 80;
+
 	const hasPorts = variable("VIRTUAL_HOST_MULTIPORTS") !== undefined;
 	const hosts = hasPorts ? [] : listOf(variable("VIRTUAL_HOST")?.toLowerCase());
 	const [first] = hosts;
 	if (first === undefined && !hasPorts) return { routes: [] };
+
 	const labels = new Map(
 		Object.entries(container.labels).flatMap(([name, value]) =>
 			name.startsWith(labelPrefix) ? [[name.slice(labelPrefix.length), unquoted(value)] as const] : [],
@@ -49,9 +51,11 @@ export function nginxProxyRoutes(container: Container): Translation {
 		if (!hasCertificate || method === "nohttps") return ["http://"];
 		return method === "noredirect" ? ["", "http://"] : [""];
 	};
+
 	const path = variable("VIRTUAL_PATH") ?? "/";
 	const isPlainPath = /^\/[^\s,]*$/.test(path);
 	const suffix = isPlainPath ? path.replace(/\/$/, "") : "";
+
 	const givenPort = variable("VIRTUAL_PORT");
 	const port = givenPort === undefined ? defaultPort : portOf(givenPort);
 	const access = variable("NETWORK_ACCESS")?.toLowerCase() ?? "external";
@@ -68,6 +72,7 @@ export function nginxProxyRoutes(container: Container): Translation {
 		!["http", "https", "grpc"].includes(protocol) && `VIRTUAL_PROTO: "${protocol}" is not http, https or grpc`,
 		...problems,
 	].find((text) => text !== false);
+
 	const options = {
 		...(access === "internal" ? { allow: internalNetworks } : {}),
 		...(protocol === "http" ? {} : { protocol: protocol === "grpc" ? "h2c" : protocol }),
@@ -75,14 +80,16 @@ export function nginxProxyRoutes(container: Container): Translation {
 		...(sendsHsts ? header("strict-transport-security", hsts) : {}),
 	};
 	const addresses = hosts.flatMap((host) => schemesOf(host).map((scheme) => `${scheme}${host}${suffix}`));
+
 	const warnings = [
-		...(methods.includes(method ?? "redirect") ? [] : [`HTTPS_METHOD is none of ${methods.join(", ")}`]),
+		...(methods.includes(method ?? "redirect") ? [] : [`HTTPS_METHOD must be one of ${methods.join(", ")}`]),
 		...findings.flatMap((each) => each.warnings),
 		...[...variables.keys()].flatMap((name) => {
 			const meant = name.toUpperCase();
-			return name !== meant && knownNames.includes(meant) ? [`${name} is not read; write ${meant}`] : [];
+			return name !== meant && knownNames.includes(meant) ? [`${name} is ignored; use ${meant}`] : [];
 		}),
 	];
+
 	return {
 		routes: [{ port: port ?? 80, addresses, options, problem, warnings }],
 		name: `${first.replace("*", "any")}${suffix}`.replaceAll(/[^a-z0-9]+/gi, "-").replaceAll(/^-|-$/g, ""),
@@ -93,12 +100,12 @@ export function nginxProxyRoutes(container: Container): Translation {
 			ignoresAuthorities: labels.get("ssl_verify_client")?.toLowerCase() === "off",
 		}),
 		notes: [
-			`if nginx-proxy's files in certs, htpasswd or vhost.d protected ${first}, mount these directories in /etc/nginx of the balancer`,
+			`if nginx-proxy's files in certs, htpasswd or vhost.d protected ${first}, mount these directories under /etc/nginx in the balancer's container`,
 		],
 	};
 }
 
-/** Returns the variables with a value that nginx-proxy knows, or that were probably meant for it. */
+/** Returns the non-empty variables that nginx-proxy recognizes, or that were probably meant for it. */
 function variablesOf({ environment }: Container): ReadonlyMap<string, string> {
 	const all = new Map(environment.map((each) => [each.replace(/=.*/s, ""), unquoted(each.replace(/^[^=]*=?/, ""))]));
 	const isMeant = (name: string) =>

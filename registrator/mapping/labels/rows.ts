@@ -1,16 +1,16 @@
 import type { Neighbours, Options } from "./translation.ts";
 
-/** The outcome of a label, variable or file of another balancer. */
+/** What disco does with a label, variable or file of another balancer. `closes` means that it disables the route. */
 export type Outcome = "translated" | "closes" | "warns" | "ignored";
 
-/** A label of a middleware, with what it is part of. */
+/** One label of a middleware, together with its context. */
 export interface MiddlewareLabel {
 	readonly key: string;
 	readonly value: string;
 	readonly middleware: string;
 	/** All labels of the middleware. */
 	readonly settings: ReadonlyMap<string, string>;
-	/** The hosts and paths of the router's rule. A set of options has neither, because any router may use it. */
+	/** The hosts and paths in the router's rule. Both are absent for an option set, because any router may use it. */
 	readonly hosts?: readonly string[];
 	readonly paths?: readonly string[];
 	readonly neighbours?: Neighbours | undefined;
@@ -19,13 +19,13 @@ export interface MiddlewareLabel {
 
 export interface Row {
 	readonly outcome: Outcome;
-	/** A `*` at the end stands for any text. */
+	/** The names that the row covers. A trailing `*` matches any text. */
 	readonly names: readonly string[];
-	/** The text for the manual. Problems and warnings repeat it, without the backticks. */
+	/** The text for the manual. Problems and warnings quote it, without the backticks. */
 	readonly note: string;
-	/** Values that have no effect, in lower case. */
+	/** The values, in lower case, for which the outcome does not apply because they have no effect. */
 	readonly unless?: readonly string[];
-	/** Translates a label of a middleware. If it returns undefined, the label closes the route. */
+	/** Translates a middleware label. If it returns undefined, the label disables the route. */
 	readonly options?: (label: MiddlewareLabel) => Options | undefined;
 }
 
@@ -39,7 +39,7 @@ export interface Section {
 }
 
 function rowWith(outcome: Outcome) {
-	/** `names` are separated by blanks, and `a.{b,c}` stands for `a.b a.c`. */
+	/** `names` is a space-separated list, in which `a.{b,c}` stands for `a.b a.c`. */
 	return (names: string, note: string, more: Pick<Row, "unless" | "options"> = {}): Row => ({
 		outcome,
 		names: names.split(" ").flatMap((name) => {
@@ -58,11 +58,12 @@ export const ignored = rowWith("ignored");
 
 const indexes = new WeakMap<Section, readonly (readonly [name: string, row: Row])[]>();
 
-/** Returns the first row that has this name, in any letter case. */
+/** Returns the first row that matches this name, ignoring case. */
 export function rowOf(section: Section, name: string): Row | undefined {
 	const index =
 		indexes.get(section) ?? section.rows.flatMap((row) => row.names.map((each) => [each.toLowerCase(), row] as const));
 	indexes.set(section, index);
+
 	const key = name.toLowerCase();
 	return index.find(([each]) => (each.endsWith("*") ? key.startsWith(each.slice(0, -1)) : key === each))?.[1];
 }
@@ -73,7 +74,10 @@ export interface Findings {
 	readonly warnings: readonly string[];
 }
 
-/** Looks labels up in a section. The messages have no values, because these may be secrets. */
+/**
+ * Looks up labels in a section, and reports those that are not translated. The messages omit the values, which may be
+ * secrets.
+ */
 export function findingsOf(section: Section, labels: Iterable<readonly [name: string, value: string]>): Findings {
 	const problems: string[] = [];
 	const warnings: string[] = [];
@@ -81,13 +85,17 @@ export function findingsOf(section: Section, labels: Iterable<readonly [name: st
 		const row = rowOf(section, name);
 		const outcome = row?.outcome ?? section.unknown;
 		if ((outcome !== "closes" && outcome !== "warns") || row?.unless?.includes(value.toLowerCase())) continue;
+
 		const text = row === undefined ? "is not known" : `is not translated: ${row.note.replaceAll("`", "")}`;
 		(outcome === "closes" ? problems : warnings).push(`${shownName(name)} ${text}`);
 	}
 	return { problems, warnings };
 }
 
-/** Returns the plain beginning of a name. If a user wrote a colon instead of the equals sign, the rest is the value. */
+/**
+ * Returns a name that is safe to show, by cutting it at the first unusual character. If a user typed a colon instead of
+ * an equals sign, the rest of the name is really the value.
+ */
 export function shownName(name: string): string {
 	return name.replace(/[^\w.[\]-].*/s, "...").slice(0, 120);
 }

@@ -1,6 +1,6 @@
 /**
- * The outcome of every label, variable and file of Traefik 2 and 3, nginx-proxy and acme-companion. The translators look names up here, and
- * scripts/labels-document.ts writes the manual's page from it.
+ * Lists what disco does with every label, variable and file of Traefik 2 and 3, nginx-proxy and acme-companion. The
+ * translators look up names here, and scripts/labels-document.ts generates the manual's page from this table.
  */
 import {
 	addedPrefix,
@@ -22,10 +22,10 @@ const off = { unless: ["false"] };
 const container: Section = {
 	title: "Traefik: containers",
 	introduction:
-		"These labels begin with `traefik.`. An unknown label that looks like a mistyped label of a router or middleware disables the router that it names, or else all routers of the container.",
+		"These labels begin with `traefik.`. An unknown label that looks like a mistyped label of a router or middleware disables the router that it refers to, or else all routers of the container.",
 	unknown: "warns",
 	rows: [
-		translated("enable", "`false` leaves the container out. A container without this label is not left out"),
+		translated("enable", "`false` excludes the container. A container without this label is included"),
 		translated(
 			"docker.network",
 			"chooses the network if the container is reached at its own address. `SERVICE_NETWORK` and `-network` override it",
@@ -36,9 +36,9 @@ const container: Section = {
 		warns("tls.stores.*", "the balancer has no default certificate"),
 		warns(
 			"frontend.* backend backend.* port protocol weight domain tags",
-			"it is a label of Traefik 1, which Traefik 2 and 3 do not read either",
+			"it is a Traefik 1 label, which Traefik 2 and 3 also ignore",
 		),
-		ignored("docker.lbswarm swarm.{network,lbswarm}", "Traefik reads them only for the services of Swarm"),
+		ignored("docker.lbswarm swarm.{network,lbswarm}", "Traefik reads them only for Swarm services"),
 	],
 };
 
@@ -49,30 +49,30 @@ const router: Section = {
 	rows: [
 		translated(
 			"rule",
-			"`Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses become `ROUTE`, and a `HostRegexp` for any one label becomes a wildcard if the rule has no path. Alternatives without a host are left out with a warning. `Path` matches one path, and leaves longer ones to other routes. Other matchers and `!` disable the route. A router without a rule needs `DISCO_TRAEFIK_DEFAULT_RULE`",
+			"`Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses become `ROUTE`, and a `HostRegexp` that matches any single DNS label becomes a wildcard if the rule has no path. Alternatives without a host are left out with a warning. `Path` matches one path, and leaves longer ones to other routes. Other matchers and `!` disable the route. A router without a rule needs `DISCO_TRAEFIK_DEFAULT_RULE`",
 		),
 		translated("priority", "see [priorities](#priorities)"),
 		translated(
 			"entrypoints",
-			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. With both, HTTP is redirected with a warning, until the import has found out whether Traefik served it. Other names disable the route, because they may be private, unless they are in `DISCO_TRAEFIK_ENTRY_POINTS`",
+			"`web` and `http` mean HTTP, and `websecure` and `https` mean HTTPS. With both, HTTP is redirected with a warning, until the import has determined whether Traefik served it. Other names disable the route, because they may be private, unless they are in `DISCO_TRAEFIK_ENTRY_POINTS`",
 		),
 		translated(
 			"tls tls.certresolver tls.domains*",
-			"turn on HTTPS, with a certificate for each host. They disable a route whose only entry point is that of HTTP",
+			"turn on HTTPS, with a certificate for each host. They disable a route whose only entry point is the HTTP one",
 		),
 		translated("middlewares", "see [middlewares](#traefik-middlewares)"),
 		translated(
 			"service",
-			"chooses a service of the same container. A router for a part of Traefik, such as `api@internal`, is left out. Any other service disables the route",
+			"chooses a service of the same container. A router for one of Traefik's internal services, such as `api@internal`, is left out. Any other service disables the route",
 		),
 		translated(
 			"tls.options",
-			"becomes `ROUTE_USE=tls-NAME`. The route is disabled until the import has found that the options demand no client certificates",
+			"becomes `ROUTE_USE=tls-NAME`. The route is disabled until the import has confirmed that the options do not require client certificates",
 		),
 		closes("parentrefs", "the parent router may protect it"),
 		translated(
 			"rulesyntax",
-			"both syntaxes are read, unless `DISCO_TRAEFIK_RULE_SYNTAX` is `v3` and this label is not `v2`",
+			"both syntaxes are accepted, unless `DISCO_TRAEFIK_RULE_SYNTAX` is `v3` and this label is not `v2`",
 		),
 		ignored("observability.{accesslogs,metrics,tracing,traceverbosity}", "the balancer has its own log and metrics"),
 	],
@@ -81,7 +81,7 @@ const router: Section = {
 const service: Section = {
 	title: "Traefik: services",
 	introduction:
-		"These labels begin with `traefik.http.services.NAME.`. A health check that cannot be translated completely is left out with a warning, and so is one of a container that has a `SERVICE_CHECK_*` of its own.",
+		"These labels begin with `traefik.http.services.NAME.`. A health check is left out with a warning if it cannot be translated completely, or if the container has its own `SERVICE_CHECK_*`.",
 	unknown: "warns",
 	rows: [
 		translated("loadbalancer.server.port", "is the port (default: the lowest one)"),
@@ -94,11 +94,11 @@ const service: Section = {
 		),
 		translated(
 			"loadbalancer.healthcheck.{path,method,scheme,hostname,port,mode,interval,timeout}",
-			"become a [check](checks.md) with HTTP, HTTPS or gRPC. Another `port` needs `-internal`",
+			"become a [check](checks.md) with HTTP, HTTPS or gRPC. A different `port` requires `-internal`",
 		),
 		translated(
 			"loadbalancer.healthcheck.{status,followredirects}",
-			"are translated if they ask for a status from 200 to 299 after all redirects. Each of these statuses passes",
+			"are translated if they expect a status from 200 to 299 after all redirects. Any status in that range then passes",
 		),
 		translated("middlewares", "are added to those of each router"),
 		closes("loadbalancer.server.url", "a route leads only to its own container"),
@@ -108,25 +108,25 @@ const service: Section = {
 		warns("loadbalancer.passivehealthcheck.*", "the balancer ejects outliers by its own rules"),
 		warns(
 			"loadbalancer.sticky.cookie.{name,domain,path,maxage,samesite}",
-			"the cookie of `ROUTE_STICKY` has its own name and attributes",
+			"the `ROUTE_STICKY` cookie has its own name and attributes",
 		),
-		warns("loadbalancer.passhostheader", "the container always gets the client's `Host`", { unless: ["true"] }),
-		warns("loadbalancer.strategy", "instances take turns by their weights", { unless: ["wrr"] }),
-		warns("loadbalancer.serverstransport", "the balancer connects with its own time-outs, and without certificates"),
+		warns("loadbalancer.passhostheader", "the container always receives the client's `Host`", { unless: ["true"] }),
+		warns("loadbalancer.strategy", "the balancer uses weighted round-robin", { unless: ["wrr"] }),
+		warns("loadbalancer.serverstransport", "the balancer connects with its own timeouts, and without certificates"),
 		ignored("loadbalancer.responseforwarding.flushinterval", "responses are forwarded immediately"),
-		ignored("loadbalancer.server.preservepath", "it concerns only `url`"),
+		ignored("loadbalancer.server.preservepath", "it applies only to `url`"),
 	],
 };
 
 const middleware: Section = {
 	title: "Traefik: middlewares",
-	introduction: `These labels begin with \`traefik.http.middlewares.NAME.\`. Middlewares of files have the same outcomes, and so have those of other running containers.
-A middleware that fails closed, that is not known, or that sets an option a second time becomes \`ROUTE_USE=NAME\`. The route returns 503 until [the import](traefik-import.md) or you have
+	introduction: `These labels begin with \`traefik.http.middlewares.NAME.\`. Middlewares that are defined in files or on other running containers have the same outcomes.
+A middleware that fails closed, that is unknown, or that sets an option a second time becomes \`ROUTE_USE=NAME\`. The route returns 503 until [the import](traefik-import.md) or you have
 written an option set or a [partial](balancer.md#extending-the-template) of that name.`,
 	unknown: "closes",
 	rows: [
 		translated("chain.middlewares", "is replaced by its members"),
-		translated("redirectscheme.{scheme,permanent}", "become the redirect of every HTTPS route, which has status 308", {
+		translated("redirectscheme.{scheme,permanent}", "become the 308 redirect that every HTTPS route has", {
 			options: ({ settings }) =>
 				settings.get("redirectscheme.scheme")?.toLowerCase() === "https" ? { https_only: "true" } : undefined,
 		}),
@@ -135,7 +135,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		}),
 		translated(
 			"redirectregex.{regex,replacement,permanent}",
-			"become `ROUTE_REDIRECT` if all requests of one host go to another host or to one URL, as from `www.`. Nextcloud's redirect of `/.well-known/caldav` and `carddav` becomes a route of its own if it is in labels. In a file, or as `replacepathregex`, it is left out with a warning",
+			"become `ROUTE_REDIRECT` if all requests for one host go to another host or to one URL, as from `www.`. Nextcloud's redirect of `/.well-known/caldav` and `carddav` becomes a separate route if it is defined in labels. In a file, or as `replacepathregex`, it is left out with a warning",
 			{ options: regexRedirect },
 		),
 		translated("ipallowlist.sourcerange ipwhitelist.sourcerange", "become `ROUTE_ALLOW`", {
@@ -170,9 +170,13 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 				options: strippedPrefix,
 			},
 		),
-		translated("addprefix.prefix", "becomes `ROUTE_REWRITE` if the rule has at most one path. It cannot become a set", {
-			options: addedPrefix,
-		}),
+		translated(
+			"addprefix.prefix",
+			"becomes `ROUTE_REWRITE` if the rule has at most one path. It cannot become an option set",
+			{
+				options: addedPrefix,
+			},
+		),
 		translated("buffering.maxrequestbodybytes", "becomes `ROUTE_BODY_MAX`", {
 			options: ({ value }) => (value === "0" ? {} : { body_max: value }),
 		}),
@@ -214,13 +218,19 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 					header(key.replace("headers.", "").replaceAll(/\B(?=security|policy|report|only)/g, "-"), value),
 			},
 		),
-		closes("ipallowlist.ipstrategy* ipwhitelist.ipstrategy*", "only `-trusted-proxies` decides who the client is"),
+		closes(
+			"ipallowlist.ipstrategy* ipwhitelist.ipstrategy*",
+			"only `-trusted-proxies` determines the client's address",
+		),
 		closes("basicauth.headerfield", "clients could set this header"),
-		closes("digestauth.*", "the balancer has only basic authentication"),
-		closes("forwardauth.authresponseheadersregex", "the forward auth service may set only named headers"),
+		closes("digestauth.*", "the balancer supports only basic authentication"),
+		closes(
+			"forwardauth.authresponseheadersregex",
+			"the forward auth service may set only headers that are listed by name",
+		),
 		closes(
 			"forwardauth.{forwardbody,preserverequestmethod}",
-			"the forward auth service gets a GET without a body",
+			"the forward auth service receives a GET request without a body",
 			off,
 		),
 		closes("forwardauth.tls.*", "the balancer calls the forward auth service over plain HTTP"),
@@ -228,38 +238,35 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 			"passtlsclientcert.*",
 			"the balancer does not ask for client certificates, and clients could set the header",
 		),
-		closes("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` counts only the requests of each client"),
-		closes("encodedcharacters*", "the balancer passes encoded characters on"),
+		closes("ratelimit.sourcecriterion.* inflightreq.*", "`ROUTE_LIMIT` only counts requests per client"),
+		closes("encodedcharacters*", "the balancer passes encoded characters through"),
 		closes("headers.accesscontrolalloworiginlistregex", "`ROUTE_CORS` needs a list of origins"),
 		closes("headers.allowedhosts", "it decides which requests are accepted"),
-		closes("headers.sslforcehost", "a redirect may keep clients from a host", off),
+		closes("headers.sslforcehost", "the redirect may be meant to keep clients away from a host", off),
 		closes("redirectscheme.port", "the redirect leads only to the balancer's own port", { unless: ["443"] }),
 		closes("headers.isdevelopment", "it changes the meaning of the other labels", off),
 		closes("replacepath.* replacepathregex.* stripprefixregex.*", "clients would reach other paths of the container"),
-		closes("plugin.*", "the balancer has no plug-ins"),
-		warns("ipallowlist.rejectstatuscode", "refused clients get 403", { unless: ["403"] }),
+		closes("plugin.*", "the balancer does not support plugins"),
+		warns("ipallowlist.rejectstatuscode", "rejected clients receive a 403", { unless: ["403"] }),
 		warns("headers.sslhost", "the redirect to HTTPS keeps the host"),
 		warns("buffering.maxresponsebodybytes", "the balancer does not limit the size of responses", { unless: ["0"] }),
 		warns("forwardauth.authsigninurl", "the client gets the forward auth service's own response"),
 		warns(
 			"ratelimit.burst",
-			"the burst is the average, unless a smaller one covers at least half a second at that rate",
+			"the burst equals the average, unless a smaller burst covers at least half a second at that rate",
 		),
-		warns("ratelimit.redis.*", "each balancer counts on its own"),
+		warns("ratelimit.redis.*", "each balancer counts requests separately"),
 		warns(
 			"compress.{encodings,defaultencoding,includedcontenttypes,excludedcontenttypes,minresponsebodybytes}",
-			"`ROUTE_COMPRESS` uses gzip for all common types of text",
+			"`ROUTE_COMPRESS` uses gzip for all common text types",
 			{ options: () => ({ compress: "true" }) },
 		),
 		warns("headers.publickey", "browsers no longer pin keys"),
 		warns(
 			"retry.{attempts,initialinterval,timeout,status,maxrequestbodybytes,disableretryonnetworkerror,retrynonidempotentmethod}",
-			"only failed connections are repeated",
+			"only failed connections are retried",
 		),
-		warns(
-			"buffering.{memrequestbodybytes,memresponsebodybytes,retryexpression}",
-			"bodies are passed on while they arrive",
-		),
+		warns("buffering.{memrequestbodybytes,memresponsebodybytes,retryexpression}", "bodies are streamed as they arrive"),
 		warns(
 			"circuitbreaker.{expression,checkperiod,fallbackduration,recoveryduration,responsecode}",
 			"only checks and outlier ejection take an instance out of its route",
@@ -272,7 +279,7 @@ written an option set or a [partial](balancer.md#extending-the-template) of that
 		warns("grpcweb.alloworigins", "gRPC-Web is not converted to gRPC"),
 		ignored(
 			"headers.{hostsproxyheaders,sslproxyheaders.*}",
-			"only `-trusted-proxies` decides which headers of a proxy count",
+			"only `-trusted-proxies` determines which proxy headers are trusted",
 		),
 		ignored("stripprefix.forceslash", "the rest of the path always begins with a slash"),
 		ignored(
@@ -287,14 +294,17 @@ const traefikFiles: Section = {
 	introduction:
 		"[The import](traefik-import.md) reads Traefik's files, options and variables. Without it, disco reports the places where they may have mattered.",
 	rows: [
-		closes("http.* tls.options.NAME", "a router that names a middleware, service or TLS option of a file is disabled"),
+		closes(
+			"http.* tls.options.NAME",
+			"a router that refers to a middleware, service or TLS option from a file is disabled",
+		),
 		warns(
 			"entryPoints.NAME.http.{tls,redirections}",
 			"a router with neither `tls` nor `entrypoints` serves plain HTTP, with a warning",
 		),
 		warns(
 			"entryPoints.NAME.http.middlewares tls.options.default",
-			"the registrator logs a warning for each container with an open route. Give such a container an option like `SERVICE_ROUTE_AUTH`",
+			"the registrator logs a warning for each container with an unprotected route. Give such a container an option like `SERVICE_ROUTE_AUTH`",
 		),
 		warns(
 			"providers.docker.defaultRule",
@@ -306,25 +316,25 @@ const traefikFiles: Section = {
 		),
 		ignored("entryPoints.NAME.forwardedHeaders.*", "use `-trusted-proxies`"),
 		ignored("certificatesResolvers.* tls.certificates acme.json", "see [certificates](certificates.md)"),
-		ignored("api.* accessLog.* log.* metrics.* tracing.* ping.*", "they concern only Traefik itself"),
+		ignored("api.* accessLog.* log.* metrics.* tracing.* ping.*", "they apply only to Traefik itself"),
 	],
 };
 
 const nginxVariables: Section = {
 	title: "nginx-proxy: variables of containers",
 	introduction:
-		"A variable counts as unknown if it begins with `VIRTUAL_` or `LETSENCRYPT_`, or is almost one of these. All others belong to the application.",
+		"A variable counts as unknown if it begins with `VIRTUAL_` or `LETSENCRYPT_`, or looks like a misspelling of a name in this table. All other variables belong to the application.",
 	unknown: "warns",
 	rows: [
 		translated(
 			"VIRTUAL_HOST VIRTUAL_PATH",
-			"become `ROUTE` and the name of the service. A wildcard matches one label, and regular expressions are problems",
+			"become `ROUTE` and the name of the service. A wildcard matches one DNS label, and regular expressions are reported as problems",
 		),
 		translated("VIRTUAL_PORT", "is the port (default: the only one, or else 80)"),
 		translated("VIRTUAL_DEST", "becomes `ROUTE_REWRITE`"),
 		translated(
 			"VIRTUAL_PROTO",
-			"becomes `ROUTE_PROTOCOL`. Other values than `http`, `https` and `grpc` disable the route",
+			"becomes `ROUTE_PROTOCOL`. Values other than `http`, `https` and `grpc` disable the route",
 		),
 		translated("NETWORK_ACCESS", "`internal` becomes `ROUTE_ALLOW` with the private networks"),
 		translated("ACME_HOST LETSENCRYPT_HOST CERT_NAME HTTPS_METHOD", "choose HTTPS, HTTP or both for each host"),
@@ -354,8 +364,8 @@ const nginxVariables: Section = {
 			"ACME_{EMAIL,KEYSIZE,SINGLE_DOMAIN_CERTS,RENEW_AFTER,RENEW_PRIVATE_KEYS} LETSENCRYPT_{EMAIL,KEYSIZE,SINGLE_DOMAIN_CERTS}",
 			"the balancer has one account, and renews a certificate for each host",
 		),
-		ignored("SERVER_TOKENS", "the balancer does not name its version"),
-		ignored("VIRTUAL_ROOT", "it concerns only FastCGI"),
+		ignored("SERVER_TOKENS", "the balancer does not reveal its version"),
+		ignored("VIRTUAL_ROOT", "it applies only to FastCGI"),
 		ignored("VIRTUAL_ENV*", "they belong to Python"),
 	],
 };
@@ -366,9 +376,9 @@ const nginxLabels: Section = {
 	unknown: "warns",
 	rows: [
 		closes("ssl_verify_client", "the balancer does not ask for client certificates", { unless: ["off"] }),
-		warns("loadbalance", "instances take turns; `SERVICE_ROUTE_STICKY` binds clients to one"),
+		warns("loadbalance", "the balancer uses round-robin; set `SERVICE_ROUTE_STICKY` for sticky sessions"),
 		warns("http2.enable", "HTTPS always offers HTTP/2", { unless: ["true"] }),
-		warns("http3.enable", "HTTP/3 is a setting of the whole balancer: DISCO_HTTP3", off),
+		warns("http3.enable", "HTTP/3 is enabled for the whole balancer, with DISCO_HTTP3", off),
 		warns("non-get-redirect", "the redirect to HTTPS has status 308", { unless: ["308"] }),
 		warns("debug-endpoint", "use `disco routes URL`", off),
 		ignored(
@@ -381,19 +391,19 @@ const nginxLabels: Section = {
 const nginxFiles: Section = {
 	title: "nginx-proxy: its own configuration",
 	introduction: `The balancer looks for the directories \`certs\`, \`htpasswd\` and \`vhost.d\` in \`/etc/nginx\`. The directory of \`-certificates\` counts as \`certs\`, and the other two may be next to it.
-Only the names of up to 10,000 files in each directory count. While it finds neither \`htpasswd\` nor \`vhost.d\`, each route has a warning. An empty directory ends that warning.`,
+Only file names are read, up to 10,000 per directory. As long as the balancer finds neither \`htpasswd\` nor \`vhost.d\`, each route has a warning. An empty directory silences that warning.`,
 	rows: [
 		translated(
 			"certs/HOST.{crt,key,chain.pem}",
 			"are used for HTTPS routes if `-certificates` names their directory. A route with only HTTP gets a warning",
 		),
-		closes("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy demands client certificates if one of them exists"),
-		closes("htpasswd/HOST htpasswd/HOST_HASH", "the route opens when it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`"),
+		closes("certs/HOST.ca.crt certs/ca.crt", "nginx-proxy requires client certificates if one of them exists"),
+		closes("htpasswd/HOST htpasswd/HOST_HASH", "the route is enabled once it has `ROUTE_AUTH` or `ROUTE_FORWARD_AUTH`"),
 		closes(
 			"vhost.d/HOST vhost.d/HOST_* vhost.d/default vhost.d/default_location",
-			"they may refuse clients. The route opens when the file is removed, or the route has `ROUTE_USE`",
+			"they may reject clients. The route is enabled once the file is removed or the route has `ROUTE_USE`",
 		),
-		ignored("certs/HOST.crl.pem certs/ca.crl.pem", "they concern only client certificates"),
+		ignored("certs/HOST.crl.pem certs/ca.crl.pem", "they apply only to client certificates"),
 		ignored("certs/HOST.dhparam.pem dhparam.pem DHPARAM_{BITS,SKIP}", "the balancer needs no such parameters"),
 		ignored(
 			"conf.d/* toplevel.conf.d/* proxy.conf network_internal.conf 50x.html nginx.tmpl",
@@ -405,7 +415,7 @@ Only the names of up to 10,000 files in each directory count. While it finds nei
 		),
 		ignored(
 			"DEFAULT_{HOST,ROOT} DEBUG_ENDPOINT ENABLE_{HTTP2,HTTP3,PROXY_PROTOCOL} NON_GET_REDIRECT TRUST_DEFAULT_CERT PREFER_IPV6_NETWORK RESOLVERS SHA1_UPSTREAM_NAME NGINX_CONTAINER_LABEL ACME_HTTP_CHALLENGE_ACCEPT_UNKNOWN_HOST",
-			"disco cannot see these variables of nginx-proxy itself, nor its defaults for those of containers",
+			"disco cannot see these variables of nginx-proxy itself, nor the defaults that it sets for container variables",
 		),
 	],
 };

@@ -4,8 +4,8 @@ import { isFalse, portOf, type Settings, type TranslatedCheck, type TranslationC
 const prefix = "loadbalancer.healthcheck.";
 
 /**
- * Translates the health check of a service. Returns the reason if that is not possible, because a check that asks differently could
- * take healthy instances out of their route.
+ * Translates the health check of a Traefik service. If it cannot be translated exactly, returns the reason instead,
+ * because a check that probes differently could take healthy instances out of their route.
  */
 export function checkOf(
 	service: Settings,
@@ -14,6 +14,7 @@ export function checkOf(
 ): TranslatedCheck | string | undefined {
 	const keys = [...service.keys()].filter((key) => key.startsWith(prefix));
 	if (keys.length === 0) return undefined;
+
 	const get = (name: string) => service.get(prefix + name) || undefined;
 	const duration = (name: string, usual: string) => (get(name) ?? usual).replace(/^\d+$/, "$&s");
 	const [path, method, hostHeader] = [get("path"), get("method"), get("hostname")];
@@ -21,22 +22,26 @@ export function checkOf(
 	const scheme = (get("scheme") ?? service.get("loadbalancer.server.scheme") ?? "http").toLowerCase();
 	const mode = get("mode")?.toLowerCase() ?? "http";
 	const port = portOf(get("port") ?? String(servicePort));
+
 	const reason = [
-		hasCheck(servicePort) && "the container has a SERVICE_CHECK of its own",
+		hasCheck(servicePort) && "the container has its own SERVICE_CHECK",
 		keys.some((key) => key.startsWith(`${prefix}headers.`)) && "it has headers",
 		mode !== "http" && mode !== "grpc" && "its mode is neither http nor grpc",
 		mode === "http" && !/^[!-~]+$/.test(path ?? "") && "it has no valid path",
 		mode === "http" && scheme !== "http" && scheme !== "https" && "its scheme is neither http nor https",
 		!/^[a-z]*$/i.test(method ?? "") && "its method is not valid",
 		!/^[\w.:-]*$/.test(hostHeader ?? "") && "its hostname is not valid",
-		!/^(?:2\d\d|0)$/.test(get("status") ?? "0") && "its status is not from 200 to 299",
+		!/^(?:2\d\d|0)$/.test(get("status") ?? "0") && "its status is not between 200 and 299",
 		isFalse(get("followredirects")) && "it does not follow redirects",
 		[interval, timeout].some((text) => !((tryParseDurationMs(text) ?? 0) > 0)) &&
 			"its interval or timeout is not a duration such as 10s",
 		port === undefined && "its port is not valid",
-		port !== servicePort && !internal && "it has another port, and the container is reached at a published one",
+		port !== servicePort &&
+			!internal &&
+			"it uses a different port, and the container is reached through a published port",
 	].find((text) => text !== false);
 	if (reason !== undefined) return reason;
+
 	const probe =
 		mode === "grpc"
 			? { check_grpc: "true", check_grpc_use_tls: String(scheme === "https") }

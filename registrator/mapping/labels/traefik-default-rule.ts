@@ -14,7 +14,7 @@ import type { DefaultRule } from "./translation.ts";
 const normalized = (text: string) => text.match(/[\p{L}\p{N}]+/gu)?.join("-") ?? "";
 const ofTwo = (call: (first: string, text: string) => string) => goFunc("func(string, string) string", call);
 
-/** Traefik's own function, and those of sprig that such rules use. */
+/** Traefik's own template function, plus the sprig functions that default rules use. */
 export const ruleFunctions = {
 	normalize: goFunc("func(string) string", normalized),
 	lower: goFunc("func(string) string", (text: string) => text.toLowerCase()),
@@ -25,17 +25,22 @@ export const ruleFunctions = {
 
 const dataType = structType("container", { Name: stringType, ContainerName: stringType, Labels: anyType });
 
-/** Returns Traefik's name for the router and the service of a container that names none. */
+/** Returns the name that Traefik gives to the router and the service of a container that defines neither. */
 export function defaultName({ name, labels }: Container): string {
 	const [service, project] = [labels["com.docker.compose.service"], labels["com.docker.compose.project"]];
 	return normalized(service && project ? `${service}_${project}` : name);
 }
 
-/** Reads a value of `providers.docker.defaultRule`; undefined if it is empty. Error: `TEMPLATE_PARSE`. */
+/**
+ * Parses a value of `providers.docker.defaultRule`. Returns undefined if it is empty, and throws `TEMPLATE_PARSE` if it
+ * is invalid.
+ */
 export function parseDefaultRule(text: string): DefaultRule | undefined {
 	if (text.trim() === "") return undefined;
+
 	const functions = new Map(Object.entries(ruleFunctions));
 	const template = parse({ name: "DISCO_TRAEFIK_DEFAULT_RULE", text, functions });
+
 	return (container) => {
 		const { name, labels } = container;
 		const Name = defaultName(container);
@@ -44,6 +49,7 @@ export function parseDefaultRule(text: string): DefaultRule | undefined {
 			ContainerName: name,
 			Labels: goMap(stringType, stringType, new Map(Object.entries(labels))),
 		});
+
 		try {
 			return { router: Name.toLowerCase(), rule: template.execute({ data, functions }) };
 		} catch (error) {

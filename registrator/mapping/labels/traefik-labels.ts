@@ -8,13 +8,15 @@ export function enableLabel({ labels }: Container): string | undefined {
 		.trim();
 }
 
-/** Returns the middlewares that a container's labels offer to all routers, by their names as they were written. */
+/** Returns the middlewares that a container's labels define for all routers to use, keyed by their names as written. */
 export function offeredMiddlewares(container: Container): ReadonlyMap<string, Settings> {
 	if (!isTrue(enableLabel(container) ?? "true")) return new Map();
+
 	const found = new Map<string, [name: string, settings: Map<string, string>]>();
 	for (const [label, value] of Object.entries(container.labels)) {
 		const [, name, key = ""] = /^traefik\.http\.middlewares\.([^.]+)\.(.+)$/is.exec(label.trim()) ?? [];
 		if (name === undefined) continue;
+
 		const entry = found.get(name.toLowerCase()) ?? [name, new Map<string, string>()];
 		found.set(name.toLowerCase(), entry);
 		entry[1].set(key.toLowerCase(), value.trim());
@@ -22,7 +24,7 @@ export function offeredMiddlewares(container: Container): ReadonlyMap<string, Se
 	return new Map(found.values());
 }
 
-/** Returns a text that is equal for equal settings. */
+/** Serializes settings in a canonical form, so that they can be compared. */
 export function settingsText(settings: Settings): string {
 	return JSON.stringify([...settings].sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -14,7 +14,7 @@ export interface Middlewares {
 /** Limits how many middlewares a router can use, because chains can contain themselves. */
 const middlewaresMax = 100;
 
-/** Consul's limit for a value of Meta. */
+/** Consul's limit for a Meta value. */
 const valueBytesMax = 512;
 const publicRequestHeader =
 	/^request_header_(?:host|x_(?:forwarded_(?:proto|scheme|ssl|host|port|prefix)|script_name|scheme))$/;
@@ -22,17 +22,23 @@ const publicRequestHeader =
 type Context = Omit<MiddlewareLabel, "key" | "value">;
 type Outcome = { readonly options: Options; readonly warnings: readonly string[] } | { readonly problem: string };
 
-/** Returns the name of the set for a middleware such as `lan@file`. The set `default` would apply to all routes. */
+/**
+ * Returns the name of the option set for a middleware such as `lan@file`. `default` is renamed, because a set with that
+ * name would apply to all routes.
+ */
 export function setNameOf(reference: string): string {
 	return reference.replace(/@.*/s, "").replace(/^default$/, "traefik-default");
 }
 
-/** Returns the name of the set for TLS options such as `modern@file`. */
+/** Returns the name of the option set for TLS options such as `modern@file`. */
 export function tlsSetNameOf(reference: string): string {
 	return `tls-${shownName(reference.replace(/@.*/s, ""))}`;
 }
 
-/** Translates the middlewares of a router. Each one that cannot become Meta is named in `use`, which needs a set or a partial. */
+/**
+ * Translates the middlewares of a router. Any that cannot be expressed as Meta is listed in `use`, and must be supplied
+ * as an option set or a partial.
+ */
 export function translateMiddlewares(
 	names: readonly string[],
 	defined: ReadonlyMap<string, Settings>,
@@ -43,22 +49,27 @@ export function translateMiddlewares(
 	const use = new Set<string>();
 	const order = new Set<string>();
 	const warnings: string[] = [];
-	/** The middleware that has changed the path so far. */
+	/** The last middleware so far that changes the path. */
 	let pathChange: Settings | undefined;
+
 	const members = withoutChains(names, (key) => defined.get(key) ?? borrowed(router.neighbours?.middleware(key)));
 	for (const { name, settings } of members ?? []) {
 		if (!/^\w[\w.-]*$/.test(name)) {
-			const problem = "the name of a middleware is not valid; separate names by commas, without quotes";
+			const problem = "a middleware name is not valid; separate names with commas, without quotes";
 			return { options: {}, redirectsToHttps, problem, warnings: [] };
 		}
+
 		const own = settings && forMeta(translateMiddleware({ ...router, middleware: name, settings }), options);
 		if (own === undefined || "problem" in own) {
 			use.add(setNameOf(name));
 			order.add(setNameOf(name));
 			if (own)
-				warnings.push(`middleware ${name}: ${own.problem}; the set or partial ${setNameOf(name)} must replace it`);
+				warnings.push(
+					`middleware ${name}: ${own.problem}; replace it with an option set or partial named ${setNameOf(name)}`,
+				);
 			continue;
 		}
+
 		const { https_only: redirects, ...rest } = own.options;
 		redirectsToHttps ||= redirects !== undefined;
 		options = { ...options, ...rest };
@@ -67,20 +78,23 @@ export function translateMiddlewares(
 			order.add(orderMarks.path);
 			pathChange = settings;
 		}
+
 		if (pathChange !== undefined && "forward_auth" in rest) {
-			// The rules of the login service were written for the changed path.
+			// The forward auth service's rules were written for the changed path.
 			const prefixes = listOf(pathChange.get("stripprefix.prefixes")).flatMap((each) => each.replace(/\/$/, "") || []);
 			if (pathChange.has("addprefix.prefix")) {
-				const problem = `the login ${name} must see the path after addPrefix; put the login first, and adapt its rules`;
+				const problem = `the forward auth middleware ${name} must see the path after addPrefix; put it first, and adapt its rules`;
 				return { options, redirectsToHttps, problem, warnings };
 			}
 			if (prefixes.length > 0) options = { ...options, forward_auth: `${rest["forward_auth"]} without ${prefixes}` };
 		}
 		warnings.push(...own.warnings.map((text) => `middleware ${name}: ${text}`));
 	}
+
 	const orderText = [...order].join();
 	if (use.size > 0 && order.size > use.size && orderText.length <= valueBytesMax)
 		options = { ...options, order: orderText };
+
 	return {
 		options: use.size === 0 ? options : { ...options, use: [...use].join(",") },
 		redirectsToHttps,
@@ -90,17 +104,25 @@ export function translateMiddlewares(
 	};
 }
 
-/** The users of another container need the import, which also writes their set. */
+/**
+ * Filters out a basic auth middleware that is defined on another container. Its users need the import, which also
+ * writes an option set for it.
+ */
 function borrowed(settings: Settings | undefined): Settings | undefined {
 	return [...(settings?.keys() ?? [])].some((key) => key.startsWith("basicauth")) ? undefined : settings;
 }
 
-/** Replaces chains by their members. `settings` is undefined for a middleware that is defined elsewhere. */
+/**
+ * Replaces each chain with its members. `settings` is undefined for a middleware that is defined elsewhere. Returns
+ * undefined if there are too many middlewares.
+ */
 function withoutChains(names: readonly string[], find: (key: string) => Settings | undefined) {
 	const members = new Map<string, { readonly name: string; readonly settings: Settings | undefined }>();
 	let waiting = names;
+
 	for (let count = 0; waiting.length > 0; count++) {
 		if (count + waiting.length > middlewaresMax) return undefined;
+
 		const [given = "", ...rest] = waiting;
 		const key = given.toLowerCase().replace(/@docker$/, "");
 		const settings = find(key);
@@ -108,15 +130,17 @@ function withoutChains(names: readonly string[], find: (key: string) => Settings
 		waiting = [...listOf(chain), ...rest];
 		if (chain === undefined) members.set(key, { name: given.replace(/@.*/, ""), settings });
 	}
+
 	return [...members.values()];
 }
 
-/** Translates one middleware of a label or a file. */
+/** Translates one middleware, whether it was defined in labels or in a file. */
 export function translateMiddleware(context: Context): Outcome {
 	const { settings } = context;
 	const kinds = new Set([...settings.keys()].map((key) => key.replace(/\..*/s, "")));
 	const [kind] = kinds;
 	if (kind === undefined) return { problem: "it is empty" };
+
 	if (kinds.size === 1 && isDavDiscovery(settings, kind)) {
 		const isWholeHost = context.isSecure && context.paths?.every((path) => path === "");
 		const target = isWholeHost ? davTarget(settings) : undefined;
@@ -126,38 +150,46 @@ export function translateMiddleware(context: Context): Outcome {
 			warnings: [`${kind} is not translated: the container itself serves /.well-known/caldav and carddav`],
 		};
 	}
+
 	const { problems, warnings } = findingsOf(table.middleware, settings);
 	if (problems[0] !== undefined) return { problem: problems[0] };
-	if (kinds.size > 1) return { problem: `it is of several kinds (${[...kinds].join(", ")})` };
+	if (kinds.size > 1) return { problem: `it combines several middleware types (${[...kinds].join(", ")})` };
 	if (kind === "chain")
 		return { options: { use: listOf(settings.get("chain.middlewares")).map(setNameOf).join(",") }, warnings };
+
 	const options: Record<string, string> = {};
 	for (const [key, value] of settings) {
 		const translate = rowOf(table.middleware, key)?.options ?? (() => ({}));
 		const own = translate({ ...context, key, value });
-		if (own === undefined) return { problem: `${shownName(key)} is not translated with this value` };
+		if (own === undefined) return { problem: `${shownName(key)} cannot be translated with this value` };
 		Object.assign(options, own);
 	}
+
 	if (Object.keys(options).length === 0 && /auth$|list$|scheme$/.test(kind))
 		return { problem: `its ${kind} is incomplete` };
 	if (Number(settings.get("ratelimit.average")) > 1 && !settings.has("ratelimit.burst"))
 		return {
 			options,
-			warnings: [...warnings, "the burst is the average, while Traefik's default is 1; set ratelimit.burst"],
+			warnings: [...warnings, "the burst equals the average, whereas Traefik's default is 1; set ratelimit.burst"],
 		};
 	return { options, warnings };
 }
 
-/** Returns a problem if the options cannot be added to `previous`, which has those of the middlewares before. */
+/**
+ * Returns a problem instead of the outcome if its options cannot be stored in Meta together with `previous`, the
+ * options of the earlier middlewares.
+ */
 function forMeta(outcome: Outcome, previous: Options): Outcome {
 	if ("problem" in outcome) return outcome;
 	const { options } = outcome;
 	if (changesPath(options) && changesPath(previous)) return { problem: "an earlier middleware changes the path, too" };
+
 	for (const [key, value] of Object.entries(options)) {
 		const label = `ROUTE_${key.toUpperCase()}`;
-		// Two limits add up, even if they are equal.
+		// Two rate limits cannot be merged, even if they are equal, because both would apply.
 		if (key in previous && (previous[key] !== value || key === "limit"))
 			return { problem: `an earlier middleware sets ${label}, too` };
+
 		const mayBeSecret = key.startsWith("request_header_") && value !== "" && !publicRequestHeader.test(key);
 		if (mayBeSecret || Buffer.byteLength(value) > valueBytesMax) {
 			return {

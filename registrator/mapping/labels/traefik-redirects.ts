@@ -1,4 +1,7 @@
-/** Translates the common uses of `redirectRegex`. Balancers do not run regular expressions of labels. */
+/**
+ * Translates the common uses of `redirectRegex` into options, because balancers do not run regular expressions from
+ * labels.
+ */
 import type { MiddlewareLabel } from "./rows.ts";
 import type { Options, Settings } from "./translation.ts";
 
@@ -9,20 +12,26 @@ function partsOf(settings: Settings, kind: string) {
 	};
 }
 
-/** Returns whether a middleware concerns only the well-known addresses at which clients look for calendars and contacts. */
+/**
+ * Returns whether a middleware applies only to the well-known CalDAV and CardDAV addresses, at which clients look for
+ * calendars and contacts.
+ */
 export function isDavDiscovery(settings: Settings, kind: string): boolean {
 	const pattern = /^[^|]*\/\.well-known\/(?:\((?:\?:)?(?:card\|cal|cal\|card)\)|ca\((?:l\|rd|rd\|l)\)|cal|card)dav$/;
 	return /^(?:redirect|replacepath)regex$/.test(kind) && pattern.test(partsOf(settings, kind).regex);
 }
 
-/** Returns the path to which a middleware redirects both of these addresses on the same host, if it does. */
+/** If a middleware redirects both well-known addresses to a path on the same host, returns that path. */
 export function davTarget(settings: Settings): string | undefined {
 	const { regex, target } = partsOf(settings, "redirectregex");
 	if (!/^https:\/\/\(\.[*+]\)\/\.well-known\/.*\|/.test(regex)) return undefined;
 	return /^https:\/\/\$1(\/\w[\w./-]*)$/.exec(target)?.[1];
 }
 
-/** Returns the route that redirects these addresses of a host. It has the protections of the host's route. */
+/**
+ * Returns the route that redirects a host's well-known CalDAV and CardDAV addresses. It has the same protections as the
+ * host's route.
+ */
 export function davRoute(host: string, { dav_target: redirect, ...options }: Options) {
 	if (redirect === undefined) return undefined;
 	const protections = Object.entries(options).filter(([key]) => /^(?:allow|auth|forward_auth.*|use|order)$/.test(key));
@@ -35,13 +44,17 @@ export function davRoute(host: string, { dav_target: redirect, ...options }: Opt
 export function regexRedirect({ settings, hosts, isSecure }: MiddlewareLabel): Options | undefined {
 	const { regex, target } = partsOf(settings, "redirectregex");
 	if (/^http:\/\/\(\.[*+]\)$/.test(regex) && target === "https://$1") return { https_only: "true" };
+
 	const isFixed = /^https?:\/\/[^$\s/]+\/[^$\s]*$/.test(target);
 	if (/^(?:\.\*|\(\.\*\))$/.test(regex)) return isFixed ? { redirect: target } : undefined;
+
 	const [, scheme, start, slash] = /^(https\??):\/\/([\w.-]+)(\/?)(?:\(\.[*+]\)|\.\*)$/.exec(regex) ?? [];
 	if (start === undefined || hosts === undefined || (scheme === "https" && !isSecure)) return undefined;
+
 	const [host, second] = new Set(hosts.filter((each) => /^[*~]/.test(each) || `${each}/`.startsWith(start + slash)));
 	if (host === undefined) return {};
 	if (second !== undefined || /^[*~]/.test(host)) return undefined;
+
 	// ROUTE_REDIRECT keeps the path if its URL has none.
 	const [, origin] =
 		/^(https?:\/\/[\w.:-]+)\/#$/.exec(target.replace("$1", `${host}/#`.slice((start + slash).length))) ?? [];

@@ -21,7 +21,7 @@ export interface TranslatedRouter extends Router {
 	readonly check: TranslatedCheck | undefined;
 	readonly problem: string | undefined;
 	readonly warnings: readonly string[];
-	/** Whether its rule is missing or wrong, so that it concerns no other container. */
+	/** Whether its rule is missing or invalid, in which case it affects no other container. */
 	readonly isLocal: boolean;
 	/** Whether it has neither TLS nor entry points, so that only Traefik's own configuration decided its scheme. */
 	readonly isSchemeUnknown: boolean;
@@ -31,21 +31,21 @@ export interface TranslatedRouter extends Router {
 export interface RouterLabels {
 	readonly name: string;
 	readonly settings: Settings;
-	/** Traefik's default priority is the length of the rule as it was written. */
+	/** The length of the rule as written, which is Traefik's default priority. */
 	readonly ruleBytes: number;
-	/** A problem with a label outside of the router that was probably meant for it. */
+	/** A problem with a label that is not part of the router but was probably meant for it. */
 	readonly stray: string | undefined;
 }
 
 interface Dependencies {
 	readonly neighbours?: Neighbours | undefined;
-	/** The usual names for entry points that have other ones. */
+	/** Maps custom entry point names to the conventional ones. */
 	readonly roles: ReadonlyMap<string, string | undefined> | undefined;
-	/** Whether Traefik read rules in the syntax of version 3, unless a router named another one. */
+	/** Whether Traefik parsed rules with the version 3 syntax, unless a router specified another. */
 	readonly isV3: boolean;
 }
 
-/** Translates one router, without regard to the others. */
+/** Translates one router in isolation from the others. */
 export function translateRouter(
 	{ name, settings, ruleBytes, stray }: RouterLabels,
 	service: Service,
@@ -53,21 +53,25 @@ export function translateRouter(
 	{ neighbours, roles, isV3 }: Dependencies,
 ): TranslatedRouter {
 	const rule = parseRule(settings.get("rule") ?? "", isV3 && settings.get("rulesyntax") !== "v2");
+
 	const entryPoints = listOf(settings.get("entrypoints")?.toLowerCase()).map((each) => roles?.get(each) ?? each);
 	const hasTls = [...settings].some(([key, value]) => (key === "tls" ? !isFalse(value) : key.startsWith("tls.")));
 	const isSecure = hasTls || entryPoints.some((each) => secureEntryPoint.test(each));
 	const isOnPlain = entryPoints.some((each) => plainEntryPoint.test(each));
 	const otherEntryPoint = entryPoints.find((each) => !plainEntryPoint.test(each) && !secureEntryPoint.test(each));
+
 	const tlsSets = listOf(settings.get("tls.options")).map((each) => `${tlsSetNameOf(each)}@file`);
 	const names = [...tlsSets, ...listOf(settings.get("middlewares")), ...service.middlewares];
 	const [hosts, paths] = [rule.matches.map(({ host }) => host), rule.matches.map(({ path }) => path)];
 	const middlewares = translateMiddlewares(names, defined, { hosts, paths, isSecure, neighbours });
+
 	const findings = findingsOf(table.router, settings);
 	const priority = settings.get("priority") ?? "0";
 	const isNumber = /^[+-]?\d{1,19}$/.test(priority);
 	const matches = withoutSharedAddresses(rule.matches.map(checkedMatch));
 	const lost = matches.flatMap(({ reason }) => reason ?? []);
-	/** These may hide a protection. */
+
+	// Any of these problems may hide a protection.
 	const doubt = findings.problems[0] ?? stray ?? middlewares.problem ?? service.problem;
 	const reason = [
 		!settings.get("rule") && "it has no rule, and Traefik's default rule is not known",
@@ -78,9 +82,10 @@ export function translateRouter(
 		hasTls &&
 			isOnPlain &&
 			entryPoints.every((each) => plainEntryPoint.test(each)) &&
-			"it has TLS, but only the entry point of plain HTTP; use websecure",
-		!isNumber && "its priority is not a number; write only its digits",
+			"it has TLS, but its only entry point is for plain HTTP; use websecure",
+		!isNumber && "its priority is not a number; use digits only",
 	].find((text) => typeof text === "string");
+
 	const options = { ...service.options, ...middlewares.options };
 	const named = (text: string) => `Traefik router ${name}: ${text}`;
 	const warnings = [...lost, ...findings.warnings, ...middlewares.warnings, ...service.warnings].map(named);
@@ -105,6 +110,7 @@ export function translateRouter(
 	};
 }
 
+/** Returns a short hash for each protection of a router, so that the protections of routers can be compared. */
 function protectionsOf(options: Options, doubt: string | undefined): readonly string[] {
 	const itemsOf = (key: string) => listOf(options[key]?.replace(/ without .*/, "")).toSorted();
 	return [
@@ -116,27 +122,32 @@ function protectionsOf(options: Options, doubt: string | undefined): readonly st
 
 interface CheckedMatch {
 	readonly match?: RouterMatch;
-	/** Why no route can have its address. */
+	/** Why its address cannot be routed. */
 	readonly reason?: string;
 }
 
-/** An address has one route, so a `Path` gives way to a `PathPrefix` or an earlier `Path` with the same address. */
+/**
+ * An address can have only one route, so a `Path` yields to a `PathPrefix`, or to an earlier `Path`, with the same
+ * address.
+ */
 function withoutSharedAddresses(all: readonly CheckedMatch[]): readonly CheckedMatch[] {
 	return all.map((own, at) => {
 		const { match } = own;
 		if (!match?.isWhole || !match.isClaimed) return own;
+
 		const isRival = ({ match: other }: CheckedMatch, place: number) =>
 			other?.isClaimed &&
 			other.host === match.host &&
 			routePath(other) === routePath(match) &&
 			(!other.isWhole || place < at);
 		if (!all.some(isRival)) return own;
+
 		const reason = `Path ${match.path || "/"} is left out, because another part of its rule has the same address`;
 		return { match: { ...match, isClaimed: false }, reason };
 	});
 }
 
-/** Returns the match in the form that balancers read. */
+/** Validates a match, and converts it to the form that balancers read. */
 function checkedMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMatch {
 	const start = path.replace(/[^\w.~@:+=/-].*|(?<=\/)\.{0,2}\/.*/s, "").replace(/^\/$/, "");
 	if (host.startsWith("~"))
@@ -144,6 +155,7 @@ function checkedMatch({ host, path, isWhole, ...pattern }: RuleMatch): CheckedMa
 			match: { host, ...pattern, path: start, isClaimed: false },
 			...(!("regexp" in pattern) && { reason: "the part of its rule that has no Host is not served" }),
 		};
+
 	let match: RouterMatch | undefined;
 	try {
 		match = { host: parseRouteHost(host), path: start, isClaimed: false };

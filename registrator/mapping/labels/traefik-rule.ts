@@ -1,50 +1,54 @@
 import type { RouterMatch } from "../../../lib/routes/translated-routers.ts";
 
-/** Its host is `anyHost` if the rule names none. */
+/** One alternative of a rule. Its host is `anyHost` if the rule specifies none. */
 export type RuleMatch = Omit<RouterMatch, "isClaimed">;
 
 export const anyHost = "~";
 
 export interface Rule {
-	/** If the rule has a problem, these include all requests that it may match. */
+	/** The alternatives of the rule. If the rule has a problem, they cover every request that it might match. */
 	readonly matches: readonly RuleMatch[];
 	readonly problem: string | undefined;
-	/** Whether Traefik cannot read it either, so that it concerns no other container. */
+	/** Whether Traefik cannot parse it either, in which case it affects no other container. */
 	readonly isBroken: boolean;
 }
 
-/** Limits the length of a rule, and the combinations of its hosts and paths. */
+/** These limit the length of a rule, and the number of combinations of its hosts and paths. */
 const tokensMax = 1_000;
 const matchesMax = 100;
-/** A longer pattern of hosts counts as matching all of them. */
+/** A longer host pattern is treated as matching every host. */
 const patternLengthMax = 300;
 
 const everything = [{ host: anyHost, path: "" }];
 const otherMatchers = /^(?:clientip|method|headers?(?:regexp)?|query(?:regexp)?)$/;
 
-/** Traefik 2 writes {name:expression} into plain text. */
+/** Matches the {name:expression} placeholders that Traefik 2 embeds in plain text. */
 const previousPattern = /(?<!\\[px])\{[a-z_]/i;
-const previousSyntax = "it has the syntax of Traefik 2, so Traefik 3 did not serve it";
+const previousSyntax = "it uses Traefik 2 syntax, so Traefik 3 did not serve it";
 
 /**
- * Reads a rule. It has a problem unless it consists of `Host`, `Path`, `PathPrefix`, `&&`, `||` and parentheses. Without `isV3`, the syntaxes
- * of Traefik 2 and 3 both count.
+ * Parses a rule by recursive descent. The result has a problem unless the rule consists only of `Host`, `Path`,
+ * `PathPrefix`, `&&`, `||` and parentheses. Without `isV3`, both the Traefik 2 and the Traefik 3 syntax are accepted.
  */
 export function parseRule(text: string, isV3 = false): Rule {
 	const tokens: readonly string[] = text.match(/`[^`]*`|"[^"]*"|&&|\|\||\w+|\S/g) ?? [];
 	if (tokens.length > tokensMax) return { matches: everything, problem: "it is too long", isBroken: true };
+
 	let at = 0;
 	let problem: string | undefined;
 	let isBroken = false;
 	let isDropped = false;
+
 	const refuse = (reason: string): readonly RuleMatch[] => {
 		problem ??= reason;
 		return everything;
 	};
+
 	const broken = (reason: string) => {
 		isBroken = true;
 		return refuse(reason);
 	};
+
 	const takes = (token: string) => tokens[at] === token && ++at > 0;
 
 	const either = (): readonly RuleMatch[] => {
@@ -52,6 +56,7 @@ export function parseRule(text: string, isV3 = false): Rule {
 		while (takes("||")) matches.push(...both());
 		return matches;
 	};
+
 	const both = (): readonly RuleMatch[] => {
 		let matches = single();
 		while (takes("&&")) {
@@ -61,49 +66,61 @@ export function parseRule(text: string, isV3 = false): Rule {
 		}
 		return matches;
 	};
+
 	const combined = (a: RuleMatch, b: RuleMatch): RuleMatch => {
 		if ((a.host !== anyHost && b.host !== anyHost) || ((a.path || a.isWhole) && (b.path || b.isWhole))) {
 			refuse("it joins two hosts or two paths with &&");
 		}
+
 		const namesHost = b.host !== anyHost || b.regexp !== undefined;
 		const whole = (a.isWhole ?? b.isWhole) && { isWhole: true as const };
 		return { ...(a.host.startsWith("~") && namesHost ? b : a), path: a.path || b.path, ...whole };
 	};
+
 	const single = (): readonly RuleMatch[] => {
 		if (takes("!")) {
 			single();
 			return refuse("! is not supported");
 		}
+
 		if (!takes("(")) return matcher();
 		const matches = either();
 		if (!takes(")")) broken("a parenthesis is not closed");
 		return matches;
 	};
+
 	const matcher = (): readonly RuleMatch[] => {
 		const name = tokens[at++] ?? "";
 		const values: string[] = [];
-		if (!takes("(")) return broken(/^["']/.test(name) ? "it is in quotes" : "its syntax is wrong");
+		if (!takes("(")) return broken(/^["']/.test(name) ? "it is in quotes" : "its syntax is invalid");
 		do {
 			if (/^[`"]./s.test(tokens[at] ?? "")) values.push(tokens[at++]?.slice(1, -1) ?? "");
 		} while (takes(","));
-		if (!takes(")") || values.length === 0) return broken("its syntax is wrong; put each value in backticks");
+		if (!takes(")") || values.length === 0) return broken("its syntax is invalid; put each value in backticks");
+
 		const kind = name.toLowerCase();
-		// Traefik 3 drops a router whose matcher has several hosts or paths, and reads the braces of a pattern as text.
+		// Traefik 3 drops a router whose matcher has several hosts or paths, and treats the braces in a pattern as literal
+		// text.
 		isDropped ||= isV3 && values.length > 1 && /^(?:host|path)/.test(kind);
 		if (isV3 && kind === "hostregexp" && values.some((value) => previousPattern.test(value))) return [];
+
 		if (kind === "host" || kind === "hostheader") {
 			if (values.some((value) => !/^[^\s,/{~]+$/.test(value))) return broken(`a value of ${name} is not a host name`);
 			return values.map((value) => ({ host: value.toLowerCase(), path: "" }));
 		}
-		// An exact host beats a wildcard with any path, so a wildcard with a path would not get Traefik's requests.
+
+		// In disco, an exact host beats a wildcard regardless of the path, so a wildcard with a path would not receive the
+		// requests that it did in Traefik.
 		if (kind === "hostregexp" && !tokens.includes("&&")) {
 			const wildcards = values.flatMap((value) => wildcardFor(value) ?? []);
 			if (wildcards.length === values.length) return wildcards.map((host) => ({ host, path: "" }));
 		}
+
 		if (kind !== "pathprefix" && kind !== "path") refuse(`${name.slice(0, 40)} is not supported`);
 		if (kind === "hostregexp") return values.map(patternMatch);
 		if (kind === "pathregexp") return values.map((value) => pathMatch(fixedStart(value)));
 		if (kind !== "pathprefix" && kind !== "path") return otherMatchers.test(kind) ? everything : broken("");
+
 		if (values.some((value) => !value.startsWith("/"))) return broken(`a value of ${name} does not begin with /`);
 		if (values.some((value) => value.includes("{"))) refuse(`a value of ${name} is not a plain path`);
 		const whole = kind === "path" && { isWhole: true as const };
@@ -111,10 +128,11 @@ export function parseRule(text: string, isV3 = false): Rule {
 	};
 
 	const matches = either();
-	if (at < tokens.length) broken("its syntax is wrong");
+	if (at < tokens.length) broken("its syntax is invalid");
 	if (isDropped || (matches.length === 0 && !isBroken)) return { matches: [], problem: previousSyntax, isBroken: true };
 	if (matches.every(({ host }) => host === anyHost)) refuse("it has no Host");
-	// In a rule that is not understood, a path may be only the beginning of what matches.
+
+	// If the rule was not fully understood, treat each exact path as a prefix, because the rule may match more.
 	return {
 		matches: problem === undefined ? matches : matches.map(({ isWhole: _, ...prefix }) => prefix),
 		problem,
@@ -126,7 +144,7 @@ function pathMatch(path: string): RuleMatch {
 	return { host: anyHost, path: path === "/" ? "" : path };
 }
 
-/** Returns the wildcard for a pattern that matches any one label before a domain. */
+/** Converts a pattern that matches any single DNS label before a domain into a wildcard host. */
 function wildcardFor(pattern: string): string | undefined {
 	const [, label = "[^.]+", domain] =
 		/^\{\w+(?::([^{}]+))?\}((?:\.[\w-]+)+)$/.exec(pattern) ??
@@ -144,16 +162,18 @@ function patternMatch(pattern: string): RuleMatch {
 	return { host: `~${fixedEnd(pattern)}`, regexp: `(?i)${regexp}`, path: "" };
 }
 
-/** Returns text that each host contains which matches a regular expression, or a pattern of Traefik 2. */
+/**
+ * Returns the literal text at the end of a regular expression or Traefik 2 pattern. Every matching host contains it.
+ */
 function fixedEnd(pattern: string): string {
 	const outside = pattern.replaceAll(/\([^()[\]\\]*\)|\{[^{}]*\}/g, "()");
 	if (outside.includes("|")) return "";
 	const plain = outside.replace(/\$$/, "").replaceAll(/\\([.-])/g, "$1");
-	// A backslash changes the meaning of the text after it, so that only the part from the next dot is certain.
+	// A backslash changes the meaning of the text after it, so only the part from the next dot onwards is certain.
 	return (/[a-z0-9.-]*$/i.exec(plain.replaceAll(/\\\w+/g, "()"))?.[0] ?? "").toLowerCase();
 }
 
-/** Returns text with which each path begins that matches a regular expression. */
+/** Returns the literal prefix with which every path that matches a regular expression begins. */
 function fixedStart(pattern: string): string {
 	return pattern.includes("|") ? "" : (/^\^(\/[\w/-]*)(?![?*{])/.exec(pattern)?.[1] ?? "");
 }

@@ -20,7 +20,7 @@ export interface Service {
 	readonly warnings: readonly string[];
 }
 
-/** Returns a function that finds the translation of the service that a router names. */
+/** Translates a container's Traefik services, and returns a function that looks up the one that a router refers to. */
 export function translateServices(
 	defined: ReadonlyMap<string, Settings>,
 	defaultPort: number,
@@ -29,9 +29,10 @@ export function translateServices(
 	const plain = { port: defaultPort, options: {}, middlewares: [], warnings: [] };
 	const services = new Map([...defined].map(([name, each]) => [name, serviceOf(name, each, defaultPort, context)]));
 	const [only = plain] = services.values();
+
 	return (given) => {
-		if (!given)
-			return services.size > 1 ? { ...plain, problem: "it does not say which of the services it uses" } : only;
+		if (!given) return services.size > 1 ? { ...plain, problem: "it does not specify which service it uses" } : only;
+
 		const shown = given.split("@", 2).map(shownName).join("@");
 		const problem = `the service ${shown} is not defined on this container`;
 		return services.get(given.toLowerCase().replace(/@docker$/, "")) ?? { ...plain, problem };
@@ -42,12 +43,15 @@ function serviceOf(name: string, settings: Settings, defaultPort: number, contex
 	const named = (text: string) => `service ${shownName(name)}: ${text}`;
 	const { problems, warnings } = findingsOf(table.service, settings);
 	const port = portOf(settings.get("loadbalancer.server.port") ?? String(defaultPort));
-	const problem = port === undefined ? "loadbalancer.server.port is not a port; write only its digits" : problems[0];
+	const problem = port === undefined ? "loadbalancer.server.port is not a port; use digits only" : problems[0];
+
 	const protocol = settings.get("loadbalancer.server.scheme");
 	const weight = settings.get("loadbalancer.server.weight");
 	const isSticky = [...settings].some(([key, value]) => key.startsWith("loadbalancer.sticky") && !isFalse(value));
+
 	const check = checkOf(settings, port ?? defaultPort, context);
 	const lost = typeof check === "string" ? [`its health check is not translated, because ${check}`] : [];
+
 	return {
 		port: port ?? defaultPort,
 		options: {

@@ -4,7 +4,7 @@ import type { Container } from "../../docker/container.ts";
 import { parseDefaultRule } from "./traefik-default-rule.ts";
 import { listOf, type TraefikSettings } from "./translation.ts";
 
-/** Reads the variables `DISCO_TRAEFIK_*`, which the import prints. Errors: `OPTION_INVALID`, `TEMPLATE_PARSE`. */
+/** Parses the `DISCO_TRAEFIK_*` variables that the import prints. Throws `OPTION_INVALID` or `TEMPLATE_PARSE`. */
 export function traefikSettings(environment: Readonly<Record<string, string | undefined>>): TraefikSettings {
 	const items = (variable: string, pattern: RegExp, form: string) =>
 		listOf(environment[variable]).map((item) => {
@@ -12,9 +12,11 @@ export function traefikSettings(environment: Readonly<Record<string, string | un
 			if (parts === null) throw new DiscoError("OPTION_INVALID", `${variable}: "${item}" is not ${form}`);
 			return parts;
 		});
+
 	const entryPoints = items("DISCO_TRAEFIK_ENTRY_POINTS", /^([^=]+)=(web|websecure)$/, "NAME=web or NAME=websecure");
 	const logins = items("DISCO_TRAEFIK_LOGINS", /^([\w-]+)=([\w.-]+):(\d{1,5})$/, "SERVICE=CONTAINER:PORT");
 	const syntax = items("DISCO_TRAEFIK_RULE_SYNTAX", /^v3$/, "v3");
+
 	return {
 		isV3: syntax.length > 0,
 		routers: parseRouters(environment["DISCO_TRAEFIK_ROUTERS"] || "{}"),
@@ -30,19 +32,24 @@ function parseRouters(text: string): TraefikSettings["routers"] {
 			"OPTION_INVALID",
 			`DISCO_TRAEFIK_ROUTERS: ${reason}; copy it again from "disco routes import traefik"`,
 		);
-	if (jsonMistake(text) !== undefined) throw wrong("it is not JSON");
+	if (jsonMistake(text) !== undefined) throw wrong("the value is not valid JSON");
+
 	const entries = (value: unknown): [string, unknown][] => {
 		if (typeof value === "object" && value !== null && !Array.isArray(value)) return Object.entries(value);
-		throw wrong("it is not a map of containers with their labels");
+		throw wrong("expected a map from container names to their labels");
 	};
 	const label = ([key, value]: [string, unknown]) => {
 		if (typeof value === "string") return [key.toLowerCase(), value] as const;
-		throw wrong("a label is not a text");
+		throw wrong("a label's value is not a string");
 	};
+
 	return new Map(entries(JSON.parse(text)).map(([name, labels]) => [name, new Map(entries(labels).map(label))]));
 }
 
-/** Returns a container with the `SERVICE_<port>_NAME` that registers it as a login service, if the settings name it. */
+/**
+ * If the settings list the container as a forward auth service, returns a copy with the `SERVICE_<port>_NAME` and the
+ * exposed port that register it.
+ */
 export function withLoginNames(container: Container, settings: TraefikSettings | undefined): Container {
 	const own = settings?.logins.filter((login) => login.container === container.name) ?? [];
 	if (own.length === 0) return container;

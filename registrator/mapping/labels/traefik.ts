@@ -17,13 +17,13 @@ import {
 	type TranslationContext,
 } from "./translation.ts";
 
-/** Limits the work of comparing the routers of a container. */
+/** These limit the work of comparing the routers of a container. */
 const routersMax = 100;
 const matchesMax = 1_000;
 
 const sectionLabel = /^http\.(routers|services|middlewares)\.([^.]+)\.(.+)$/s;
 const entryPointNote =
-	"Traefik's own configuration is not read; if a middleware of its entry point protected this container, set an option such as SERVICE_ROUTE_AUTH";
+	"Traefik's own configuration is not read; if a middleware on its entry point protected this container, set an option such as SERVICE_ROUTE_AUTH";
 
 /** Translates the labels of Traefik 2 and 3. */
 export function traefikRoutes(container: Container, context: TranslationContext): Translation {
@@ -33,19 +33,21 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 			return key === undefined ? [] : [[key, value] as const];
 		}),
 	);
+
 	const isDisabled = isFalse(written.get("enable")?.trim().replaceAll(/["']/g, ""));
 	const labels = new Map(
 		isDisabled ? [] : [...written].map(([key, value]) => [key, value.trim()] as const).sort(byKey),
 	);
+
 	const enable = labels.get("enable");
 	const imported = context.traefik?.routers.get(container.name) ?? new Map<string, string>();
 	if (labels.size === 0 && imported.size === 0) return { routes: [] };
+
 	const defaultPort = tcpPorts(container)[0] ?? 80;
 	const refused = (problem: string) => ({
 		routes: [{ port: defaultPort, addresses: [], options: {}, problem, warnings: [] }],
 	});
-	if (enable !== undefined && !isTrue(enable))
-		return refused("traefik.enable is neither true nor false, without quotes");
+	if (enable !== undefined && !isTrue(enable)) return refused("traefik.enable must be true or false, without quotes");
 
 	const others = [...labels].filter(([key]) => !sectionLabel.test(key));
 	const general = findingsOf(table.container, others).warnings.map((text) => `traefik.${text}`);
@@ -53,7 +55,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	if (typeof defined === "string") return refused(defined);
 	const ofFiles = sections(imported, "routers");
 
-	// As routes, these would be reported as down after Traefik has been stopped.
+	// Skip Traefik's own routers. As routes, they would be reported as down once Traefik has been stopped.
 	const ofTraefik = [...defined].filter(([, settings]) => endsWithTraefik(container, settings));
 	const notes = ofTraefik.map(
 		([name]) => `Traefik router ${shownName(name)} is left out, because it belongs to Traefik itself`,
@@ -61,16 +63,17 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	for (const [name] of ofTraefik) defined.delete(name);
 	if (notes.length > 0 && defined.size + ofFiles.size === 0) return { routes: [], notes };
 
-	if (defined.size + ofFiles.size > routersMax) return refused(`it has more than ${routersMax} routers of Traefik`);
+	if (defined.size + ofFiles.size > routersMax) return refused(`it has more than ${routersMax} Traefik routers`);
 	if (defined.size + ofFiles.size === 0) {
 		const noRule =
-			"it has no rule for Traefik, and Traefik's default rule is not known; add a router, or remove traefik.enable";
+			"it has no Traefik rule, and Traefik's default rule is not known; add a router, or remove traefik.enable";
 		// A container may be enabled only to define middlewares for others.
 		const isServed =
 			sections(labels, "services").size > 0 || (enable !== undefined && sections(labels, "middlewares").size === 0);
 		const problem = general[0] ?? (isServed ? noRule : undefined);
 		return problem === undefined ? { routes: [] } : refused(problem);
 	}
+
 	const serviceOf = translateServices(sections(labels, "services"), defaultPort, context);
 	const middlewares = sections(labels, "middlewares");
 	const strayOf = strayLabels(labels, defined);
@@ -81,6 +84,7 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 		const own = { name: shownName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, stray: strayOf(name) };
 		return translateRouter(own, serviceOf(settings.get("service")), middlewares, surroundings);
 	});
+
 	const fileServiceOf = translateServices(sections(imported, "services"), defaultPort, context);
 	for (const [name, settings] of ofFiles) {
 		const ruleBytes = Buffer.byteLength(settings.get("rule") ?? "");
@@ -90,8 +94,9 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 		translated.push(translateRouter(own, service, sections(imported, "middlewares"), surroundings));
 	}
 	if (translated.flatMap(({ matches }) => matches).length > matchesMax) {
-		return refused(`its rules for Traefik have more than ${matchesMax} addresses`);
+		return refused(`its Traefik rules have more than ${matchesMax} addresses`);
 	}
+
 	const network = networkOf(container, labels.get("docker.network"), context);
 	const translation = translationOf(settledRouters(translated), [...general, ...network.warnings]);
 	return {
@@ -102,7 +107,10 @@ export function traefikRoutes(container: Container, context: TranslationContext)
 	};
 }
 
-/** Returns whether a router leads to a part of Traefik, such as its dashboard, or is on the Traefik whose ports the balancer takes over. */
+/**
+ * Returns whether a router goes away with Traefik: it leads to an internal service such as the dashboard, or it is
+ * defined on the Traefik container whose ports the balancer takes over.
+ */
 function endsWithTraefik(container: Container, router: Settings): boolean {
 	if (/^(?!noop@).*@internal$/.test(router.get("service") ?? "")) return true;
 
@@ -112,29 +120,38 @@ function endsWithTraefik(container: Container, router: Settings): boolean {
 	return isTraefik(container) && (hasWebPort || container.networkMode === "host");
 }
 
-/** Returns the routers, or why the default rule fails. Only a container with `traefik.enable` gets a router that it does not name. */
+/**
+ * Returns the routers, with the default rule applied to those that have no rule, or the reason why the default rule
+ * failed. A container that defines no router gets one only if it has `traefik.enable`.
+ */
 function withDefaultRule(labels: Settings, container: Container, { traefik }: TranslationContext) {
 	const routers = new Map(sections(labels, "routers"));
 	const needsRouter =
 		routers.size === 0 && labels.has("enable") && ![...labels.keys()].some((key) => /^(?:tcp|udp)\./.test(key));
 	const lacking = [...routers].filter(([, settings]) => !settings.get("rule"));
+
 	const result = needsRouter || lacking.length > 0 ? traefik?.defaultRule?.(container) : undefined;
 	if (result === undefined) return routers;
 	if ("problem" in result) return result.problem;
+
 	if (needsRouter) lacking.push([result.router, new Map()]);
 	for (const [name, settings] of lacking) routers.set(name, new Map([...settings, ["rule", result.rule]]));
 	return routers;
 }
 
+/** Combines the translated routers of a container into its routes, checks and warnings. */
 function translationOf(routers: readonly TranslatedRouter[], general: readonly string[]): Translation {
 	const served = routers.flatMap((router) => routesOf(router, routers));
 	const withoutRoute = routers.filter(({ matches }) => !matches.some(({ isClaimed }) => isClaimed));
 	const problems = withoutRoute.flatMap(({ problem }) => problem ?? []);
+
 	const routes: TranslatedRoute[] = [...served];
-	// A problem without an address would close all routes of its instance, so it becomes a warning if there are any.
+	// A problem without an address would disable all routes of its instance, so it is reported as a problem only if
+	// nothing is served, and otherwise as a warning.
 	if (served.length === 0) {
 		const problem =
-			problems.join("; ") || "its routers of Traefik only redirect to HTTPS, which every HTTPS route does; remove them";
+			problems.join("; ") ||
+			"its Traefik routers only redirect to HTTPS, which every HTTPS route already does; remove them";
 		routes.push({
 			port: routers[0]?.port ?? 80,
 			addresses: [],
@@ -143,18 +160,25 @@ function translationOf(routers: readonly TranslatedRouter[], general: readonly s
 			warnings: [],
 		});
 	}
+
 	const [first] = routes as [TranslatedRoute];
 	const lost = withoutRoute.flatMap(({ problem, warnings }) => (problem === undefined ? warnings : []));
+
 	const checks = new Map(routers.flatMap(({ port, check }) => (check === undefined ? [] : [[port, check] as const])));
 	const isUnused = ({ port, check }: TranslatedRouter) =>
 		check !== undefined && JSON.stringify(check) !== JSON.stringify(checks.get(port));
 	const unused = routers
 		.filter(isUnused)
-		.map(({ name }) => `Traefik router ${name}: its health check is not translated, because its port has another one`);
+		.map(
+			({ name }) =>
+				`Traefik router ${name}: its health check is not translated, because its port already has a different check`,
+		);
+
 	routes[0] = {
 		...first,
 		warnings: [...(served.length > 0 ? problems : []), ...first.warnings, ...lost, ...unused, ...general],
 	};
+
 	const ports = new Set(routes.map(({ port }) => port));
 	return {
 		routes,
@@ -185,25 +209,31 @@ function sections(labels: Settings, kind: string): ReadonlyMap<string, Settings>
 	return found;
 }
 
-/** Returns a function that gives a router's problem with labels such as `traefik.http.router.a.middlewares`. */
+/**
+ * Finds misspelt labels such as `traefik.http.router.a.middlewares`, and returns a function that looks up the resulting
+ * problem for a router.
+ */
 function strayLabels(labels: Settings, routers: ReadonlyMap<string, Settings>): (router: string) => string | undefined {
 	const problems = new Map<string | undefined, string>();
 	for (const label of labels.keys()) {
 		const [, kind, , key = label] = sectionLabel.exec(label) ?? [];
 		if (kind === "routers" || kind === "middlewares" || !/router|middleware/.test(key)) continue;
 		if (rowOf(kind === "services" ? table.service : table.container, key) !== undefined) continue;
+
 		const router = kind === undefined ? label.split(".").find((part) => routers.has(part)) : undefined;
 		problems.set(router, `traefik.${shownName(label)} is not known, and may have been meant to protect it`);
 	}
+
 	return (router) => problems.get(router) ?? problems.get(undefined);
 }
 
-/** Finds the network of `traefik.docker.network`, also if the label lacks the name of the Compose project. */
+/** Resolves the network in `traefik.docker.network`, even if the label omits the Compose project's prefix. */
 function networkOf(container: Container, given: string | undefined, context: TranslationContext) {
 	const { addresses, addresses6, networkMode } = container;
 	if (!given) return { name: undefined, warnings: [] };
-	// The networks of another container are not known here, and the host has none.
+	// Skip the lookup if the container uses another container's networks, which are unknown here, or the host's network.
 	if (/^(host$|container:)/.test(networkMode)) return { name: given, warnings: [] };
+
 	const networks = Object.keys({ ...addresses, ...addresses6 });
 	const name = findNetwork(container, given);
 	const warning = `traefik.docker.network: the container is not in the network ${JSON.stringify(given.slice(0, 100))}; its networks: ${networks.join(", ")}`;

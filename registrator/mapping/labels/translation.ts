@@ -5,10 +5,10 @@ import { problemOption, problemText, type RouteMeta } from "../route-keys.ts";
 /** Options of a route, by their key without the prefix: `allow`, `header_x_frame_options`. */
 export type Options = Readonly<Record<string, string>>;
 
-/** The labels of one router, service or middleware, by the rest of their names in lower case. */
+/** The labels of one router, service or middleware, keyed by the rest of their names in lower case. */
 export type Settings = ReadonlyMap<string, string>;
 
-/** The other containers of the same Docker. Both functions return undefined if these disagree. */
+/** The other containers on the same Docker host. Both functions return undefined if those containers disagree. */
 export interface Neighbours {
 	/** Returns a middleware by its name in lower case. */
 	middleware(name: string): Settings | undefined;
@@ -16,7 +16,10 @@ export interface Neighbours {
 	serviceAt(host: string, port: number): string | undefined;
 }
 
-/** Returns the rule for a container's routers that have none, and the name for a router if it has none at all. */
+/**
+ * Returns the rule for those of a container's routers that have none, and the router name to use if the container
+ * defines no routers.
+ */
 export type DefaultRule = (
 	container: Container,
 ) => { readonly router: string; readonly rule: string } | { readonly problem: string };
@@ -24,12 +27,15 @@ export type DefaultRule = (
 /** The parts of Traefik's own configuration that the registrator needs. */
 export interface TraefikSettings {
 	readonly defaultRule: DefaultRule | undefined;
-	/** `web` or `websecure` by the names of entry points, in lower case. */
+	/** Maps the lower-case name of each entry point to `web` or `websecure`. */
 	readonly entryPoints: ReadonlyMap<string, string>;
 	readonly logins: readonly Readonly<Record<"service" | "container" | "port", string>>[];
-	/** Whether Traefik read rules only in the syntax of version 3. */
+	/** Whether Traefik parsed rules only with the version 3 syntax. */
 	readonly isV3: boolean;
-	/** The routers of Traefik's files that lead to a container, by its name. They have the form of labels without `traefik.`. */
+	/**
+	 * The routers in Traefik's files that lead to a container, keyed by container name. They have the form of labels
+	 * without the `traefik.` prefix.
+	 */
 	readonly routers: ReadonlyMap<string, Settings>;
 }
 
@@ -40,7 +46,7 @@ export interface TranslatedRoute {
 	readonly options: Options;
 	/** Why the route must not be served. */
 	readonly problem?: string | undefined;
-	/** The differences from the other balancer that do not close the route. */
+	/** Differences from the other balancer's behaviour that do not disable the route. */
 	readonly warnings: readonly string[];
 }
 
@@ -52,20 +58,20 @@ export interface TranslatedCheck {
 	readonly hostHeader: string | undefined;
 }
 
-/** The routes that a container's labels for another load balancer describe. */
+/** The routes described by a container's labels for another load balancer. */
 export interface Translation {
 	readonly routes: readonly TranslatedRoute[];
-	/** Name of the service, if the dialect has its own. */
+	/** The service name, if the dialect defines one. */
 	readonly name?: string;
 	/** The network that the labels prefer. */
 	readonly network?: string | undefined;
-	/** By port. */
+	/** The health checks, by port. */
 	readonly checks?: ReadonlyMap<number, TranslatedCheck>;
 	/** The routers that balancers compare with those of other containers. */
 	readonly routers?: readonly (Router & { readonly port: number })[];
-	/** Further Meta for each routed port. */
+	/** Additional Meta for each routed port. */
 	readonly meta?: Options;
-	/** Warnings for the log only, because no change of a label ends them. */
+	/** Warnings that go only to the log, because no change to the labels would resolve them. */
 	readonly notes?: readonly string[];
 }
 
@@ -82,11 +88,13 @@ export interface TranslationContext {
 export interface TranslatedPort {
 	/** The keys that balancers need to serve the routes safely. */
 	readonly meta: RouteMeta;
-	/** The keys that may be left out if Meta is full: warnings such as `warning_route_2`, and the order of middlewares. */
+	/**
+	 * The keys that may be left out if Meta is full: warnings such as `warning_route_2`, and the order of middlewares.
+	 */
 	readonly warnings: RouteMeta;
 }
 
-/** Numbers the routes of each port: `route`, `route_2` and so on. */
+/** Converts a translation to the Meta of each port, numbering the routes `route`, `route_2` and so on. */
 export function metaByPort({
 	routes,
 	routers = [],
@@ -97,16 +105,20 @@ export function metaByPort({
 			const own = routes.filter((route) => route.port === port);
 			const meta = new Map<string, string>();
 			const warnings = new Map<string, string>();
+
 			for (const [at, { addresses, options, problem, warnings: texts }] of own.entries()) {
 				const prefix = at === 0 ? "route" : `route_${at + 1}`;
 				if (addresses.length > 0) meta.set(prefix, [...new Set(addresses)].join(","));
 				if (problem !== undefined) meta.set(`${prefix}_${problemOption}`, problemText(problem));
+
 				const { order, ...rest } = options;
 				for (const [name, value] of Object.entries(rest)) meta.set(`${prefix}_${name}`, value);
-				// It is not an option, because a balancer closes a route with an option that it does not know.
+				// The order is not stored as an option, because a balancer disables a route that has an option it does not
+				// know.
 				if (order !== undefined) warnings.set(orderMeta(prefix), order);
 				if (texts.length > 0) warnings.set(`warning_${prefix}`, warningText(texts));
 			}
+
 			const described = routersMeta(routers.filter((router) => router.port === port));
 			return [port, { meta: new Map([...meta, ...described, ...Object.entries(more)]), warnings }];
 		}),
@@ -119,7 +131,7 @@ function warningText(texts: readonly string[]): string {
 	return text.length < all.length ? `${text}... (the registrator's log has the rest)` : text;
 }
 
-/** Splits a list at its commas. */
+/** Splits a comma-separated list, trims the items, and drops empty ones. */
 export function listOf(text: string | undefined): readonly string[] {
 	return (text ?? "").split(",").flatMap((item) => item.trim() || []);
 }
@@ -128,7 +140,7 @@ export function portOf(text: string): number | undefined {
 	return /^\d{1,5}$/.test(text) && Number(text) >= 1 && Number(text) <= 65_535 ? Number(text) : undefined;
 }
 
-/** Reads a boolean as Traefik does. */
+/** Parses a boolean the way Traefik does. */
 export function isTrue(text: string | undefined): boolean {
 	return /^(?:true|t|1)$/i.test(text ?? "");
 }

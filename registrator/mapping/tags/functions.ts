@@ -4,10 +4,10 @@ import { decodeText } from "../../../lib/text/index.ts";
 import { goFunc, type TemplateFunctions } from "../../../template/gotmpl/index.ts";
 
 /**
- * Returns the functions of the `-tags` template, with the same names and order of arguments as in the original registrator.
+ * Returns the functions of the `-tags` template, with the same names and argument order as in the original registrator.
  *
- * `httpGet` returns the result of `fetched` for a URL. The caller must fetch the documents before, because templates are executed
- * synchronously.
+ * `httpGet` returns the result of `getDocument` for a URL. The caller must fetch the documents in advance, because
+ * templates run synchronously.
  */
 export function tagFunctions(fetched: (url: string) => Uint8Array): TemplateFunctions {
 	return new Map([
@@ -44,20 +44,26 @@ export function tagFunctions(fetched: (url: string) => Uint8Array): TemplateFunc
 
 type StringMap = ReadonlyMap<string, string> | Readonly<Record<string, string>>;
 
-/** Returns a value of a string map. Such a map can have two forms in a template; see `values.ts` of the template language. */
+/**
+ * Looks up a key in a string map. Such a map can take two forms in a template; see `values.ts` in the template engine.
+ */
 function stringOf(map: StringMap, key: string): string {
 	if (map instanceof Map) return map.get(key) ?? "";
 	return Object.hasOwn(map, key) ? ((map as Readonly<Record<string, string>>)[key] ?? "") : "";
 }
 
-/** Returns the characters from `from` up to, but not including, `to` (by default the end). Positions beyond the text mean its end. */
+/**
+ * Returns the characters from `from` up to, but not including, `to` (by default the end). Positions beyond the text are
+ * clamped to its end.
+ */
 function strSlice(text: string, from = 0, to = text.length): string {
 	return text.slice(Math.max(0, from), Math.max(0, to));
 }
 
-/** Replaces the first `count` occurrences; all of them if it is negative. */
+/** Replaces the first `count` occurrences, or all of them if `count` is negative. */
 function replace(count: number, from: string, to: string, text: string): string {
 	if (count < 0) return text.replaceAll(from, () => to);
+
 	let result = text;
 	let searched = 0;
 	for (let done = 0; done < count && from !== ""; done++) {
@@ -79,14 +85,15 @@ function matching(regex: string, list: readonly string[]): string[] {
 }
 
 /**
- * Returns the value at a path such as `a::b` in a JSON document: strings unchanged, other values as JSON, and an empty text if
- * the value is missing.
+ * Returns the value at a path such as `a::b` in a JSON document. A string is returned as it is, any other value as
+ * JSON, and a missing value as an empty string.
  */
 function jsonParse(document: readonly number[], path: string): string {
 	let value: unknown = parsedDocument(document);
 	for (const name of path.split("::")) {
 		value = typeof value === "object" && value !== null ? (value as Record<string, unknown>)[name] : undefined;
 	}
+
 	if (value === undefined) return "";
 	return typeof value === "string" ? value : JSON.stringify(value);
 }

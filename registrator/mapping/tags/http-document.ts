@@ -6,8 +6,8 @@ const documentMsMax = 10_000;
 const documentBytesMax = 1024 * 1024;
 
 /**
- * Fetches the document at `url`, for `httpGet` in `-tags`. Error: `TAGS_DOCUMENT_FAILED` (no answer in 10 s, a status other than
- * 2xx, or more than 1 MiB).
+ * Fetches the document at `url`, for `httpGet` in `-tags`. Throws `TAGS_DOCUMENT_FAILED` if there is no response within
+ * 10 s, if the status is not 2xx, or if the body exceeds 1 MiB.
  */
 export async function httpDocument(url: string): Promise<Uint8Array> {
 	try {
@@ -21,9 +21,9 @@ export async function httpDocument(url: string): Promise<Uint8Array> {
 const failureMs = 10_000;
 
 /**
- * Wraps `get` for many callers that need the same few documents. Calls for a URL that is already being fetched share the answer,
- * and a failure is remembered for ten seconds. So a server that hangs delays the containers only once, and not one after the
- * other.
+ * Wraps `get` for many callers that need the same few documents. Concurrent calls for a URL share one request, and a
+ * failure is cached for ten seconds. A server that hangs therefore delays all containers once, rather than each of them
+ * in turn.
  */
 export function sharedDocuments(
 	get: (url: string) => Promise<Uint8Array>,
@@ -33,6 +33,7 @@ export function sharedDocuments(
 	return (url) => {
 		const known = underWay.get(url);
 		if (known !== undefined) return known;
+
 		const forget = () => void underWay.delete(url);
 		const document = get(url);
 		underWay.set(url, document);

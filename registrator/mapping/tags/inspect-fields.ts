@@ -1,7 +1,10 @@
-/** Any object in Docker's answer. */
+/** Any object in Docker's inspect response. */
 type Response = Readonly<Record<string, unknown>>;
 
-/** Names of fields by the value that replaces a missing one: "", 0, false, an empty list, an empty map. */
+/**
+ * Space-separated field names, grouped by the zero value that replaces a missing field: "", 0, false, an empty list or
+ * an empty map.
+ */
 interface Zeroes {
 	readonly texts?: string;
 	readonly numbers?: string;
@@ -81,7 +84,7 @@ const aliases: Readonly<Record<string, string>> = {
 	OomScoreAdj: "OOMScoreAdj",
 };
 
-/** Returns the fields of an object; those with two names are included under both. */
+/** Returns the fields of an object. A field that has an alias is included under both names. */
 export function fieldsWithAliases(value: Response): [string, unknown][] {
 	return Object.entries(value).flatMap(([name, field]): [string, unknown][] => {
 		const alias = Object.hasOwn(aliases, name) ? aliases[name] : undefined;
@@ -107,20 +110,22 @@ const ofBridge = [
 ];
 
 /**
- * Returns Docker's inspect answer with all fields that a template can use, because engines leave out fields that are not set, and
- * API 1.52 removed the network fields from `NetworkSettings`. A missing field gets its zero value. The removed fields come from
- * the bridge network, as before, or else from the container's own network (for which older engines left them empty).
+ * Returns Docker's inspect response with every field that a template can use. Engines omit fields that are not set, and
+ * these get their zero value. API 1.52 also removed the network fields from `NetworkSettings`. They are copied from the
+ * bridge network, as before, or else from the container's own network (for which older engines left them empty).
  */
 export function withKnownFields(inspect: unknown): Response {
 	const container = objectOf(inspect);
 	const state = objectOf(container["State"]);
 	const network = objectOf(container["NetworkSettings"]);
 	const hostConfig = filled(container["HostConfig"], hostConfigFields);
+
 	const networks = Object.fromEntries(
 		Object.entries(objectOf(network["Networks"])).map(([name, endpoint]) => [name, filled(endpoint, endpointFields)]),
 	);
 	const main = mainNetwork(networks, String(hostConfig["NetworkMode"]));
 	const dropped = ofBridge.filter((name) => !(name in network)).map((name) => [name, main[name]]);
+
 	return {
 		...filled(container, containerFields),
 		State: { ...filled(state, stateFields), Health: filled(state["Health"], healthFields) },
@@ -142,10 +147,14 @@ function mainNetwork(networks: Readonly<Record<string, Response>>, mode: string)
 	return networks["bridge"] ?? networks[mode] ?? networks[first] ?? {};
 }
 
-/** Adds missing fields. `null` counts as missing, because Go writes empty lists and maps as `null`. */
+/**
+ * Fills in missing fields with zero values. `null` counts as missing, because Go encodes empty lists and maps as
+ * `null`.
+ */
 function filled(value: unknown, { texts, numbers, flags, lists, maps }: Zeroes): Response {
 	const present = Object.entries(objectOf(value)).filter(([, field]) => field !== null && field !== undefined);
 	const zeroes = (names: string | undefined, zero: unknown) => (names ?? "").split(" ").map((name) => [name, zero]);
+
 	const all = [
 		...zeroes(texts, ""),
 		...zeroes(numbers, 0),

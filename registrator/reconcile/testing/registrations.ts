@@ -18,7 +18,7 @@ export function registration(container: string, port: number, id = `host:${conta
 	};
 }
 
-/** Returns the entry that a backend would list for a service. Only its port can differ. */
+/** Returns the entry that a backend would list for a service. Its fingerprint covers only the port. */
 export function entryOf({ id, name, port }: WantedService): RegistryEntry {
 	return { key: id, id, name, fingerprint: String(port) };
 }

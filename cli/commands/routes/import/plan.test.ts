@@ -65,7 +65,7 @@ test.each<[string, object]>([
 		'headers: { customRequestHeaders: { X-A: 1.10, X-B: , X-C: "a\\nallow=lan" } }',
 		{ request_header_x_a: "1.10", request_header_x_b: "", request_header_x_c: "a allow=lan" },
 	],
-	["plugin: { bouncer: {} }", { problem: says("plug-ins") }],
+	["plugin: { bouncer: {} }", { problem: says("plugins") }],
 	["ipAllowList: {}", { problem: says("empty") }],
 	["ipAllowList: { sourceRange: [] }", { problem: says("empty") }],
 	["ipAllowList: { sourceRange: [10.0.0.300] }", { problem: says("10.0.0.300") }],
