@@ -12,24 +12,24 @@ export interface AliasCheckOptions {
 	readonly endpoints: Endpoints;
 	readonly clock: Clock;
 	readonly random: Random;
-	/** Returns the token for checks that were registered without one. */
+	/** Returns the token for checks that were registered without a token. */
 	readonly defaultToken: () => string;
 	readonly report: ReportCheck;
 }
 
-/** Reports the results of alias checks: they have the status of another service or node. */
+/** Reports the results of alias checks, which mirror the status of another service or node. */
 export interface AliasChecks {
 	/** Starts an alias check, or replaces the one with the same ID. Does nothing for other checks. */
 	start(check: LocalCheck): void;
 	stop(checkId: string): void;
-	/** Called when a check of this service has changed, or a check of the node if the ID is empty. */
+	/** Called when a check of this service has changed. An empty ID stands for the node's checks. */
 	serviceChanged(serviceId: string): void;
 	close(): void;
 }
 
 export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 	const { nodeName, table, endpoints, clock, random, report } = options;
-	/** Functions that stop following another node, by the ID of the alias check. */
+	/** The functions that stop watching a remote node, by the ID of the alias check. */
 	const remote = new Map<string, () => void>();
 
 	function isOwnNode(name: string): boolean {
@@ -44,6 +44,7 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 	/** Reports the status of an alias check that follows this node or one of its services. */
 	function update({ registered: { alias }, current: { checkId } }: LocalCheck): void {
 		if (alias === undefined || !isOwnNode(alias.node)) return;
+
 		const { serviceId } = alias;
 		const followed = [...table.checksOf(serviceId), ...(serviceId === "" ? [] : table.checksOf(""))];
 		const { status, output } = aliasOutcome(
@@ -52,6 +53,7 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 			followed.map((check) => check.current),
 			checkId,
 		);
+
 		report(checkId, status, output);
 	}
 
@@ -61,10 +63,12 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 			const { alias } = check.registered;
 			stop(checkId);
 			if (alias === undefined) return;
+
 			if (isOwnNode(alias.node)) {
 				update(check);
 				return;
 			}
+
 			const following = followRemoteAlias(alias, checkId, {
 				endpoints,
 				clock,
@@ -74,12 +78,15 @@ export function createAliasChecks(options: AliasCheckOptions): AliasChecks {
 			});
 			remote.set(checkId, following);
 		},
+
 		stop,
+
 		serviceChanged(serviceId) {
 			for (const check of [...table.aliases()]) {
 				if (check.registered.alias?.serviceId === serviceId || serviceId === "") update(check);
 			}
 		},
+
 		close() {
 			for (const end of remote.values()) end();
 			remote.clear();

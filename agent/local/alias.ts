@@ -1,12 +1,12 @@
 import type { CheckStatus } from "../../lib/api/index.ts";
 
-/** The fields of a followed check that matter to an alias check. */
+/** The fields of a followed check that an alias check needs. */
 export interface FollowedCheck {
 	readonly checkId: string;
 	readonly name: string;
 	readonly status: string;
 	readonly output: string;
-	/** Empty for a check of the node. */
+	/** Empty for a node check. */
 	readonly serviceId: string;
 }
 
@@ -23,8 +23,8 @@ export interface AliasOutcome {
 }
 
 /**
- * Returns the status of an alias check: the worst status among the checks of the service and of its node. `self` is the id of the alias
- * check itself, which is ignored. The texts are Consul's.
+ * Returns the status of an alias check, which is the worst status among the checks of the service and its node. `self`
+ * is the ID of the alias check itself, which is ignored. The output texts are the same as in Consul.
  */
 export function aliasOutcome(
 	target: AliasTarget,
@@ -35,10 +35,12 @@ export function aliasOutcome(
 	if (target.serviceId !== "" && !serviceIsThere) {
 		return { status: "critical", output: `Service ${target.serviceId} could not be found on node ${target.node}` };
 	}
+
 	const counting = [...checks].filter(
 		({ checkId, serviceId }) => checkId !== self && (serviceId === target.serviceId || serviceId === ""),
 	);
 	if (counting.length === 0) return { status: "passing", output: "No checks found." };
+
 	for (const status of ["critical", "warning"] as const) {
 		const worst = counting.find((check) => check.status === status);
 		if (worst !== undefined) return { status, output: `Aliased check "${worst.name}" failing: ${worst.output}` };

@@ -6,7 +6,10 @@ export interface CatalogUnit {
 	readonly checks: ReadonlyMap<string, CheckContent>;
 }
 
-/** The writes that make the catalog's unit equal to the wanted one. The registration is written first, then the removals. */
+/**
+ * The writes that bring a unit in the catalog to the desired state. The registration is written first, then the
+ * removals.
+ */
 export interface UnitChanges {
 	/** Undefined if nothing has to be registered. Contains only the checks that differ. */
 	readonly register?: { readonly service?: ServiceContent; readonly checks: readonly CheckContent[] };
@@ -15,9 +18,9 @@ export interface UnitChanges {
 }
 
 /**
- * Compares the unit that this agent wants with the unit in the catalog.
+ * Compares the desired state of a unit with its state in the catalog.
  *
- * `ignoreOutput` returns true for checks whose output may differ for a while (`check_update_interval`).
+ * `ignoreOutput` returns true for checks whose output may be out of date for a while (`check_update_interval`).
  */
 export function unitChanges(
 	wanted: CatalogUnit,
@@ -28,6 +31,7 @@ export function unitChanges(
 	if (wanted.service === undefined && present.service !== undefined) {
 		return { deregisterService: true, deregisterChecks: [] };
 	}
+
 	const checks = [...wanted.checks.values()].filter((check) => {
 		const known = present.checks.get(check.checkId);
 		return known === undefined || !sameCheck(check, known, ignoreOutput(check.checkId));
@@ -35,7 +39,8 @@ export function unitChanges(
 	const serviceDiffers =
 		wanted.service !== undefined && (present.service === undefined || !sameService(wanted.service, present.service));
 	const deregisterChecks = [...present.checks.keys()].filter((checkId) => !wanted.checks.has(checkId));
-	// Always send the service with its checks, because the catalog refuses checks of a service that it does not have.
+
+	// Always send the service together with its checks, because the catalog rejects checks of an unknown service.
 	return checks.length > 0 || serviceDiffers
 		? {
 				register: { ...(wanted.service === undefined ? {} : { service: wanted.service }), checks },
@@ -52,7 +57,10 @@ export function isInSync(changes: UnitChanges): boolean {
 
 type Same<Value> = (a: Value, b: Value) => boolean;
 
-/** Comparisons for which null equals an empty list or map, or that are faster than `sameContent`, which compares all other fields. */
+/**
+ * Custom comparisons for fields where null equals an empty list or map, or where `sameContent` is too slow. All other
+ * fields are compared with `sameContent`.
+ */
 const sameFields: { readonly [Name in keyof ServiceContent]?: Same<ServiceContent[Name]> } = {
 	weights: (a, b) => a.passing === b.passing && a.warning === b.warning,
 	tags: (a, b) => sameList(a ?? [], b ?? []),
@@ -68,11 +76,15 @@ function sameService(a: ServiceContent, b: ServiceContent): boolean {
 		const same = (sameFields[name] ?? sameContent) as Same<unknown>;
 		return a[name] === b[name] || ignoredFields.has(name) || same(a[name], b[name]);
 	};
+
 	// Either record can have optional fields that the other one lacks.
 	return [a, b].every((each) => (Object.keys(each) as (keyof ServiceContent)[]).every(isSame));
 }
 
-/** Compares what the catalog shows of a check, not how it is run. With `ignoreOutput`, ignores the output, too. */
+/**
+ * Compares the fields of a check that the catalog exposes, not how the check is run. With `ignoreOutput`, the output is
+ * ignored too.
+ */
 function sameCheck(a: CheckContent, b: CheckContent, ignoreOutput = false): boolean {
 	return (
 		a.checkId === b.checkId &&
@@ -86,7 +98,7 @@ function sameCheck(a: CheckContent, b: CheckContent, ignoreOutput = false): bool
 	);
 }
 
-/** Compares two maps, in any order of their keys. `same` compares the values. */
+/** Compares two maps, regardless of the order of their keys. `same` compares the values. */
 export function sameMap<Value>(
 	a: Readonly<Record<string, Value>>,
 	b: Readonly<Record<string, Value>>,

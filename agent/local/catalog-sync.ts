@@ -12,45 +12,56 @@ export interface CatalogSyncOptions extends Omit<CatalogWriterOptions, "mayOutpu
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** Longest time that `write` waits for the catalog. Default: 2 s. */
+	/** Maximum time that `write` waits for the catalog. Default: 2 s. */
 	readonly syncWaitMs?: number;
 	/** Time between two full comparisons in a small cluster, before jitter; see `comparisonPauseMs`. Default: 60 s. */
 	readonly compareIntervalMs?: number;
-	/** How long a new output may wait if the check's status is unchanged (`check_update_interval`). Default: 5 min; 0 means no wait. */
+	/**
+	 * How long the write of a new output may be delayed if the check's status is unchanged (`check_update_interval`).
+	 * Default: 5 min; 0 means no delay.
+	 */
 	readonly outputWaitMs?: number;
 	/** Returns the current number of agents in the pool. */
 	readonly clusterSize: () => number;
 }
 
 /**
- * Implements anti-entropy: the table is authoritative, and the catalog becomes equal to it, whatever other clients or network failures did
- * to the catalog. Changes are written immediately, and everything is compared regularly.
+ * Implements anti-entropy. The registration table is authoritative, and the catalog is made to match it, whatever other
+ * clients or network failures did to the catalog. Changes are written immediately, and everything is compared
+ * periodically.
  */
 export interface CatalogSync {
 	/**
-	 * Writes changed units (see `CatalogUnit`). With `checkIds`, only these of their checks have changed. Waits at most `syncWaitMs`: without
-	 * a leader, the change is written later.
+	 * Writes changed units (see `CatalogUnit`). If `checkIds` is given, only those checks have changed. Waits at most
+	 * `syncWaitMs`; if there is no leader, the change is written later.
 	 */
 	write(units: Iterable<string>, checkIds?: readonly string[]): Promise<void>;
-	/** Returns a `write` that does not wait, and a function that waits for all of its calls, at most `syncWaitMs` in total. */
+	/**
+	 * Returns a `write` that does not wait, and `written`, which waits for all of those writes for at most `syncWaitMs`
+	 * in total.
+	 */
 	batch(): { readonly write: CatalogSync["write"]; readonly written: () => Promise<void> };
 	/**
-	 * Writes the new result of a check. If only its output changed, the write waits, because probes that print the time would otherwise cause
-	 * a write at each run. The first output does not wait.
+	 * Writes the new result of a check. If only the output changed, the write is delayed, because probes that print the
+	 * time would otherwise cause a write on every run. The first output is not delayed.
 	 */
 	writeResult(before: CheckContent, current: CheckContent): void;
-	/** Forgets that a check's output waits. Called when the check was registered again or removed. */
+	/** Cancels the delayed write of a check's output. Called when the check is registered again or removed. */
 	forgetOutput(checkId: string): void;
-	/** Compares everything and writes the differences. Resolves when they are written. Fails if the catalog cannot be read. */
+	/**
+	 * Compares everything and writes the differences. Resolves when they are written. Fails if the catalog cannot be
+	 * read.
+	 */
 	compare(): Promise<void>;
 	/**
-	 * Compares now, and then regularly until `close`. The `urgent` units are wrong in the catalog in a way that misleads clients, so failures are
-	 * repeated quickly until the catalog has caught up with this agent. Resolves when it has, or has refused.
+	 * Compares now, and then periodically until `close`. The `urgent` units are wrong in the catalog in a way that
+	 * misleads clients, so failures are retried quickly until the catalog has caught up with this agent. Resolves when
+	 * the catalog has caught up, or has rejected the request.
 	 */
 	start(urgent: readonly string[]): Promise<void>;
-	/** Returns whether `start` has not resolved yet. */
+	/** Returns whether the promise from `start` is still pending. */
 	isBehind(): boolean;
-	/** Waits for `start`, at most `syncWaitMs`. */
+	/** Waits at most `syncWaitMs` for the promise from `start`. */
 	awaitCatchUp(): Promise<void>;
 	close(): void;
 }
@@ -63,8 +74,8 @@ const outputWaitMsDefault = 5 * 60_000;
 const clusterSizeUnscaled = 128;
 
 /**
- * Returns the time between two full comparisons. The servers' work grows with the number of agents, so each doubling above 128 agents adds
- * one interval, as in Consul's documentation.
+ * Returns the time between two full comparisons. The load on the servers grows with the number of agents, so each
+ * doubling above 128 agents adds one interval, as described in Consul's documentation.
  */
 export function comparisonPauseMs(intervalMs: number, clusterSize: number): number {
 	if (clusterSize <= clusterSizeUnscaled) return intervalMs;
@@ -76,12 +87,14 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	const outputWaitMs = options.outputWaitMs ?? outputWaitMsDefault;
 	const outputs = createOutputDelays(clock, random, outputWaitMs);
 	const writer = createCatalogWriter({ ...options, mayOutputWait: outputs.isWaiting });
+
 	let isBehind = false;
 	let onCaughtUp = () => {};
 	const caughtUp = new Promise<void>((resolve) => {
 		onCaughtUp = resolve;
 	});
 	const units = createUnitWrites(writer, options, () => isBehind);
+
 	let nextComparison: Timer | undefined;
 	let urgentWrites: Promise<unknown> = Promise.resolve();
 	let failures = 0;
@@ -96,20 +109,26 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 		const waited = new Promise<void>((resolve) => {
 			timer = clock.after(options.syncWaitMs ?? syncWaitMsDefault, resolve);
 		});
+
 		await Promise.race([done, waited]);
 		timer?.cancel();
 	}
 
-	/** Resolves with false if it has to be repeated to see everything that the catalog had before the agent's start. */
+	/**
+	 * Runs a full comparison. Resolves with false if another one is needed to see everything that the catalog had before
+	 * the agent started.
+	 */
 	async function compare(): Promise<boolean> {
 		const end = units.beginComparison();
 		const token = options.tokens?.forAgent() ?? "";
 		const read = { datacenter: "", token, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
+
 		const [node, checks] = await Promise.all([
 			endpoints.catalog.node(identity.node, read),
 			endpoints.health.node(identity.node, read),
 		]);
 		if (closed) return true;
+
 		const services = node.value?.services ?? [];
 		copyTags(table, services);
 		writer.sawNode(node.value?.node);
@@ -131,13 +150,15 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 					failures = 0;
 					if (isBehind && !isComplete) return scheduleComparison(retryPauseMs(1, random, true));
 					endCatchUp();
+
 					const intervalMs = options.compareIntervalMs ?? compareIntervalMsDefault;
 					scheduleComparison(comparisonPauseMs(intervalMs, options.clusterSize()) * (1 + random.next()));
 				},
 				(error: unknown) => {
 					failures++;
-					if (failures === 1) logger.info("failed to read the catalog; trying again", { error: errorMessage(error) });
-					// The agent's own token may be refused, while those of the services are not.
+					if (failures === 1) logger.info("failed to read the catalog; retrying", { error: errorMessage(error) });
+
+					// The agent's own token may be rejected even though the services' tokens are accepted.
 					if (!isRetryable(error)) endCatchUp();
 					scheduleComparison(retryPauseMs(failures, random, isBehind));
 				},
@@ -147,6 +168,7 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 
 	return {
 		write: (changed, checkIds) => waitFor(pushAll(changed, checkIds)),
+
 		batch() {
 			const writes: Promise<unknown>[] = [];
 			return {
@@ -154,17 +176,21 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 				written: () => waitFor(Promise.all(writes)),
 			};
 		},
+
 		writeResult(before, { checkId, serviceId, status }) {
 			const push = () => void units.push(serviceId, [checkId]);
 			if (before.status === status && before.output !== "" && outputWaitMs > 0) {
 				outputs.delay(checkId, push);
 				return;
 			}
+
 			outputs.cancel(checkId);
 			push();
 		},
+
 		forgetOutput: outputs.cancel,
 		compare: async () => void (await compare()),
+
 		start(urgent) {
 			isBehind = urgent.length > 0;
 			if (!isBehind) onCaughtUp();
@@ -172,8 +198,10 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 			scheduleComparison(0);
 			return caughtUp;
 		},
+
 		isBehind: () => isBehind,
 		awaitCatchUp: () => waitFor(caughtUp),
+
 		close() {
 			closed = true;
 			nextComparison?.cancel();
@@ -183,7 +211,9 @@ export function createCatalogSync(options: CatalogSyncOptions): CatalogSync {
 	};
 }
 
-/** With `EnableTagOverride`, other clients may change the tags in the catalog, and the agent copies them. */
+/**
+ * Copies tags from the catalog to the table for services with `EnableTagOverride`, whose tags other clients may change.
+ */
 function copyTags(table: RegistrationTable, present: readonly ServiceRecord[]): void {
 	for (const { id, tags } of present) {
 		const local = table.services.get(id);
@@ -192,12 +222,14 @@ function copyTags(table: RegistrationTable, present: readonly ServiceRecord[]): 
 	}
 }
 
-/** The service of the servers. It is in the node's unit, because it belongs to the agent itself. */
+/** The service that servers register. It is part of the node's unit, because it belongs to the agent itself. */
 const ownServiceId = "consul";
 /** The check that the leader maintains from gossip. */
 const gossipCheckId = "serfHealth";
 
-/** Groups the node's records in the catalog by unit. With `leaderKeeps`, ignores the records that the leader maintains. */
+/**
+ * Groups the node's catalog records by unit. With `skipLeaderRecords`, ignores the records that the leader maintains.
+ */
 function presentUnits(
 	services: readonly ServiceRecord[],
 	checks: readonly CheckContent[],
@@ -210,6 +242,7 @@ function presentUnits(
 		units.set(name, unit);
 		return unit;
 	};
+
 	for (const service of services) {
 		if (!leaderKeeps || service.id !== ownServiceId) unitOf(service.id).service = service;
 	}

@@ -17,7 +17,7 @@ export interface NodeIdentity {
 	readonly locality?: Locality;
 }
 
-/** A unit as the catalog has it, as far as this agent knows. */
+/** A unit as it is stored in the catalog, as far as this agent knows. */
 export interface PresentUnit {
 	service?: ServiceContent;
 	readonly checks: Map<string, CheckContent>;
@@ -29,34 +29,41 @@ export interface CatalogWriterOptions {
 	readonly own: OwnRegistrations | undefined;
 	readonly table: RegistrationTable;
 	readonly endpoints: Endpoints;
-	/** The tokens for the node, and for registrations without one (default: the agent has none). */
+	/** The tokens for the node, and for registrations without their own token. Default: no tokens. */
 	readonly tokens?: AgentTokens;
-	/** Returns true if a new output of the check may wait. */
+	/** Returns true if the write of the check's new output may be delayed. */
 	readonly mayOutputWait: (checkId: string) => boolean;
 }
 
 /** Writes units to the catalog. */
 export interface CatalogWriter {
 	/**
-	 * Makes the catalog's unit equal to this agent's. With `checkIds`, writes only these checks. Updates `present` after each step, so that a
-	 * retry after a failure starts from what was really written.
+	 * Makes the unit in the catalog match this agent's unit. With `checkIds`, writes only those checks. Updates `present`
+	 * after each step, so that a retry after a failure starts from what was actually written.
 	 */
 	write(unit: string, present: PresentUnit, checkIds?: ReadonlySet<string>): Promise<void>;
 	/** Returns true if `write` would change something in the catalog. */
 	differs(unit: string, present: PresentUnit): boolean;
-	/** Decides whether the node must be written. `record` is the catalog's, or undefined if it has none. */
+	/**
+	 * Takes the node's record from the catalog (undefined if there is none), and decides whether the node must be
+	 * written.
+	 */
 	sawNode(record: NodeRecord | undefined): void;
 }
 
-/** Limits the number of concurrent writes; more of them wait. The log stores concurrent writes with one fsync. */
+/**
+ * Maximum number of concurrent writes; additional writes wait. The Raft log stores concurrent writes with a single
+ * fsync.
+ */
 const writesInFlightMax = 128;
 
 export function createCatalogWriter(options: CatalogWriterOptions): CatalogWriter {
 	const { identity, own, table, endpoints, mayOutputWait } = options;
 	const tokens = createRegistrationTokens(table, options.tokens ?? noAgentTokens);
+
 	/** Whether the node's record in the catalog is up to date. */
 	let nodeInSync = false;
-	/** Whether the catalog refused the node's record since the last comparison. */
+	/** Whether the catalog has rejected the node's record since the last comparison. */
 	let isNodeRefused = false;
 	let nodeWrite: Promise<void> | undefined;
 	let writesInFlight = 0;
@@ -64,6 +71,7 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 
 	async function inTurn(write: () => Promise<void>): Promise<void> {
 		if (writesInFlight >= writesInFlightMax) await new Promise<void>((resolve) => writesWaiting.push(resolve));
+
 		writesInFlight++;
 		try {
 			await write();
@@ -79,15 +87,18 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 			checkIds === undefined ? present : onlyChecks(present, checkIds),
 			mayOutputWait,
 		);
+
 		const { register } = changes;
 		if (register !== undefined) await writeRegistration(unit, present, register);
 		else if (unit === nodeUnit && !nodeInSync) await writeNode();
+
 		if (changes.deregisterService && present.service !== undefined) {
 			const { id } = present.service;
 			await deregister({ serviceId: id }, tokens.forRemovedService(id));
 			delete present.service;
 			present.checks.clear();
 		}
+
 		for (const checkId of changes.deregisterChecks) {
 			// If the check moved to another unit, that unit has registered it under the same ID, so it must stay.
 			const owner = table.checks.get(checkId)?.current.serviceId;
@@ -97,8 +108,8 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	}
 
 	/**
-	 * Writes a service with its checks. Checks with another token are written separately, so that they do not get the rights of the service's
-	 * token.
+	 * Writes a service with its checks. Checks that have a different token are written separately, so that they do not
+	 * gain the permissions of the service's token.
 	 */
 	async function writeRegistration(
 		unit: string,
@@ -112,25 +123,26 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 			if (others === undefined) byToken.set(tokens.ofCheck(check), [check]);
 			else others.push(check);
 		}
+
 		for (const [tokenOfChecks, group] of byToken) {
 			const isWritten = service === undefined || service === present.service;
-			// The catalog refuses checks of a service that it does not have, so the service is written with the first group.
-			if (tokenOfChecks === token && group.length === 0 && isWritten && byToken.size > 1) continue;
-			await register(
-				service !== undefined && tokenOfChecks === token ? { service, checks: group } : { checks: group },
-				{
-					token: tokenOfChecks,
-				},
-			);
-			if (service !== undefined && tokenOfChecks === token) present.service = service;
+			const isServiceGroup = tokenOfChecks === token;
+			const isRedundant = isServiceGroup && group.length === 0 && isWritten && byToken.size > 1;
+			if (isRedundant) continue;
+
+			// The catalog rejects checks of an unknown service, so the service is written with the first group.
+			const includesService = service !== undefined && isServiceGroup;
+			await register(includesService ? { service, checks: group } : { checks: group }, { token: tokenOfChecks });
+			if (includesService) present.service = service;
 			for (const check of group) present.checks.set(check.checkId, check);
 		}
+
 		tokens.remember(unit, checks);
 	}
 
 	/**
-	 * Writes a registration. Only the agent's own token needs the permission to change the node, so the node is written first if another token
-	 * is used.
+	 * Writes a registration. Only the agent's own token is expected to have permission to change the node, so if a
+	 * different token is used, the node is written first.
 	 */
 	async function register(
 		registration: { readonly service?: ServiceContent; readonly checks: readonly CheckContent[] },
@@ -138,6 +150,7 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	): Promise<void> {
 		const isOwn = token === tokens.ofUnit(nodeUnit);
 		if (!isOwn && !nodeInSync && !isNodeRefused) await writeNode().catch(ignoreRefusal);
+
 		await endpoints.catalog.register(
 			{ ...identity, skipNodeUpdate: !isOwn, ...registration },
 			{ datacenter: "", token },
@@ -157,24 +170,30 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 		return nodeWrite;
 	}
 
-	/** The write of the node's unit reports the refusal. The registration may still be accepted, because the catalog may have the node. */
+	/**
+	 * Ignores a denied write of the node, because the write of the node's unit reports it. The registration may still
+	 * succeed if the catalog already has the node.
+	 */
 	function ignoreRefusal(error: unknown): void {
 		if (!isRefused(error)) throw error;
 		isNodeRefused = true;
 	}
 
-	/** Removes a registration. If its token was deleted or has lost its rights, the agent's own token is used. */
+	/**
+	 * Removes a registration. If its token was deleted or has lost its permissions, falls back to the agent's own token.
+	 */
 	async function deregister(
 		what: { readonly serviceId: string } | { readonly checkId: string },
 		token: string,
 	): Promise<void> {
 		const deregistration = { node: identity.node, ...what };
-		const own = tokens.ofUnit(nodeUnit);
+		const agentToken = tokens.ofUnit(nodeUnit);
+
 		try {
 			await endpoints.catalog.deregister(deregistration, { datacenter: "", token });
 		} catch (error) {
-			if (token === own || !isRefused(error)) throw error;
-			await endpoints.catalog.deregister(deregistration, { datacenter: "", token: own });
+			if (token === agentToken || !isRefused(error)) throw error;
+			await endpoints.catalog.deregister(deregistration, { datacenter: "", token: agentToken });
 		}
 	}
 
@@ -190,12 +209,12 @@ export function createCatalogWriter(options: CatalogWriterOptions): CatalogWrite
 	};
 }
 
-/** Returns whether the token lacks a permission or does not exist. */
+/** Returns whether an error means that the token lacks a permission or does not exist. */
 function isRefused(error: unknown): boolean {
 	return ["PERMISSION_DENIED", "ACL_NOT_FOUND"].includes(errorCode(error) ?? "");
 }
 
-/** Returns the unit with only these of its checks. */
+/** Returns a copy of the unit that contains only the given checks. */
 function onlyChecks(unit: PresentUnit, checkIds: Iterable<string>): CatalogUnit {
 	const checks = new Map<string, CheckContent>();
 	for (const id of checkIds) {

@@ -16,9 +16,9 @@ export interface CheckHealthOptions extends Omit<AliasCheckOptions, "report"> {
 	readonly store: LocalStore;
 	readonly clock: Clock;
 	readonly logger: Logger;
-	/** Opens the runner of the checks, which calls `report` with their results. */
+	/** Creates the check runner, which calls `report` with each result. */
 	readonly openRunner: (report: ReportCheck) => CheckRunner;
-	/** Called when a check of the service was critical for too long. */
+	/** Called when a check of the service has been critical for too long. */
 	readonly deregister: (serviceId: string, checkId: string) => void;
 	/** Upper limit for the output of any check, in bytes; a check may set a lower one. Default: 4096. */
 	readonly outputSizeBytesMax?: number;
@@ -30,17 +30,20 @@ export interface CheckHealthOptions extends Omit<AliasCheckOptions, "report"> {
 
 /** Runs the registered checks and records their results. */
 export interface CheckHealth {
-	/** Adds a check to the table, or replaces the one with the same ID, and runs it. For `restored`, see `CheckRunner.start`. */
+	/**
+	 * Adds a check to the table, or replaces the one with the same ID, and runs it. For `restored`, see
+	 * `CheckRunner.start`.
+	 */
 	add(check: LocalCheck, options: { readonly restored: boolean }): void;
 	/** Stops a check and removes it from the table. */
 	remove(checkId: string): void;
-	/** Records the result of a probe. Unknown IDs are ignored, because the check may just have been removed. */
+	/** Records the result of a probe. Unknown IDs are ignored, because the check may have just been removed. */
 	readonly report: ReportCheck;
-	/** Records a client's report to a TTL check. Fails with `CHECK_UNKNOWN` or `CHECK_NOT_TTL`. */
+	/** Records a client's update to a TTL check. Fails with `CHECK_UNKNOWN` or `CHECK_NOT_TTL`. */
 	reportTtl(checkId: string, status: CheckStatus, output: string): Promise<void>;
-	/** Continues a TTL check after a restart: it expires in `leftMs`. */
+	/** Resumes a TTL check after a restart. It expires in `leftMs`. */
 	restoreTtl(state: TtlState, leftMs: number): void;
-	/** Updates the alias checks that follow a service. Called when the service was registered or removed. */
+	/** Updates the alias checks that follow a service. Called when the service is registered or removed. */
 	serviceChanged(serviceId: string): void;
 	close(): void;
 }
@@ -50,16 +53,18 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	const runner = options.openRunner(report);
 	const aliases = createAliasChecks({ ...options, report });
 	const deregistration = createTimedDeregistration(clock, options.deregisterAfterMsMin, options.deregister);
-	/** The reports to TTL checks that are on disk, by check ID. */
+	/** The TTL check updates that are stored on disk, by check ID. */
 	const storedReports = new Map<string, TtlState>();
 	let closed = false;
 
 	function report(checkId: string, status: CheckStatus, output: string): void {
 		const check = table.checks.get(checkId);
 		if (closed || check === undefined) return;
+
 		const before = check.current;
 		const current = record(check, status, options.discardOutput === true ? "" : output);
 		if (current === before) return;
+
 		if (before.status !== status) logStatus(logger, current);
 		table.notify();
 		sync.writeResult(before, current);
@@ -69,9 +74,11 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 	function record(check: LocalCheck, status: CheckStatus, output: string): CheckContent {
 		const before = check.current;
 		if (before.status === status && before.output === output) return before;
+
 		const current = Object.freeze({ ...before, status, output });
 		const next = { ...check, current };
 		table.setCheck(next);
+
 		deregistration.watch(next);
 		if (before.status !== status) aliases.serviceChanged(current.serviceId);
 		return current;
@@ -82,22 +89,29 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 		if (check === undefined) throw unknownCheck(checkId);
 		const { kind, ttlMs, outputSizeBytesMax } = check.registered;
 		if (kind !== "ttl") throw new DiscoError("CHECK_NOT_TTL", `CheckID "${checkId}" does not have associated TTL`);
+
 		const output =
 			options.discardOutput === true ? "" : limitOutput(given, outputSizeBytesMax || outputSizeBytesDefault);
 		runner.renew(checkId, ttlMs, output);
+
 		const before = check.current;
 		const current = record(check, status, output);
 		await storeReport({ checkId, status, output, expiresAtMs: clock.nowMs() + ttlMs }, ttlMs);
+
 		if (current === before) return;
 		table.notify();
 		await sync.write([current.serviceId], [checkId]);
 	}
 
-	/** Stores a report. A repeated one only extends the TTL, so to save writes, it is stored only after half of the stored time has passed. */
+	/**
+	 * Stores a TTL update on disk. A repeated update only extends the TTL, so to save writes, it is stored only once half
+	 * of the stored TTL has passed.
+	 */
 	async function storeReport(state: TtlState, ttlMs: number): Promise<void> {
 		const stored = storedReports.get(state.checkId);
 		const isRepeated = stored?.status === state.status && stored.output === state.output;
 		if (isRepeated && stored.expiresAtMs - clock.nowMs() > ttlMs / 2) return;
+
 		storedReports.set(state.checkId, state);
 		await store.saveTtlState(state);
 	}
@@ -112,29 +126,37 @@ export function createCheckHealth(options: CheckHealthOptions): CheckHealth {
 			const check = withOutputLimit(given, options.outputSizeBytesMax ?? outputSizeBytesDefault);
 			const { checkId, serviceId } = check.current;
 			const previousServiceId = table.checks.get(checkId)?.current.serviceId ?? serviceId;
+
 			forgetTimers(checkId);
 			table.setCheck(check);
 			deregistration.watch(check);
+
 			runner.start(check.registered, { restored });
 			aliases.start(check);
 			aliases.serviceChanged(serviceId);
 			if (previousServiceId !== serviceId) aliases.serviceChanged(previousServiceId);
 		},
+
 		remove(checkId) {
 			const serviceId = table.checks.get(checkId)?.current.serviceId;
+
 			runner.stop(checkId);
 			aliases.stop(checkId);
 			forgetTimers(checkId);
 			storedReports.delete(checkId);
 			table.removeCheck(checkId);
+
 			if (serviceId !== undefined) aliases.serviceChanged(serviceId);
 		},
+
 		report,
 		reportTtl,
+
 		restoreTtl(state, leftMs) {
 			storedReports.set(state.checkId, state);
 			runner.renew(state.checkId, leftMs, state.output);
 		},
+
 		serviceChanged: aliases.serviceChanged,
 		close() {
 			closed = true;
@@ -155,7 +177,10 @@ function withOutputLimit(check: LocalCheck, sizeBytesMax: number): LocalCheck {
 	return { ...check, registered: { ...check.registered, outputSizeBytesMax } };
 }
 
-/** Logs a new status in Consul's words, because tools search the log for them. Consul also repeats them after each failure. */
+/**
+ * Logs a status change in Consul's wording, because tools search the log for it. Consul also repeats the message after
+ * each failure.
+ */
 function logStatus(logger: Logger, { checkId, serviceId, status }: CheckContent): void {
 	const fields = { check: checkId, ...(serviceId === "" ? {} : { service: serviceId }) };
 	if (status === "critical") logger.warn("Check is now critical", fields);
@@ -163,14 +188,16 @@ function logStatus(logger: Logger, { checkId, serviceId, status }: CheckContent)
 }
 
 /**
- * Shortens an output to the limit and appends both sizes if something was cut. Like Consul for reports to TTL checks, keeps the first
- * bytes.
+ * Truncates an output to the limit, and appends the kept and total sizes if anything was cut. Keeps the first bytes, as
+ * Consul does for TTL updates.
  */
 function limitOutput(output: string, sizeBytesMax: number): string {
-	// A UTF-16 unit has at most three bytes in UTF-8, so most outputs are known to be short enough without encoding them.
+	// A UTF-16 unit takes at most three bytes in UTF-8, so most outputs are known to fit without encoding them.
 	if (output.length * 3 <= sizeBytesMax) return output;
+
 	const bytes = new TextEncoder().encode(output);
 	if (bytes.length <= sizeBytesMax) return output;
+
 	const kept = new TextDecoder().decode(bytes.subarray(0, sizeBytesMax));
 	return `${kept} ... (captured ${sizeBytesMax} of ${bytes.length} bytes)`;
 }

@@ -19,7 +19,7 @@ export interface LocalAgentOptions
 		ContainerRule {
 	readonly store: LocalStore;
 	readonly members: () => readonly AgentMemberRecord[];
-	/** Whether to run commands of stored checks. `agent/registration` decides about new checks. */
+	/** Whether stored checks may run commands. For new checks, `agent/registration` makes this decision. */
 	readonly scriptChecks: boolean;
 }
 
@@ -29,46 +29,53 @@ interface KeptRegistrations {
 	readonly checkIds: ReadonlySet<string>;
 }
 
-/** The changes of `inBatch`. */
+/** The operations that are available inside `inBatch`. */
 export interface Batch extends Registrations {
 	/**
-	 * Removes the services and checks from configuration files that are not in `keep`; with `api`, also those that were registered over the
-	 * API. Used by reloads.
+	 * Removes the services and checks that came from configuration files and are not in `keep`. With `api`, also removes
+	 * those that were registered through the API. Used by reloads.
 	 */
 	dropOthers(keep: KeptRegistrations, api: boolean, pause?: Pause): Promise<void>;
 }
 
 /** `LocalAgent` with methods that only the composition root and tests use. */
 export interface RunningLocalAgent extends LocalAgent {
-	/** Records the result of a probe. Unknown IDs are ignored, because the check may just have been removed. */
+	/** Records the result of a probe. Unknown IDs are ignored, because the check may have just been removed. */
 	readonly reportCheck: ReportCheck;
 	/** Compares everything with the catalog now. */
 	compare(): Promise<void>;
-	/** Resolves when the catalog no longer shows restored containers as healthy at addresses that were not confirmed. */
+	/** Resolves when the catalog no longer shows restored containers as healthy at unconfirmed addresses. */
 	readonly caughtUp: Promise<void>;
-	/** Returns endpoints for this agent's clients, which do not return such addresses in the meantime. */
+	/**
+	 * Wraps the endpoints for this agent's clients, so that they do not return unconfirmed addresses before `caughtUp`
+	 * resolves.
+	 */
 	withoutOldAddresses<Own extends Endpoints>(endpoints: Own): Own;
 	/**
-	 * Lets `change` make many changes, none of which waits for the catalog. Resolves when they are made, with a function that waits for the
-	 * catalog once for all of them.
+	 * Lets `change` make many changes without waiting for the catalog after each one. Resolves once they are made, with a
+	 * function that waits until all of them are in the catalog.
 	 */
 	inBatch(change: (batch: Batch) => Promise<void>): Promise<() => Promise<void>>;
-	/** Returns the number of registrations that have a file, or undefined while some of the files are being written or removed. */
+	/**
+	 * Returns the number of registrations that are stored on disk, or undefined while files are being written or removed.
+	 */
 	storedCount(): number | undefined;
-	/** Writes the files of all registrations again, because somebody deleted them. */
+	/** Rewrites the files of all registrations. Used after the files have been deleted externally. */
 	saveAgain(): Promise<void>;
-	/** Stops checks, timers and anti-entropy. The files on disk stay. Idempotent. */
+	/** Stops checks, timers and anti-entropy, but keeps the files on disk. Idempotent. */
 	close(): void;
 }
 
 /**
- * Connects the parts of this folder: the table of registrations, the functions that change it, the results of checks, and the catalog. Loads
- * the stored registrations, and starts the checks and anti-entropy. Fails with `LOCAL_STATE_CORRUPT`.
+ * Wires up the modules in this directory: the registration table, the functions that change it, check results and
+ * catalog sync. Loads the stored registrations, and starts the checks and anti-entropy. Fails with
+ * `LOCAL_STATE_CORRUPT`.
  */
 export async function createLocalAgent(options: LocalAgentOptions): Promise<RunningLocalAgent> {
 	const { identity, store, clock, logger, scriptChecks } = options;
 	const table = createRegistrationTable();
 	const sync = createCatalogSync({ ...options, table, clusterSize: () => options.members().length });
+
 	const health = createCheckHealth({
 		...options,
 		nodeName: identity.node,
@@ -83,10 +90,12 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		},
 	});
 	const registrations = createRegistrations({ table, store, health, sync });
+
 	await restoreRegistrations({ table, store, health, scriptChecks }, { clock, logger });
 	const containers = [...table.services.values()].filter(({ content }) => needsConfirmation(content, options));
 	for (const service of containers) health.add(unconfirmed(service), { restored: true });
 	const caughtUp = sync.start(containers.map(({ content }) => content.id));
+
 	return {
 		...registrations,
 		nodeName: identity.node,
@@ -100,28 +109,33 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 		caughtUp,
 		withoutOldAddresses: (endpoints) =>
 			withoutOldAddresses(endpoints, { ...options, nodeName: identity.node, table, sync }),
+
 		async inBatch(change) {
 			const { write, written } = sync.batch();
 			const batch = createRegistrations({ table, store, health, sync: { write } });
 			await change({ ...batch, dropOthers: (keep, api, pause) => dropOthers(table, batch, keep, { api, pause }) });
 			return written;
 		},
+
 		storedCount() {
 			if (store.isChanging()) return undefined;
 			const services = [...table.services.values()].filter(({ source }) => source === "api");
 			return services.length + [...table.checks.values()].filter(isStored).length;
 		},
+
 		async saveAgain() {
-			// A service or check can be removed meanwhile, and must not return with its file.
+			// Look each record up again, because it may be removed in the meantime, and writing its file would bring it back.
 			for (const id of [...table.services.keys()]) {
 				const service = table.services.get(id);
 				if (service?.source === "api") await store.saveService(service);
 			}
+
 			for (const id of [...table.checks.keys()]) {
 				const check = table.checks.get(id);
 				if (check !== undefined && isStored(check)) await store.saveCheck(check);
 			}
 		},
+
 		close() {
 			health.close();
 			sync.close();
@@ -129,7 +143,7 @@ export async function createLocalAgent(options: LocalAgentOptions): Promise<Runn
 	};
 }
 
-/** Is called between changes, and may let other work have its turn. */
+/** Called between changes, and may yield to other work. */
 type Pause = () => MaybeLater<void>;
 
 async function dropOthers(
@@ -139,13 +153,15 @@ async function dropOthers(
 	{ api, pause }: { readonly api: boolean; readonly pause: Pause | undefined },
 ): Promise<void> {
 	const isDropped = ({ source }: { readonly source: string }) => source === "file" || api;
+
 	for (const [id, service] of [...table.services]) {
 		if (keep.serviceIds.has(id) || !isDropped(service)) continue;
 		await pause?.();
-		// A client may have replaced or removed the service meanwhile.
+		// A client may have replaced or removed the service in the meantime.
 		const now = table.services.get(id);
 		if (now !== undefined && isDropped(now)) await registrations.deregisterService(id);
 	}
+
 	for (const [id, check] of [...table.checks]) {
 		// The check may have been removed with its service.
 		if (!table.checks.has(id) || keep.checkIds.has(id) || keep.serviceIds.has(check.current.serviceId)) continue;

@@ -4,7 +4,10 @@ import type { CheckPlan, Source } from "../registration/index.ts";
 
 export interface LocalService {
 	readonly content: ServiceContent;
-	/** The token of the registration. It writes the service to the catalog. Empty if the agent's own token does. */
+	/**
+	 * The token that the service was registered with, which is used to write it to the catalog. Empty if the agent's
+	 * token is used instead.
+	 */
 	readonly token: string;
 	readonly source: Source;
 }
@@ -14,7 +17,7 @@ export interface LocalCheck {
 	readonly registered: CheckPlan;
 	/** The check as the catalog should show it now, with its last result. */
 	readonly current: CheckContent;
-	/** The token of the registration; empty if it had none. */
+	/** The token that the check was registered with; empty if there was none. */
 	readonly token: string;
 	readonly source: Source;
 }
@@ -25,21 +28,26 @@ export interface AgentMemberRecord {
 	readonly port: number;
 	readonly tags: Readonly<Record<string, string>>;
 	readonly status: "alive" | "leaving" | "left" | "failed";
-	/** Versions of the gossip protocol: lowest, highest, current; then the same for Serf's protocol. Default: this program's versions. */
+	/**
+	 * The lowest, highest and current version of the gossip protocol, followed by the same for Serf's protocol. Default:
+	 * this program's versions.
+	 */
 	readonly versions?: readonly number[];
 }
 
 /**
- * The services and checks that are registered at this agent. This list is authoritative: anti-entropy writes it to the catalog. Every write
- * resolves when it is on disk (unless the agent keeps its state in memory only) **and** in the catalog, so that an acknowledged
- * registration immediately appears in every response. If the catalog cannot be reached, the write resolves after `syncWaitMs`, and
- * anti-entropy keeps trying.
+ * The services and checks that are registered with this agent. This list is authoritative: anti-entropy writes it to
+ * the catalog. Every write resolves when it is on disk (unless the agent keeps its state only in memory) **and** in the
+ * catalog, so that an acknowledged registration immediately appears in every response. If the catalog cannot be
+ * reached, the write resolves after `syncWaitMs`, and anti-entropy keeps trying.
  */
 export interface LocalAgent {
 	readonly nodeName: string;
 	services(): ReadonlyMap<string, LocalService>;
 	checks(): ReadonlyMap<string, LocalCheck>;
-	/** Registers a service with its checks, which `agent/registration` has checked and completed. */
+	/**
+	 * Registers a service with its checks. `agent/registration` has already validated them and filled in the defaults.
+	 */
 	registerService(
 		service: ServiceContent,
 		checks: readonly CheckPlan[],
@@ -52,20 +60,20 @@ export interface LocalAgent {
 	): Promise<void>;
 	/** Fails with `SERVICE_UNKNOWN`. */
 	deregisterService(id: string): Promise<void>;
-	/** Registers a check. Fails with `SERVICE_UNKNOWN` if the check names a service that this agent does not have. */
+	/** Registers a check. Fails with `SERVICE_UNKNOWN` if the check refers to a service that this agent does not have. */
 	registerCheck(check: CheckPlan, options: { readonly token: string; readonly source?: Source }): Promise<void>;
 	/** Fails with `CHECK_UNKNOWN`. */
 	deregisterCheck(id: string): Promise<void>;
-	/** Records a report to a TTL check. Fails with `CHECK_UNKNOWN` or `CHECK_NOT_TTL`. */
+	/** Records an update to a TTL check. Fails with `CHECK_UNKNOWN` or `CHECK_NOT_TTL`. */
 	updateTtlCheck(id: string, status: CheckStatus, output: string): Promise<void>;
 	/** Fails with `SERVICE_UNKNOWN`. */
 	serviceMaintenance(id: string, enable: boolean, reason: string, token: string): Promise<void>;
 	nodeMaintenance(enable: boolean, reason: string, token: string): Promise<void>;
-	/** Returns the members of the pool, this agent first. `runtime` provides them. */
+	/** Returns the members of the pool, starting with this agent. `runtime` provides them. */
 	members(): readonly AgentMemberRecord[];
 	/**
-	 * Calls `listener` after each change of a service or check of this agent, until the returned function is called. Used by queries that
-	 * wait for a new content hash.
+	 * Calls `listener` after each change to one of this agent's services or checks, until the returned function is
+	 * called. Used by queries that wait for a new content hash.
 	 */
 	onChange(listener: () => void): () => void;
 }
@@ -76,12 +84,15 @@ export type ReportCheck = (checkId: string, status: CheckStatus, output: string)
 /** Runs the registered checks. `agent/checks` implements it, and `runtime` passes it to the local agent. */
 export interface CheckRunner {
 	/**
-	 * Starts a check, or replaces the running one with the same id. `restored` means that the check was registered before this process
-	 * started, so its first probe comes at a random moment within the interval instead of immediately.
+	 * Starts a check, or replaces the running check with the same ID. `restored` means that the check was registered
+	 * before this process started, so its first probe runs at a random moment within the interval instead of immediately.
 	 */
 	start(check: CheckPlan, options: { readonly restored: boolean }): void;
 	/** Stops a check. Idempotent. */
 	stop(checkId: string): void;
-	/** Restarts the TTL of a check after a report. The check expires in `ttlMs`, and the text of the expiry then includes the output. */
+	/**
+	 * Restarts the TTL of a check after an update. The check expires in `ttlMs`, and the expiry message then includes
+	 * `output`.
+	 */
 	renew(checkId: string, ttlMs: number, output: string): void;
 }

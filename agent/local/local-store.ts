@@ -6,11 +6,12 @@ import { type Logger, silentLogger } from "../../lib/log/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 import { storedCheck, storedService, storedTtlState, type TtlState } from "./stored-records.ts";
 
-/** Stores registrations across restarts. The promises resolve when the change would survive a crash. */
+/** Stores registrations across restarts. Each promise resolves once the change would survive a crash. */
 export interface LocalStore {
 	/**
-	 * Loads everything that was stored. A damaged file is logged and renamed to `NAME.damaged`, and only its record is lost. Fails with
-	 * `LOCAL_STATE_CORRUPT` if a newer version wrote a file, because that version can still read it.
+	 * Loads everything that was stored. A damaged file is logged and renamed to `NAME.damaged`, and only its record is
+	 * lost. A file from a newer version is left intact, because that version can still read it, and loading fails with
+	 * `LOCAL_STATE_CORRUPT`.
 	 */
 	load(): Promise<{ services: LocalService[]; checks: LocalCheck[]; ttlStates: TtlState[] }>;
 	saveService(service: LocalService): Promise<void>;
@@ -23,14 +24,17 @@ export interface LocalStore {
 	isChanging(): boolean;
 }
 
-/** Converts the JSON of another program's files. The results are validated like disco's own records. The functions may throw any error. */
+/**
+ * Converts JSON files that another program wrote. The results are validated like disco's own records. The functions may
+ * throw any error.
+ */
 export interface ForeignRecords {
 	service(file: unknown): unknown;
 	check(file: unknown): unknown;
 	state(file: unknown): unknown;
 }
 
-/** Files with a higher version are refused, because this disco could misread them. */
+/** Files with a higher version are rejected, because this version of disco could misread them. */
 const formatVersion = 1;
 
 const stored = { service: storedService, check: storedCheck, state: storedTtlState } as const;
@@ -39,10 +43,10 @@ const names = { service: "service in it", check: "check in it", state: "last rep
 const advice = {
 	service: "register it again",
 	check: "register it again",
-	state: "the check starts with the status of its registration",
+	state: "the check starts with the status that it was registered with",
 } as const;
 
-/** Stores nothing, for `-dev`. */
+/** A store that keeps nothing, for `-dev`. */
 export const memoryStore: LocalStore = {
 	load: async () => ({ services: [], checks: [], ttlStates: [] }),
 	saveService: async () => {},
@@ -55,9 +59,9 @@ export const memoryStore: LocalStore = {
 };
 
 /**
- * Stores each service, check and TTL state in a JSON file of its own, in `services/`, `checks/` and `checks/state/` below `root`. The files
- * have mode 0600, because they contain tokens, and are replaced atomically. Ids can contain any character, so the name of a file is the
- * SHA-256 of its id.
+ * Stores each service, check and TTL state in its own JSON file, in `services/`, `checks/` and `checks/state/` under
+ * `root`. The files are replaced atomically, and have mode 0600 because they contain tokens. IDs can contain any
+ * character, so each file is named after the SHA-256 of its ID.
  */
 export function createDiskStore(
 	disk: Disk,
@@ -68,17 +72,20 @@ export function createDiskStore(
 	const dirs = { service: `${root}/services`, check: `${root}/checks`, state: `${root}/checks/state` } as const;
 	const pathOf = (kind: keyof typeof dirs, id: string) =>
 		`${dirs[kind]}/${createHash("sha256").update(id).digest("hex")}`;
-	/** The operations on each path. A removal must wait for the write before it. */
+
+	/** The pending operations on each path. A removal must wait for the preceding write. */
 	const underWay = new Map<string, InOrder>();
-	/** Number of operations on services and checks. */
+	/** Number of pending operations on services and checks. */
 	let changeCount = 0;
 
 	function inOrder(kind: keyof typeof dirs, path: string, operation: () => Promise<void>): Promise<void> {
 		const change = kind === "state" ? 0 : 1;
 		changeCount += change;
+
 		const operations = underWay.get(path) ?? new InOrder();
 		underWay.set(path, operations);
 		const mine = operations.run(operation);
+
 		const settled = operations.idle();
 		void settled.then(() => {
 			changeCount -= change;
@@ -96,10 +103,11 @@ export function createDiskStore(
 		const text = JSON.stringify({ version: formatVersion, [kind]: value });
 		const path = pathOf(kind, id);
 		const write = () => disk.writeAtomic(path, new TextEncoder().encode(text), 0o600);
+
 		await inOrder(kind, path, () =>
 			write().catch(async (error: unknown) => {
 				if (errorCode(error) !== "ENOENT") throw notStored(path, error);
-				// This is the first record of its kind, or somebody deleted the folder.
+				// This is the first record of its kind, or the directory was deleted.
 				await disk.makeDir(dirs[kind]);
 				await write();
 			}),
@@ -109,17 +117,19 @@ export function createDiskStore(
 	async function loadAll<Value>(kind: keyof typeof dirs): Promise<Value[]> {
 		const values: Value[] = [];
 		for (const name of await disk.list(dirs[kind])) {
-			// Skip folders and the temporary files that a crash left behind.
+			// Skip directories, and temporary files that a crash left behind.
 			if (!/^[0-9a-f]{64}$/.test(name)) continue;
+
 			const path = `${dirs[kind]}/${name}`;
 			const bytes = await disk.read(path).catch((error: unknown) => {
-				// Bad sectors of a disk must not prevent the start: only the files on them are lost.
-				logger.error(`failed to read ${path}, and the ${names[kind]} is lost; ${advice[kind]}`, {
+				// Bad disk sectors must not prevent the agent from starting; only the affected files are lost.
+				logger.error(`failed to read ${path}, so the ${names[kind]} is lost; ${advice[kind]}`, {
 					error: errorMessage(error),
 				});
 				return undefined;
 			});
 			if (bytes === undefined) continue;
+
 			const value = parseFile(path, kind, bytes, foreign);
 			if (value === undefined) await setAside(kind, path);
 			else values.push(value as Value);
@@ -129,7 +139,7 @@ export function createDiskStore(
 
 	async function setAside(kind: keyof typeof dirs, path: string): Promise<void> {
 		const kept = `${path}.damaged`;
-		logger.error(`${path} is damaged, and the ${names[kind]} is lost; ${advice[kind]}`, { kept });
+		logger.error(`${path} is damaged, so the ${names[kind]} is lost; ${advice[kind]}`, { kept });
 		try {
 			await disk.rename(path, kept);
 		} catch (error) {
@@ -145,7 +155,8 @@ export function createDiskStore(
 		}),
 		saveService: ({ content, token }) => save("service", content.id, { content, token }),
 		removeService: (id) => remove("service", id),
-		// Without the check's result: after a restart, a check starts with the status of its registration, like in Consul.
+		// The check's result is not stored. As in Consul, a check starts with the status from its registration after a
+		// restart.
 		saveCheck: ({ registered: plan, token }) =>
 			save("check", plan.content.checkId, { plan, content: plan.content, token }),
 		removeCheck: (id) => remove("check", id),
@@ -159,12 +170,15 @@ function notStored(path: string, error: unknown): DiscoError {
 	const why = errorCode(error) === "ENOSPC" ? "the disk is full" : errorMessage(error);
 	return new DiscoError(
 		"REGISTRATION_NOT_STORED",
-		`failed to write ${path}: ${why}. The registration is valid until this agent stops; register again when the agent can write`,
+		`failed to write ${path}: ${why}. The registration lasts only until this agent stops; register again once the agent can write to disk`,
 		{ cause: error },
 	);
 }
 
-/** Returns undefined if the file is damaged. After a power failure, a file can be empty or full of zero bytes. */
+/**
+ * Parses a stored record. Returns undefined if the file is damaged; after a power failure, a file can be empty or full
+ * of zero bytes.
+ */
 function parseFile(
 	path: string,
 	kind: "service" | "check" | "state",
@@ -177,14 +191,16 @@ function parseFile(
 	} catch {
 		return undefined;
 	}
+
 	if (typeof parsed !== "object" || parsed === null) return undefined;
 	if (!("version" in parsed)) return foreignRecord(kind, parsed, foreign);
 	if (typeof parsed.version === "number" && parsed.version > formatVersion) {
 		throw new DiscoError(
 			"LOCAL_STATE_CORRUPT",
-			`${path} has format version ${parsed.version}, this disco reads ${formatVersion}; start the version that wrote it`,
+			`${path} has format version ${parsed.version}, but this disco supports only version ${formatVersion}; run the version that wrote it`,
 		);
 	}
+
 	const value = (parsed as unknown as Readonly<Record<string, unknown>>)[kind];
 	return parsed.version === formatVersion ? stored[kind](value) : undefined;
 }

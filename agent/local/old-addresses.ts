@@ -11,8 +11,9 @@ interface Dependencies extends ContainerRule {
 }
 
 /**
- * Returns endpoints for the clients of a restarted agent. Until the agent has updated the catalog, that still shows its containers as healthy at
- * their former addresses. An answer with such an instance waits for the update, and fails with `NO_LEADER` if that takes too long.
+ * Wraps the endpoints for the clients of a restarted agent. Until the agent has updated the catalog, the catalog still
+ * shows its containers as healthy at their previous addresses. A response that contains such an instance waits for the
+ * update, and fails with `NO_LEADER` if that takes too long.
  */
 export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps: Dependencies): Own {
 	const { nodeName, table, sync } = deps;
@@ -22,6 +23,7 @@ export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps:
 	function isOld({ node, service, checks }: InstanceRecord): boolean {
 		if (node.node !== nodeName || !needsConfirmation(service, deps)) return false;
 		if (checks.some(({ checkId }) => checkId === unconfirmedId(service.id))) return false;
+
 		const present = table.services.get(service.id)?.content;
 		return (
 			table.checks.has(unconfirmedId(service.id)) ||
@@ -33,11 +35,12 @@ export function withoutOldAddresses<Own extends Endpoints>(endpoints: Own, deps:
 	const checked: typeof health.service = async (name, read) => {
 		const response = await health.service(name, read);
 		if (!response.value.some(isOld)) return response;
+
 		await sync.awaitCatchUp();
 		if (!sync.isBehind()) return health.service(name, { ...read, minIndex: 0 });
 		throw new DiscoError(
 			"NO_LEADER",
-			`No cluster leader: the catalog has addresses of "${name}" from before the restart of this agent, and cannot be updated`,
+			`No cluster leader: the catalog still has addresses for "${name}" from before this agent restarted, and cannot be updated`,
 			{ retryable: true },
 		);
 	};

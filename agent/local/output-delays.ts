@@ -1,8 +1,8 @@
 import type { Clock, Random, Timer } from "../../lib/env/index.ts";
 
-/** Checks whose new output waits to be written to the catalog, because their status is unchanged. */
+/** Delays catalog writes for checks whose output has changed but whose status has not. */
 export interface OutputDelays {
-	/** Calls `write` after about `waitMs`. Does nothing if the check's output is already waiting. */
+	/** Calls `write` after about `waitMs`. Does nothing if a write for this check is already pending. */
 	delay(checkId: string, write: () => void): void;
 	isWaiting(checkId: string): boolean;
 	cancel(checkId: string): void;
@@ -11,6 +11,7 @@ export interface OutputDelays {
 
 export function createOutputDelays(clock: Clock, random: Random, waitMs: number): OutputDelays {
 	const timers = new Map<string, Timer>();
+
 	return {
 		delay(checkId, write) {
 			if (timers.has(checkId)) return;
@@ -20,11 +21,14 @@ export function createOutputDelays(clock: Clock, random: Random, waitMs: number)
 			});
 			timers.set(checkId, timer);
 		},
+
 		isWaiting: (checkId) => timers.has(checkId),
+
 		cancel(checkId) {
 			timers.get(checkId)?.cancel();
 			timers.delete(checkId);
 		},
+
 		close() {
 			for (const timer of timers.values()) timer.cancel();
 			timers.clear();

@@ -2,8 +2,8 @@ import type { LocalStore } from "./local-store.ts";
 import { type ContainerRule, needsConfirmation } from "./unconfirmed.ts";
 
 /**
- * Loads the registrations before the agent joins its pool, which must know from the beginning whether containers are among them. The returned
- * store does not read them again. Errors: those of `LocalStore.load`.
+ * Loads the registrations before the agent joins its pool, because the pool must know from the start whether they
+ * include containers. The returned store does not read them again. Fails with the errors of `LocalStore.load`.
  */
 export async function readAhead(store: LocalStore, rule: ContainerRule) {
 	const loaded = [await store.load()];

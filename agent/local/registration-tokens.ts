@@ -9,7 +9,7 @@ export interface RegistrationTokens {
 	/** Returns the token for a unit's service, or for the node itself. */
 	ofUnit(unit: string): string;
 	ofCheck(check: CheckContent): string;
-	/** Remembers the token of a registration, which is still needed when the registration has been removed. */
+	/** Remembers the tokens of a registration, because they are needed to deregister it after it has left the table. */
 	remember(unit: string, checks: readonly CheckContent[]): void;
 	/** Returns the token for removing a service or a check, and forgets it. */
 	forRemovedService(id: string): string;
@@ -17,11 +17,14 @@ export interface RegistrationTokens {
 }
 
 /**
- * A registration is written with its own token, or else with the agent's default token. The node, and everything whose token is not known any
- * more, is written with the agent's own token.
+ * A registration is written with its own token, or else with the agent's default token. The node, and anything whose
+ * token is no longer known, is written with the agent's own token.
  */
 export function createRegistrationTokens(table: RegistrationTable, tokens: AgentTokens): RegistrationTokens {
-	/** The own tokens of registrations in the catalog. Those without one are not here, so that most agents remember nothing. */
+	/**
+	 * The tokens of the registrations in the catalog. Registrations without their own token have no entry, so on most
+	 * agents these maps are empty.
+	 */
 	const services = new Map<string, string>();
 	const checks = new Map<string, string>();
 
@@ -44,14 +47,17 @@ export function createRegistrationTokens(table: RegistrationTable, tokens: Agent
 			const service = unit === nodeUnit ? undefined : table.services.get(unit);
 			return service === undefined ? tokens.forAgent() : tokenOf(service);
 		},
+
 		ofCheck({ checkId }) {
 			const check = table.checks.get(checkId);
 			return check === undefined ? tokens.forAgent() : tokenOf(check);
 		},
+
 		remember(unit, written) {
 			set(services, unit, table.services.get(unit)?.token);
 			for (const { checkId } of written) set(checks, checkId, table.checks.get(checkId)?.token);
 		},
+
 		forRemovedService: (id) => removed(services, id),
 		forRemovedCheck: (id) => removed(checks, id),
 	};

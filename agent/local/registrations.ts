@@ -28,11 +28,11 @@ export type Registrations = Pick<
 >;
 
 /**
- * Registers and deregisters services and checks. Each function changes the memory first, then the disk, then the catalog. A change that a
- * crash stopped before it was on disk was never acknowledged.
+ * Registers and deregisters services and checks. Each function changes the state in memory first, then on disk, then in
+ * the catalog. If a crash interrupts a change before it reaches the disk, that change was never acknowledged.
  */
 export function createRegistrations({ table, store, health, sync }: RegistrationDependencies): Registrations {
-	/** Notifies the clients that wait for a change of this agent, and writes the change to the catalog. */
+	/** Notifies the clients that are waiting for a change on this agent, and writes the change to the catalog. */
 	function publish(units: Iterable<string>, checkIds?: readonly string[]): Promise<void> {
 		table.notify();
 		return sync.write(units, checkIds);
@@ -48,12 +48,14 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		const added = plans.map((plan) => newCheck(table, ofService(plan, content), token, source));
 		const addedIds = new Set(added.map(({ current }) => current.checkId));
 		const replaced = options.replaceExistingChecks ? replacedChecks(table, content.id, addedIds) : [];
+
 		table.setService(service);
 		for (const id of replaced) health.remove(id);
 		if (table.checks.has(unconfirmedId(content.id))) health.remove(unconfirmedId(content.id));
 		const refreshed = copyToChecks(table, content);
 		for (const check of added) health.add(check, { restored: false });
 		health.serviceChanged(content.id);
+
 		if (source === "api") {
 			const changed = [...refreshed.filter(({ current }) => !addedIds.has(current.checkId)), ...added];
 			await Promise.all([store.saveService(service), ...replaced.map(eraseCheck), ...changed.map(store.saveCheck)]);
@@ -67,9 +69,10 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		if (serviceId !== "" && service === undefined) {
 			throw new DiscoError(
 				"SERVICE_UNKNOWN",
-				`this agent has no service with ID "${serviceId}", which the check names; register the service first`,
+				`the check refers to service ID "${serviceId}", but this agent has no such service; register the service first`,
 			);
 		}
+
 		const whole = service === undefined ? plan : ofService(plan, service.content);
 		await addCheck(newCheck(table, whole, token, source));
 	};
@@ -97,7 +100,7 @@ export function createRegistrations({ table, store, health, sync }: Registration
 		token: string,
 	): Promise<void> {
 		const id = maintenanceId(service?.content.id);
-		// Like in Consul, enabling maintenance twice keeps the first reason, and disabling it twice succeeds.
+		// As in Consul, enabling maintenance twice keeps the first reason, and disabling it twice succeeds.
 		if (table.checks.has(id) === enable) return;
 		if (enable) await addCheck(newCheck(table, maintenanceCheck(service?.content, reason), token, "api"));
 		else await deregisterCheck(id);
@@ -105,21 +108,26 @@ export function createRegistrations({ table, store, health, sync }: Registration
 
 	return {
 		registerService,
+
 		async deregisterService(id) {
 			if (!table.removeService(id)) throw unknownService(id);
 			const checkIds = [...table.checksOf(id)].map(({ current }) => current.checkId);
 			for (const checkId of checkIds) health.remove(checkId);
 			health.serviceChanged(id);
+
 			await Promise.all([store.removeService(id), ...checkIds.map(eraseCheck)]);
 			await publish([id]);
 		},
+
 		registerCheck,
 		deregisterCheck,
+
 		async serviceMaintenance(id, enable, reason, token) {
 			const service = table.services.get(id);
 			if (service === undefined) throw unknownService(id);
 			await setMaintenance(service, enable, reason, token);
 		},
+
 		nodeMaintenance: (enable, reason, token) => setMaintenance(undefined, enable, reason, token),
 	};
 }
@@ -132,8 +140,8 @@ function unknownService(id: string): DiscoError {
 }
 
 /**
- * Returns a check for the table. If the check is registered already, it keeps its status and output, even if its definition changed, like in
- * Consul.
+ * Creates a check for the table. As in Consul, a check that is already registered keeps its status and output, even if
+ * its definition has changed.
  */
 function newCheck(table: RegistrationTable, registered: CheckPlan, token: string, source: Source): LocalCheck {
 	const known = table.checks.get(registered.content.checkId)?.current;
@@ -141,12 +149,15 @@ function newCheck(table: RegistrationTable, registered: CheckPlan, token: string
 	return { registered, current: Object.freeze({ ...registered.content, ...result }), token, source };
 }
 
-/** Returns the check with the name and tags of its service, which the answers about checks contain. */
+/** Returns the check with its service's name and tags, which API responses about checks include. */
 function ofService(plan: CheckPlan, service: ServiceContent): CheckPlan {
 	return { ...plan, content: { ...plan.content, ...copiedFromService(service) } };
 }
 
-/** Returns the IDs of the checks that a new registration of their service removes: all others except its maintenance. */
+/**
+ * Returns the IDs of the checks that a new registration of a service removes: all except the newly added ones and the
+ * maintenance check.
+ */
 function replacedChecks(table: RegistrationTable, serviceId: string, addedIds: ReadonlySet<string>): string[] {
 	return [...table.checksOf(serviceId)]
 		.map(({ current }) => current.checkId)
@@ -167,6 +178,7 @@ function copyToChecks(table: RegistrationTable, service: ServiceContent): LocalC
 			registered: { ...check.registered, content: { ...check.registered.content, ...copied } },
 			current: Object.freeze({ ...check.current, ...copied }),
 		}));
+
 	for (const check of changed) table.setCheck(check);
 	return changed;
 }

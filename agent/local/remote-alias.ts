@@ -12,14 +12,14 @@ export interface RemoteAliasOptions {
 	readonly report: (outcome: AliasOutcome) => void;
 }
 
-/** Longest wait of a blocking query, as for the agent's other queries. */
+/** Maximum wait time of a blocking query, the same as for the agent's other queries. */
 const waitMsMax = 5 * 60_000;
-/** Pause after a failed query. It doubles up to `retryMsMax`, with jitter. */
+/** Delay after a failed query. It doubles up to `maxMs`, with jitter. */
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
 
 /**
- * Follows the checks of another node, or of one of its services, in the catalog. Reports the status of the alias check immediately and
- * after each change, until the returned function is called.
+ * Follows the checks of another node, or of one of its services, in the catalog. Reports the status of the alias check
+ * immediately and after each change, until the returned function is called.
  */
 export function followRemoteAlias(target: AliasTarget, self: string, options: RemoteAliasOptions): () => void {
 	const { endpoints, clock, random } = options;
@@ -33,6 +33,7 @@ export function followRemoteAlias(target: AliasTarget, self: string, options: Re
 			const checks = await endpoints.health.node(target.node, { ...read, minIndex, maxWaitMs: waitMsMax });
 			const node = await endpoints.catalog.node(target.node, { ...read, minIndex: 0, maxWaitMs: 0 });
 			if (end.signal.aborted) return;
+
 			failures = 0;
 			const isThere = node.value?.services.some(({ id }) => id === target.serviceId) ?? false;
 			options.report(
@@ -40,9 +41,10 @@ export function followRemoteAlias(target: AliasTarget, self: string, options: Re
 					? { status: "critical", output: `Node ${target.node} could not be found` }
 					: aliasOutcome(target, isThere, checks.value, self),
 			);
-			// The index decreases when a snapshot is restored. Then start again from 0.
+
+			// The index goes backwards when a snapshot is restored. In that case, start again from 0.
 			const next = checks.index < minIndex ? 0 : checks.index;
-			// Ask at most once in 100 ms, however often the node changes.
+			// Query at most once every 100 ms, however often the node changes.
 			timer = clock.after(100, () => void ask(Math.max(1, next)));
 		} catch (error) {
 			if (end.signal.aborted) return;
@@ -50,6 +52,7 @@ export function followRemoteAlias(target: AliasTarget, self: string, options: Re
 				status: "critical",
 				output: `Failure checking aliased node or service: ${errorMessage(error)}`,
 			});
+
 			const pauseMs = backoffMs(retryDelay, ++failures);
 			timer = clock.after(pauseMs * (0.5 + random.next()), () => void ask(0));
 		}

@@ -4,35 +4,39 @@ import { runsCommand } from "../registration/index.ts";
 import type { LocalCheck } from "./local-agent.ts";
 import type { RegistrationDependencies } from "./registrations.ts";
 
-/** Loads the registrations from the disk after a restart, and runs their checks. Fails with `LOCAL_STATE_CORRUPT`. */
+/** Loads the registrations from disk after a restart, and starts their checks. Fails with `LOCAL_STATE_CORRUPT`. */
 export async function restoreRegistrations(
 	{ table, store, health, scriptChecks }: Omit<RegistrationDependencies, "sync"> & { readonly scriptChecks: boolean },
 	{ clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ): Promise<void> {
 	const stored = await store.load();
 	for (const service of stored.services) table.setService(service);
+
 	const reports = new Map(stored.ttlStates.map((state) => [state.checkId, state]));
 	for (const check of stored.checks) {
 		const { checkId, serviceId } = check.current;
 		if (serviceId !== "" && !table.services.has(serviceId)) {
-			// The agent crashed after it had removed the service, but before it removed the service's checks.
+			// The agent crashed after removing the service, but before removing the service's checks.
 			await Promise.all([store.removeCheck(checkId), store.removeTtlState(checkId)]);
 			continue;
 		}
+
 		if (!scriptChecks && runsCommand(check.registered)) {
-			logger.warn("a check does not run, because it runs a command and enable_script_checks is off", {
+			logger.warn("not starting a check because it runs a command and enable_script_checks is disabled", {
 				check: checkId,
 			});
 			table.setCheck(switchedOff(check));
 			continue;
 		}
+
 		const report = reports.get(checkId);
-		// A machine without a battery for its clock may start in 1970, so never wait longer than the TTL.
+		// A machine without a battery-backed clock may boot in 1970, so never wait longer than the TTL.
 		const leftMs = report === undefined ? 0 : Math.min(check.registered.ttlMs, report.expiresAtMs - clock.nowMs());
 		if (report === undefined || leftMs <= 0) {
 			health.add(check, { restored: true });
 			continue;
 		}
+
 		const { status, output } = report;
 		health.add({ ...check, current: Object.freeze({ ...check.current, status, output }) }, { restored: true });
 		health.restoreTtl(report, leftMs);
@@ -40,7 +44,8 @@ export async function restoreRegistrations(
 }
 
 /**
- * Returns a check that the configuration no longer allows. It is critical, because its service must not look healthy without the check.
+ * Marks a check that the configuration no longer allows as critical, because its service must not look healthy while
+ * the check is not running.
  */
 function switchedOff(check: LocalCheck): LocalCheck {
 	const output = "this check runs a command, which enable_script_checks does not allow";

@@ -3,7 +3,10 @@ import { checkKinds } from "../registration/index.ts";
 import { contentOf, emptyCheck, serviceMsgpack } from "../structs/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 
-/** The last report to a TTL check. It is stored so that a restart does not make the check critical before its TTL is over. */
+/**
+ * The last update to a TTL check. It is stored so that a restart does not make the check critical before its TTL
+ * expires.
+ */
 export interface TtlState {
 	readonly checkId: string;
 	readonly status: CheckStatus;
@@ -13,8 +16,9 @@ export interface TtlState {
 }
 
 /**
- * Validates the records in the files of the data folder. Fields that older versions did not write get their default. The functions return
- * undefined if a field has the wrong type, because such a record would otherwise fail later, in the catalog of all servers.
+ * The code below validates the records in the files of the data directory. Fields that older versions did not write get
+ * their defaults. The functions return undefined if a field has the wrong type, because such a record would otherwise
+ * fail later, in the catalog on every server.
  */
 
 type Test = (value: unknown) => boolean;
@@ -22,7 +26,7 @@ type Fields = Readonly<Record<string, Field>>;
 
 interface Field {
 	readonly fits: Test;
-	/** Value for a missing field. If it is undefined, the record is valid without the field only if `isOptional` is true. */
+	/** The default for a missing field. If there is no default, the field is required unless `isOptional` is true. */
 	readonly missing?: unknown;
 	readonly isOptional?: boolean;
 }
@@ -81,12 +85,12 @@ const checkFields: Fields = {
 	status: { fits: isText, missing: "critical" },
 };
 
-/** Returns the fields of records like this empty one. */
+/** Derives the field definitions from an empty record. */
 function fieldsLike(empty: object): Fields {
 	return Object.fromEntries(Object.entries(empty).map(([name, value]) => [name, fieldLike(value)]));
 }
 
-/** Returns a field whose values have the type of this empty value, which is also its default. */
+/** Returns a field that has the type of this empty value, and uses it as the default. */
 function fieldLike(empty: unknown): Field {
 	if (typeof empty === "string") return text;
 	if (typeof empty === "number") return number;
@@ -134,13 +138,17 @@ export function storedService(value: unknown): LocalService | undefined {
 	return content === undefined ? undefined : ({ ...record, content, source: "api" } as unknown as LocalService);
 }
 
-/** Reads `{ plan, content, token }`: the check as it was registered, and its content at the restart. */
+/**
+ * Parses `{ plan, content, token }`: the check as it was registered, and the content that it starts with after a
+ * restart.
+ */
 export function storedCheck(value: unknown): LocalCheck | undefined {
 	const record = complete(value, { token: text });
 	const plan = complete(record?.["plan"], planFields);
 	const content = complete(plan?.["content"], checkFields);
 	const current = complete(record?.["content"], checkFields);
 	if (record === undefined || content === undefined || current === undefined) return undefined;
+
 	const check = { registered: { ...plan, content }, current, token: record["token"], source: "api" };
 	return check as unknown as LocalCheck;
 }
@@ -149,9 +157,13 @@ export function storedTtlState(value: unknown): TtlState | undefined {
 	return complete(value, stateFields) as TtlState | undefined;
 }
 
-/** Returns the record with defaults for its missing fields, or undefined if a field is invalid. Keeps fields that are not listed. */
+/**
+ * Returns the record with defaults for its missing fields, or undefined if a field is invalid. Unlisted fields are
+ * kept.
+ */
 function complete(value: unknown, fields: Fields): Readonly<Record<string, unknown>> | undefined {
 	if (!isRecord(value)) return undefined;
+
 	const completed: Record<string, unknown> = { ...value };
 	for (const [name, { fits, missing, isOptional }] of Object.entries(fields)) {
 		const given = value[name];
@@ -160,5 +172,6 @@ function complete(value: unknown, fields: Fields): Readonly<Record<string, unkno
 		} else if (missing !== undefined) completed[name] = missing;
 		else if (isOptional !== true) return undefined;
 	}
+
 	return completed;
 }

@@ -3,7 +3,7 @@ import type { LocalCheck } from "./local-agent.ts";
 
 /** Deregisters services with a check that stays critical for too long (`deregister_critical_service_after`). */
 export interface TimedDeregistration {
-	/** Called with each check that was registered or has a new result. */
+	/** Called whenever a check is registered or has a new result. */
 	watch(check: LocalCheck): void;
 	forget(checkId: string): void;
 	close(): void;
@@ -34,6 +34,7 @@ export function createTimedDeregistration(
 				timers.set(checkId, timer);
 			}
 		},
+
 		forget,
 		close() {
 			for (const timer of timers.values()) timer.cancel();

@@ -8,14 +8,21 @@ import type { ServiceContent } from "../endpoints/index.ts";
 import type { LocalCheck, LocalService } from "./local-agent.ts";
 import { maintenanceCheck } from "./maintenance.ts";
 
-/** Decides which restored services wait for their registrator. */
+/** Decides which restored services must be confirmed by their registrator. */
 export interface ContainerRule {
 	/** Trusts all restored services, like Consul (`-compat`). */
 	readonly trustsContainers?: boolean;
-	/** The owner name of a registrator that is known to confirm its services, including those that its version 0.3.0 has registered. */
+	/**
+	 * The owner name of a registrator that is known to confirm its services, including those that version 0.3.0
+	 * registered.
+	 */
 	readonly containerOwner?: string | undefined;
 }
 
+/**
+ * Returns whether a restored service belongs to a container, and so must be registered again before it counts as
+ * healthy.
+ */
 export function needsConfirmation({ id, meta }: ServiceContent, rule: ContainerRule): boolean {
 	if (rule.trustsContainers === true) return false;
 	const { containerOwner: owner } = rule;
@@ -26,14 +33,20 @@ export function unconfirmedId(serviceId: string): string {
 	return `${unconfirmedPrefix}${serviceId}`;
 }
 
-/** Returns the critical check that keeps clients away from a restored service until it is registered again. It has no probe. */
+/**
+ * Returns the critical check that keeps clients away from a restored service until it is registered again. It has no
+ * probe.
+ */
 export function unconfirmed({ content: service, token }: LocalService): LocalCheck {
 	const plan = maintenanceCheck(service, unconfirmedCheck.notes);
 	const content = { ...plan.content, checkId: unconfirmedId(service.id), name: unconfirmedCheck.name, type: "" };
 	return { registered: { ...plan, content }, current: Object.freeze(content), token, source: "api" };
 }
 
-/** Returns whether a check has a file. Those of unconfirmed services have none, because older versions would never remove them. */
+/**
+ * Returns whether a check is stored on disk. The checks for unconfirmed services are not, because older versions would
+ * never remove them.
+ */
 export function isStored({ source, current }: LocalCheck): boolean {
 	return source === "api" && current.checkId !== unconfirmedId(current.serviceId);
 }

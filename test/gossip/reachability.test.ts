@@ -22,7 +22,7 @@ describe("disco reachability", () => {
 			await eventually("everybody acknowledges", async () => {
 				const { exitCode, stdout } = await reachability("-verbose", "-timeout=2s");
 				expect(stdout).toMatch(new RegExp(String.raw` {2}s1 {2}${network}.1:7946 {2}[\d.]+ ms\n`));
-				expect(stdout).toMatch(/ms\n3 of 3 living members acknowledged\.\n$/);
+				expect(stdout).toMatch(/ms\n3 of 3 live members acknowledged\.\n$/);
 				expect(exitCode).toBe(0);
 				return true;
 			});
@@ -31,10 +31,10 @@ describe("disco reachability", () => {
 			isDeaf = true;
 			await eventually("the deaf one is named", async () => {
 				const { exitCode, stdout } = await reachability("-timeout=2s");
-				expect(stdout).toMatch(/^2 of 3 living members acknowledged\.\n/);
+				expect(stdout).toMatch(/^2 of 3 live members acknowledged\.\n/);
 				expect(stdout).toMatch(
 					new RegExp(
-						String.raw`No acknowledgement from:\n {2}deaf {2}${network}.2:7946\n[\s\S]* passes TCP but not UDP`,
+						String.raw`No acknowledgement from:\n {2}deaf {2}${network}.2:7946\n[\s\S]* allows TCP but not UDP`,
 					),
 				);
 				expect(exitCode).toBe(2);
@@ -50,7 +50,7 @@ describe("disco reachability", () => {
 			});
 
 			const late = await reachability("-timeout=6m");
-			expect([late.exitCode, late.stderr]).toEqual([1, expect.stringContaining("at most 5m")]);
+			expect([late.exitCode, late.stderr]).toEqual([1, expect.stringContaining("up to 5m")]);
 			const wan = await reachability("-wan", "-timeout=1s", "-verbose");
 			expect(wan.stdout).toMatch(new RegExp(String.raw`n1\.dc1 {2}${network}.9:8302 {2}[\d.]+ ms\n1 of 1 living`));
 		} finally {

@@ -129,7 +129,7 @@ describe("the frame of the web UI in Chromium", () => {
 	);
 
 	inEachView("Look around, but change nothing", readersUi, "dc1/services/web", async (page) => {
-		const refused = `The agent accepts no changes from ${network}.92 (http_config.allow_write_http_from).`;
+		const refused = `The agent does not accept changes from ${network}.92 (http_config.allow_write_http_from).`;
 		const button = (name: string) => page.getByRole("button", { name, exact: true, disabled: true }).first();
 		await button("Maintenance…").waitFor();
 		await page.getByRole("banner").getByText(refused).waitFor({ state: "attached" });

@@ -46,7 +46,10 @@ export const queryRoutes: readonly Route[] = [
 
 const part = /\/(execute|explain)$/;
 
-/** Answers other methods. Here, Consul answers `OPTIONS` with an empty object, and a 405 does not list `OPTIONS` in `Allow`. */
+/**
+ * Handles unsupported methods. For this path, Consul responds to `OPTIONS` with an empty object, and its 405 response
+ * does not list `OPTIONS` in `Allow`.
+ */
 function otherMethod(method: string, item: string): Reply {
 	const allowed = part.test(item) ? "GET" : "GET,PUT,DELETE";
 	return method === "OPTIONS" ? json({}, { Allow: `OPTIONS,${allowed}` }) : notAllowed(method, allowed);
@@ -74,7 +77,8 @@ async function create(request: ApiRequest, context: Context): Promise<Reply> {
 async function update(request: ApiRequest, context: Context): Promise<Reply> {
 	const [, what] = part.exec(request.item) ?? [];
 	if (what !== undefined) return notAllowed("PUT", "GET");
-	// Without a body, the query becomes empty, as in Consul.
+
+	// As in Consul, a request without a body replaces the query with an empty one.
 	const query = { ...decodeBody(jsonBody(request) || "{}", queryInput), id: request.item };
 	await family(context.endpoints, "query").update(query, writeOptions(request));
 	return empty();
@@ -99,6 +103,7 @@ async function show(request: ApiRequest, context: Context, id: string): Promise<
 	const response = await family(context.endpoints, "query").get(id, options);
 	const { value } = response;
 	if (value === undefined) return unknownQuery(context, response);
+
 	return jsonList([value], encodeQuery, {
 		headers: catalogHeaders(response, options, request, context, { hasCache: false }),
 	});
@@ -112,6 +117,7 @@ async function explain(request: ApiRequest, context: Context, name: string): Pro
 	);
 	const { value } = response;
 	if (value === undefined) return unknownQuery(context, response);
+
 	const headers = catalogHeaders(response, options, request, context, { hasCache: false });
 	return json({ Query: queryJson.shape(value), ...readBodyFields(response, options.effective) }, headers);
 }
@@ -120,6 +126,7 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 	const options = readOptions(request);
 	const elsewhere = isElsewhere(request, context.config);
 	const near = elsewhere ? "" : (request.query.first("near") ?? "");
+
 	const response = await family(context.endpoints, "query").execute(
 		name,
 		{
@@ -130,17 +137,20 @@ async function execute(request: ApiRequest, context: Context, name: string): Pro
 		},
 		options,
 	);
+
 	const { value } = response;
-	// If Consul answers through its cache, it loses the kind of error and answers 500.
+	// When Consul serves this request from its cache, it loses the type of the error and returns 500.
 	if (value === undefined)
 		return { ...unknownQuery(context, response), status: options.cached && context.config.compat ? 500 : 404 };
+
 	const headers = catalogHeaders(response, options, request, context, { hasCache: true });
 	const nodes = value.instances.map(({ node, service, checks }) => ({
 		Node: nodeJson.shape(node),
 		Service: bareServiceJson(service),
-		// Null if there are none, unlike in health answers.
+		// Unlike the health endpoints, this one returns null if there are no checks.
 		Checks: checks.length === 0 ? null : checks.map(bareCheckJson),
 	}));
+
 	return json(
 		{
 			Service: value.service,
@@ -162,7 +172,10 @@ function limitOf({ query }: ApiRequest): number {
 	throw new DiscoError("NUMBER_INVALID", `Bad limit: strconv.Atoi: parsing ${JSON.stringify(text)}: invalid syntax`);
 }
 
-/** Answers 404. Consul also says here that no leader is known. disco does so only with `-compat`, because it does know the leader. */
+/**
+ * Returns a 404 response. Consul also reports here that it has no known leader. disco does so only with `-compat`,
+ * because the leader is in fact known.
+ */
 function unknownQuery(context: Context, response: Result<unknown>): Reply {
 	return plainText(404, "Query not found", {
 		...indexHeaders(response),

@@ -12,7 +12,10 @@ const legacyAclPaths: Readonly<Record<string, Method>> = {
 	"/v1/acl/rules/translate/": "GET",
 };
 
-/** Endpoints that were removed with the legacy ACL system. They answer 410, so that the authors of old clients learn the reason. */
+/**
+ * Endpoints that were removed with the legacy ACL system. They return 410, so that the authors of old clients can see
+ * why their requests fail.
+ */
 export const removedRoutes: readonly Route[] = Object.entries(legacyAclPaths).map(([path, method]) => ({
 	path,
 	methods: { [method]: gone(path) },

@@ -12,7 +12,7 @@ import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { currentOptions } from "./consumers.ts";
 import { family } from "./families.ts";
 
-/** The requests that balancers have logged, and their traffic. Only disco has these endpoints. */
+/** Endpoints for the balancers' request logs and traffic statistics. They exist only in disco. */
 export const requestRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/requests",
@@ -21,7 +21,10 @@ export const requestRoutes: readonly Route[] = [
 				summary: "List the failed and refused requests of all balancers",
 				query: ["dc", "address", "route", "after", "follow", "limit"],
 			},
-			PUT: { summary: "Answer a question about a balancer's requests, and wait for the next one", query: ["wait"] },
+			PUT: {
+				summary: "Submit a balancer's reply to a request log query, and wait for the next query",
+				query: ["wait"],
+			},
 		},
 		bodyBytesMax: turnBytesMax,
 		methods: {
@@ -33,7 +36,8 @@ export const requestRoutes: readonly Route[] = [
 		path: "/v1/disco/traffic",
 		about: {
 			GET: {
-				summary: "Read the current counts or the last hour of some routes from all balancers",
+				summary:
+					"Read the current traffic counters or the last hour of traffic for the given routes, from all balancers",
 				query: ["dc", "route", "service", "view", "probe"],
 			},
 		},
@@ -59,7 +63,8 @@ async function requests(request: ApiRequest, { endpoints }: Context): Promise<Re
 	const { query } = request;
 	const limit = query.first("limit") ?? String(loggedRequestsMax);
 	if (!/^\d{1,9}$/.test(limit))
-		throw badRequest(`Invalid value for limit; give a number from 0 to ${loggedRequestsMax}`);
+		throw badRequest(`Invalid value for limit; expected a number from 0 to ${loggedRequestsMax}`);
+
 	const question = {
 		Address: query.first("address") ?? "",
 		Route: query.first("route") ?? "",
@@ -72,6 +77,7 @@ async function requests(request: ApiRequest, { endpoints }: Context): Promise<Re
 	} catch (error) {
 		throw badRequest(errorMessage(error));
 	}
+
 	const response = await family(endpoints, "consumers").requests(question, currentOptions(request));
 	return json(response.value as unknown as Encodable, filteredHeader(response));
 }
@@ -80,13 +86,13 @@ async function balancerTurn(request: ApiRequest, { endpoints, config, local }: C
 	const turn = decodeBodyOr("Failed to decode request body", jsonBody(request), (value, field) =>
 		turnOf(turnBody(value, field)),
 	);
-	// Consul's servers would log an error for each turn.
-	if (
-		local
-			.members()
-			.some(({ tags, status }) => status === "alive" && tags["role"] === "consul" && !tags["build"]?.endsWith(":disco"))
-	)
-		return plainText(501, "The request log needs servers that run disco");
+
+	// Consul servers do not support this call and would log an error for every turn.
+	const hasConsulServer = local
+		.members()
+		.some(({ tags, status }) => status === "alive" && tags["role"] === "consul" && !tags["build"]?.endsWith(":disco"));
+	if (hasConsulServer) return plainText(501, "The request log requires all servers to run disco");
+
 	const maxWaitMs = request.query.first("wait") ? Math.min(readOptions(request).maxWaitMs, turnWaitMs) : 0;
 	const options = { ...currentOptions(request), minIndex: 1, maxWaitMs, signal: request.signal() };
 	const response = await family(endpoints, "consumers").balancerTurn(config.nodeName, turn, options);

@@ -72,7 +72,7 @@ const aclRoutes: readonly Route[] = [
 	...aclAuthorizeRoutes,
 ];
 
-/** Returns all routes, family by family. */
+/** Returns all routes of the HTTP API and the web UI. */
 export function routes(options: HttpServerOptions): readonly Route[] {
 	const valueBytesMax = options.config.kvValueBytesMax ?? kvValueBytesMaxDefault;
 	const api = [
@@ -133,6 +133,7 @@ export function routes(options: HttpServerOptions): readonly Route[] {
 					...aclTemplatedPolicyRoutes,
 				]),
 	];
+
 	const explain = options.config.compat ? [] : [...aclUsesRoutes, ...aclExplainRoutes(api)];
 	return [
 		...api,

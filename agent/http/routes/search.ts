@@ -10,13 +10,13 @@ import { filteredHeader } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family, keysOnServers } from "./families.ts";
 
-/** Maximum number of matches of each kind. */
+/** Maximum number of matches per kind of result. */
 const matchesMax = 10;
 const textLengthMax = 200;
-/** Services whose instances are searched by ID. */
+/** Maximum number of services whose instances are searched by ID. */
 const servicesWithIdsMax = 3;
 
-/** `/v1/disco/search`, which exists only in disco: finds things of all kinds for the search box of the web UI. */
+/** `/v1/disco/search` (disco only) serves the web UI's search box, which looks for all kinds of objects. */
 export const searchRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/search",
@@ -43,13 +43,15 @@ export const searchRoutes: readonly Route[] = [
 
 async function search(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const text = (request.query.first("q") ?? "").trim();
-	if (text === "") throw badRequest("Missing query parameter q, the text to search for");
-	if (text.length > textLengthMax) throw badRequest(`The text to search for has more than ${textLengthMax} characters`);
-	// The parameters of blocking queries and filters have no effect here.
+	if (text === "") throw badRequest("Missing query parameter q (the text to search for)");
+	if (text.length > textLengthMax) throw badRequest(`The search text is longer than ${textLengthMax} characters`);
+
+	// Blocking query parameters and filters have no effect here.
 	const { filter: _, ...read } = readOptions(request);
 	const options = { ...read, minIndex: 0 };
+
 	let isPartial = false;
-	/** Returns an empty list for things that the token may not read at all. */
+	/** Awaits a read. If the token may not read it at all, returns an empty list instead of failing. */
 	const readable = async <Item>(reading: Promise<Result<readonly Item[]>>): Promise<readonly Item[]> => {
 		try {
 			const { value, filteredByAcls } = await reading;
@@ -63,6 +65,7 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 	};
 	const best = <Item>(items: readonly Item[], textsOf: (item: Item) => readonly string[]) =>
 		bestMatches(items, text, matchesMax, textsOf);
+
 	const internal = family(endpoints, "internal");
 	const [services, nodes, keys, sessions, queries] = await Promise.all([
 		readable(internal.serviceSummaries(options)),
@@ -71,8 +74,10 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 		readable(family(endpoints, "session").list(options)),
 		readable(family(endpoints, "query").list(options)),
 	]);
+
 	const names = services.map(({ Name: name }) => name);
 	const instances = (await Promise.all(instanceReads(text, names, endpoints, options).map(readable))).flat();
+
 	const results: SearchResults = {
 		Services: best(services, ({ Name: name }) => [name]).map(({ Name, Status }) => ({ Name, Status })),
 		Nodes: best(nodes, ({ Node: name, Address: address }) => [name, address]).map(({ Node, Address, Status }) => ({
@@ -89,7 +94,8 @@ async function search(request: ApiRequest, { endpoints }: Context): Promise<Repl
 		})),
 		Queries: best(queries, ({ id, name }) => [id, name]).map(({ id, name }) => ({ ID: id, Name: name })),
 	};
-	// As in all other answers, requests without a token do not learn that something is missing.
+
+	// As with all other endpoints, only requests with a token are told that results were filtered.
 	return json({ ...results }, filteredHeader(isPartial && request.token !== "" ? { filteredByAcls: true } : {}));
 }
 
@@ -99,7 +105,9 @@ async function keysWith(text: string, endpoints: Endpoints, options: ReadOptions
 	return { ...response, value: response.value.entries.map(({ name }) => name) };
 }
 
-/** Returns the reads that find instances: by their address, or by their ID, which usually begins with the name of the service. */
+/**
+ * Starts the reads that find instances, either by address or by ID. An ID usually starts with the name of the service.
+ */
 function instanceReads(
 	text: string,
 	services: readonly string[],
@@ -110,6 +118,7 @@ function instanceReads(
 	if (parseIpAddress(host) !== undefined) {
 		return health.byAddress === undefined ? [] : [health.byAddress(host, options)];
 	}
+
 	const wanted = text.toLowerCase();
 	return services
 		.filter((name) => wanted !== name.toLowerCase() && wanted.startsWith(name.toLowerCase()))

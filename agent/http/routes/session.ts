@@ -24,7 +24,7 @@ import { elementOfRecord } from "../handler/shapes.ts";
 import { family } from "./families.ts";
 
 const lockDelayMsDefault = 15_000;
-/** Smaller numbers are seconds, all others nanoseconds (recorded behaviour). */
+/** Numbers below this threshold are seconds, and all others are nanoseconds, as in recordings of Consul. */
 const lockDelaySecondsBelow = 1_000;
 
 const lockDelay: Decoder<number> = withSchema(schemaOf(durationMs), (value, field) =>
@@ -90,7 +90,7 @@ async function create(request: ApiRequest, context: Context): Promise<Reply> {
 	return json({ ID: await sessionsOf(context).create(asked, writeOptions(request)) });
 }
 
-/** Parses the request for a session. An empty body requests one with all defaults. */
+/** Parses a request to create a session. An empty body selects all defaults. */
 function sessionRequest(body: JsonBody, ownNode: string): SessionRequest {
 	const fields = isBlank(body) ? {} : decodeBody(body, sessionBody);
 	return {
@@ -105,8 +105,9 @@ function sessionRequest(body: JsonBody, ownNode: string): SessionRequest {
 }
 
 /**
- * Returns the checks that the session depends on. `Checks` is the name that `NodeChecks` had before Consul 1.7. Both have an effect, and
- * the default of each is `serfHealth`. If one of them is given as an empty list, the other becomes empty, too (measured).
+ * Returns the checks that the session depends on. `Checks` is the name that `NodeChecks` had before Consul 1.7. Both
+ * fields take effect, and each defaults to `serfHealth`. If either is an empty list, the other is emptied too (as
+ * observed in Consul).
  */
 function boundChecks({ Checks: old, NodeChecks: now }: Decoded<typeof sessionShape>): Partial<SessionRequest> {
 	if (old === undefined) return now === undefined ? {} : { nodeChecks: now };

@@ -5,7 +5,10 @@ import { empty, type Reply, stream } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 
-/** `/v1/snapshot`: saves the whole state as an archive, and restores it. Both work piece by piece, whatever the size. */
+/**
+ * `/v1/snapshot` saves the whole state as an archive, and restores it. Both operations stream the archive, so its size
+ * does not matter.
+ */
 export const snapshotRoutes: readonly Route[] = [
 	{
 		path: "/v1/snapshot",
@@ -24,10 +27,12 @@ export const snapshotRoutes: readonly Route[] = [
 async function save(request: ApiRequest, { endpoints, clock }: Context): Promise<Reply> {
 	const format = request.query.first("format") ?? "";
 	if (!["", "consul", "consul-before-join"].includes(format))
-		throw badRequest(`Invalid format "${format}": only consul and consul-before-join are known`);
+		throw badRequest(`Invalid format "${format}": expected consul or consul-before-join`);
+
 	const { archive, index } = await family(endpoints, "snapshot").save(readOptions(request));
 	const conversion = { nowMs: clock.nowMs(), beforeJoin: format === "consul-before-join" };
 	const converted = format === "" ? undefined : await consulArchiveOf(archive, conversion);
+
 	const leftOut = [...(converted?.leftOut ?? [])].map(([kind, count]) => `${kind}=${count}`).join(",");
 	return stream(converted?.archive ?? archive, "application/x-gzip", {
 		...(leftOut === "" ? {} : { "X-Disco-Left-Out": leftOut }),
@@ -38,7 +43,7 @@ async function save(request: ApiRequest, { endpoints, clock }: Context): Promise
 	});
 }
 
-/** Restores the whole archive or nothing: a damaged one is refused and changes nothing. */
+/** Restores the archive atomically. A corrupt archive is rejected and changes nothing. */
 async function restore(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	await family(endpoints, "snapshot").restore(request.bodyStream, writeOptions(request));
 	return empty();

@@ -1,7 +1,7 @@
 import { json } from "../handler/reply.ts";
 import type { Route } from "../handler/route.ts";
 
-/** `/v1/status/leader` and `/v1/status/peers`. They need no token, and their answers have no index. */
+/** `/v1/status/leader` and `/v1/status/peers`. They require no token, and their responses have no index. */
 export const statusRoutes: readonly Route[] = [
 	{
 		path: "/v1/status/leader",

@@ -8,18 +8,18 @@ import { indexHeaders } from "../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { family } from "./families.ts";
 
-/** Default and maximum number of changes in an answer. */
+/** Default and maximum number of changes in a response. */
 const changesDefault = 200;
 const changesMax = 1000;
 const kinds: readonly TimelineKind[] = ["check", "service", "node", "key", "lock", "session", "leader"];
 
-/** `/v1/disco/timeline`, which exists only in disco: returns what changed, newest first. `lib/api/timeline.ts` has the types. */
+/** `/v1/disco/timeline` (disco only) lists changes, newest first. The types are in `lib/api/timeline.ts`. */
 export const timelineRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/timeline",
 		about: {
 			GET: {
-				summary: "List changes of services, checks, nodes, keys, locks, sessions and the leader, newest first",
+				summary: "List changes to services, checks, nodes, keys, locks, sessions and the leader, newest first",
 				query: ["blocking", "since", "service", "node", "key", "session", "kind", "search", "limit", "after"],
 			},
 		},
@@ -31,6 +31,7 @@ async function timeline(request: ApiRequest, { endpoints, clock }: Context): Pro
 	const question = questionOf(request, clock.nowMs());
 	const response = await family(endpoints, "timeline").changes(question, readOptions(request));
 	const { sinceMs, changes, next } = response.value;
+
 	return json(
 		{
 			HistorySince: sinceMs === undefined ? undefined : timeText(sinceMs),
@@ -46,6 +47,7 @@ function questionOf({ query }: ApiRequest, nowMs: number): TimelineQuestion {
 	const [since, after, kind, limit] = [text("since"), text("after"), text("kind"), text("limit")];
 	const [service, node, key, session] = [text("service"), text("node"), text("key"), text("session")];
 	const search = text("search");
+
 	return {
 		limit: limit === undefined ? changesDefault : parseLimit(limit),
 		...(since === undefined ? {} : { sinceMs: parseSince(since, nowMs) }),
@@ -70,21 +72,23 @@ function parseKinds(text: string): readonly TimelineKind[] {
 function parseSince(text: string, nowMs: number): number {
 	const durationMs = tryParseDurationMs(text);
 	if (durationMs !== undefined) return nowMs - durationMs;
+
 	const timeMs = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : Number.NaN;
 	if (Number.isNaN(timeMs))
-		throw badRequest("Invalid value for since; give a duration such as 1h, or a time such as 2006-01-02T15:04:05Z");
+		throw badRequest("Invalid value for since; expected a duration such as 1h, or a time such as 2006-01-02T15:04:05Z");
 	return timeMs;
 }
 
 function parsePosition(text: string): { readonly index: number; readonly order: number } {
 	const [, index, order] = /^(\d{1,15})\.(\d{1,9})$/.exec(text) ?? [];
-	if (index === undefined) throw badRequest("Invalid value for after; give Next or the ID of an entry");
+	if (index === undefined)
+		throw badRequest("Invalid value for after; expected the Next value of a previous response or the ID of an entry");
 	return { index: Number(index), order: Number(order) };
 }
 
 function parseLimit(text: string): number {
 	const limit = /^\d{1,9}$/.test(text) ? Number(text) : 0;
-	if (limit < 1) throw badRequest(`Invalid value for limit; give a number from 1 to ${changesMax}`);
+	if (limit < 1) throw badRequest(`Invalid value for limit; expected a number from 1 to ${changesMax}`);
 	return Math.min(limit, changesMax);
 }
 
@@ -95,6 +99,7 @@ function timeText(timeMs: number): string {
 function entryJson(change: ChangeRecord) {
 	const { node, serviceName, serviceId, checkId, checkName, key, session } = change;
 	const { before, after, output, author, note, changes, firstMs } = change;
+
 	return {
 		ID: `${change.index}.${change.order}`,
 		Time: timeText(change.timeMs),

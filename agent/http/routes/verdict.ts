@@ -8,17 +8,19 @@ import { empty, json } from "../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../handler/route.ts";
 import { readsOwnAgent } from "./agent/agent.ts";
 
-/** `/v1/disco/verdict`: the problems that the token may see. */
+/** `/v1/disco/verdict` lists the problems that the token is allowed to see. */
 export function verdictRoutes(judge: Judge | undefined): readonly Route[] {
 	async function handle(request: ApiRequest, context: Context) {
 		if (judge === undefined) return empty(404);
+
 		const { query, authorizer: permissions } = request;
 		const limit = numberOf(request, "limit") ?? problemsPerCodeMax;
 		const clockMs = numberOf(request, "clock");
 		const agent = readsOwnAgent.of(request, context);
+
 		const verdict = await judge({
 			endpoints: context.endpoints,
-			// Servers say that they have hidden something only to requests that have a token.
+			// Servers report that they filtered results only if the request has a token.
 			token: request.token || (permissions === allowAll ? "" : anonymousToken.secretId),
 			permissions,
 			mayReadAgent: agent === undefined || permissions.allows(readsOwnAgent, agent),
@@ -26,8 +28,10 @@ export function verdictRoutes(judge: Judge | undefined): readonly Route[] {
 			clockAheadMs: clockMs === undefined ? undefined : context.clock.nowMs() - clockMs,
 			withRoutes: query.has("routes"),
 		});
+
 		return json({ ...verdict, Problems: firstOfEachCode(verdict.Problems, limit) } as unknown as Encodable);
 	}
+
 	return [
 		{
 			path: "/v1/disco/verdict",
@@ -45,6 +49,6 @@ export function verdictRoutes(judge: Judge | undefined): readonly Route[] {
 function numberOf({ query }: ApiRequest, name: string): number | undefined {
 	const given = query.first(name);
 	if (given === undefined) return undefined;
-	if (!/^\d{1,15}$/.test(given)) throw badRequest(`Invalid value for ${name}; give a whole number`);
+	if (!/^\d{1,15}$/.test(given)) throw badRequest(`Invalid value for ${name}; expected a whole number`);
 	return Number(given);
 }

@@ -4,23 +4,28 @@ import { isMainThread } from "node:worker_threads";
 import { awaitPipe, type Handle, isSupported, openPipe, type SocketPipe } from "./socket-pipe.ts";
 
 /**
- * Node accepts one connection in each turn of the event loop for each descriptor that listens. A busy agent has some hundred turns a second, and
- * thousands of clients connect together after a restart. So the listening socket gets further descriptors.
+ * Number of extra descriptors for the listening socket. Node accepts one connection per listening descriptor in each
+ * turn of the event loop. A busy agent manages only a few hundred turns per second, but thousands of clients reconnect
+ * at the same time after a restart.
  */
 const furtherMax = 15;
 
 type WithHandle = { _handle: Handle | null };
 
 /**
- * Lets a server that listens on TCP accept several connections in each turn of the event loop. Call the returned function together with
- * `server.close`. Where Node does not support this, nothing changes. Neither does it in other threads: when a thread ends, Node closes the
- * descriptors of accepted pipes a second time (see `retired` in socket-pipe.ts), which may belong to another thread by then.
+ * Lets a listening TCP server accept several connections in each turn of the event loop. Call the returned function
+ * together with `server.close`.
+ *
+ * Does nothing if Node does not support this, or in a worker thread. When a thread exits, Node closes the descriptors
+ * of accepted pipes a second time (see `retired` in socket-pipe.ts), and by then they may belong to another thread.
  */
 export function acceptFaster(server: Server, backlog: number): () => void {
 	if (!isMainThread || !isSupported()) return () => {};
+
 	const further: Handle[] = [];
 	const pipes: SocketPipe[] = [];
 	let isClosed = false;
+
 	const onHandle = (handle: Handle) => {
 		const own = (server as unknown as WithHandle)._handle;
 		if (isClosed || own === null) handle.close();
@@ -29,13 +34,16 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 			if (further.length === furtherMax) closePipes();
 		}
 	};
+
 	const closePipes = () => {
 		for (const pipe of pipes.splice(0)) pipe.close();
 	};
+
 	const keep = (pipe: SocketPipe) => {
 		if (isClosed) pipe.close();
 		else pipes.push(pipe);
 	};
+
 	const name = { name: `disco-${randomBytes(12).toString("hex")}`, secret: randomBytes(16).toString("hex") };
 	let stopWaiting = () => {};
 	try {
@@ -47,8 +55,9 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 		// The connection fails if the server closes immediately.
 		openPipe(name, keep, onHandle);
 	} catch {
-		// The system allows no such sockets, so the server accepts connections as usual.
+		// The system does not allow such sockets, so the server accepts connections as usual.
 	}
+
 	return () => {
 		isClosed = true;
 		stopWaiting();
@@ -57,7 +66,7 @@ export function acceptFaster(server: Server, backlog: number): () => void {
 	};
 }
 
-/** Makes a second handle of a listening socket accept connections for the server of the first one. */
+/** Makes `handle`, a duplicate of a listening socket, accept connections for the server that owns the original. */
 function listenLike(own: Handle, handle: Handle, backlog: number): Handle {
 	const owner = Object.getOwnPropertySymbols(own).find(({ description }) => description === "owner_symbol");
 	if (owner !== undefined) handle[owner] = own[owner];

@@ -5,10 +5,13 @@ import type { Exchange } from "../wire/exchange.ts";
 import { remoteOf, requestId, withoutSecrets } from "./request-log.ts";
 
 const reads: ReadonlySet<string> = new Set(["GET", "HEAD", "OPTIONS"]);
-/** Tools report their state here every few seconds, which changes nothing. */
+/** Tools report their state to these paths every few seconds, which changes nothing. */
 const announcements = /^\/v1\/disco\/(?:announce|requests)(?:\?|$)/;
 
-/** Begins to record a write. Call the result with the status of the answer. Returns undefined for reads and for reports of tools. */
+/**
+ * Starts the audit record of a write. Call the returned function with the response status to complete it. Returns
+ * undefined for reads and for the status reports of tools.
+ */
 export function auditOf(
 	exchange: Exchange,
 	token: string,
@@ -16,7 +19,8 @@ export function auditOf(
 ): ((status: number) => void) | undefined {
 	const { method, url, headers } = exchange;
 	if (reads.has(method) || announcements.test(url)) return undefined;
-	// The write may delete its own token.
+
+	// Look up the accessor ID now, because the write may delete its own token.
 	const author = accessorOf(token, parts.permissions);
 	const id = requestId(headers);
 	const request = {
@@ -27,6 +31,7 @@ export function auditOf(
 		user_agent: headers["user-agent"] ?? "",
 		host: headers.host ?? "",
 	};
+
 	return (status) => {
 		const timestamp = new Date(parts.clock.nowMs()).toISOString();
 		void author.then((accessor_id) =>
@@ -42,12 +47,15 @@ export function auditOf(
 	};
 }
 
-/** Returns the accessor ID of a token, or an empty text if it is unknown or no server can be asked. The status of the answer says which. */
+/**
+ * Returns the accessor ID of a token, or an empty string if the token is unknown or no server is reachable. The
+ * response status shows which of the two happened.
+ */
 async function accessorOf(token: string, permissions: PermissionsSource | undefined): Promise<string> {
 	try {
 		return permissions === undefined ? "" : (await permissions.permissionsOf(token)).accessorId;
 	} catch {
-		// The request fails for the same reason, and must be recorded nevertheless.
+		// The request fails for the same reason, but must still be recorded.
 		return "";
 	}
 }

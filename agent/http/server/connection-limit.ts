@@ -1,6 +1,6 @@
 import type { Server, Socket } from "node:net";
 
-/** Consul's answer, byte for byte. */
+/** Consul's response, byte for byte. */
 const refusal = [
 	"HTTP/1.1 429 Too Many Requests",
 	"Content-Type: text/plain",
@@ -11,12 +11,14 @@ const refusal = [
 ].join("\r\n");
 
 /**
- * Accepts at most `max` simultaneous connections from one IP address. Further ones get a 429 and are closed (with TLS, they are only
- * closed). Call it after all other listeners for connections were added. Unix sockets are not counted.
+ * Limits each IP address to `max` concurrent connections. Additional connections receive a 429 and are closed (TLS
+ * connections are just closed). Call this after all other `connection` listeners have been added. Unix sockets are not
+ * counted.
  */
 export function limitConnections(server: Server, max: number, options: { readonly isTls: boolean }): void {
 	const accept = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
 	const open = new Map<string, number>();
+
 	server.removeAllListeners("connection");
 	server.on("connection", (socket: Socket) => {
 		const { remoteAddress: client } = socket;
@@ -26,6 +28,7 @@ export function limitConnections(server: Server, max: number, options: { readonl
 				refuse(socket, options.isTls);
 				return;
 			}
+
 			open.set(client, count);
 			socket.once("close", () => {
 				const left = (open.get(client) ?? 1) - 1;
@@ -33,11 +36,12 @@ export function limitConnections(server: Server, max: number, options: { readonl
 				else open.set(client, left);
 			});
 		}
+
 		for (const listener of accept) listener.call(server, socket);
 	});
 }
 
-/** Closes a connection without reading from it, because a client that does not read the answer must not keep the connection open. */
+/** Closes a connection without reading from it, so that a client that never reads the response cannot keep it open. */
 function refuse(socket: Socket, isTls: boolean): void {
 	socket.on("error", () => socket.destroy());
 	if (isTls) socket.destroy();

@@ -9,7 +9,7 @@ test.each([
 	["unlimited", undefined],
 	["20000", undefined],
 	["4096", "only 4096 file descriptors may be open"],
-	["19999", "raise it to 65536 with ulimit -n"],
+	["19999", "raise the limit to 65536 with ulimit -n"],
 ])("a limit of %s", (soft, expected) => {
 	const warning = descriptorWarning(limits(soft), 20_000);
 	if (expected === undefined) expect(warning).toBeUndefined();

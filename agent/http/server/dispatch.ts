@@ -26,19 +26,21 @@ import type { PageGuard } from "./foreign-pages.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { logFinished, requestId } from "./request-log.ts";
 
-/** Returns the function that records how many milliseconds a request took. */
+/** Returns the function that records the duration, in milliseconds, of a request to this route and method. */
 export type RequestTimers = (route: Route, method: string) => (elapsedMs: number) => void;
 
+/** The state that all requests to an HTTP server share. */
 export interface Dispatcher {
 	readonly options: HttpServerOptions;
 	readonly context: Context;
 	readonly encoded: EncodedResponses;
 	readonly open: OpenRequests;
-	/** Used for the answers of long polls. */
+	/** Spreads the responses to long polls over several turns of the event loop. */
 	readonly turns: Turns;
 	readonly recent: RecentResponses;
 	/**
-	 * Returns the headers of every answer: name, value, name, value and so on. Those for disco's tools say that this agent accepts announcements.
+	 * Returns the headers of every response as a flat list of names and values. For disco's own tools, they also state
+	 * that this agent accepts announcements.
 	 */
 	readonly headers: (isForTools: boolean) => readonly string[];
 	readonly timers: RequestTimers;
@@ -55,13 +57,14 @@ interface Incoming {
 	readonly search: string;
 }
 
-/** Maximum size in bytes of bodies whose route has no limit of its own. Larger ones are refused with 413. */
+/** Maximum body size in bytes for routes without their own limit. Larger bodies are rejected with 413. */
 export const bodyBytesMax = 4 * 1024 * 1024;
 const agentBodyBytesMaxDefault = 512 * 1024;
 const noBody = new Uint8Array();
 
 /**
- * Answers one request to a known path. It parses the query, reads the body, checks permissions, calls the handler and encodes the reply.
+ * Handles one request to a known path: parses the query, reads the body, checks permissions, calls the handler and
+ * sends the reply.
  */
 export async function dispatch(
 	{ route, item }: { readonly route: Route; readonly item: string },
@@ -72,10 +75,12 @@ export async function dispatch(
 	const { context, open } = dispatcher;
 	const startMs = context.clock.monotonicMs();
 	const query = parseQueryString(search);
+
 	let status = 500;
 	const { audit, permissions, tokens } = dispatcher.options;
 	const record =
 		audit && auditOf(exchange, tokenFor(exchange.headers, query, tokens), { audit, permissions, clock: context.clock });
+
 	try {
 		const reply =
 			query === undefined
@@ -85,6 +90,7 @@ export async function dispatch(
 						() => answerTo(route, { exchange, path, search, item, query }, dispatcher),
 					);
 		status = reply.status;
+
 		const sent = send(exchange, reply, {
 			pretty: context.config.pretty || query?.has("pretty") === true,
 			gzip: accepts("gzip", exchange.headers["accept-encoding"]),
@@ -102,6 +108,7 @@ export async function dispatch(
 	}
 }
 
+/** Applies the restrictions, identifies the caller and runs the route's handler. Errors are converted to replies. */
 async function answerTo(
 	route: Route,
 	incoming: Incoming & { readonly item: string; readonly query: Query },
@@ -110,15 +117,19 @@ async function answerTo(
 	const { options, context, open, turns, restrictions, pages } = dispatcher;
 	const { exchange, item, query } = incoming;
 	const { method } = exchange;
+
 	const blocked =
 		restrictions.ofPath(incoming.path) ?? pages.check(method, exchange.headers, () => exchange.remoteAddress);
 	if (blocked !== undefined) return blocked;
+
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
 	if (operation === undefined) return (route.otherMethod ?? otherMethodOf(route, context.config.compat))(method, item);
+
 	const mayBeRestricted = method !== "GET" && restrictions.limitWrites;
 	const visitor = visitorOf(exchange.headers);
 	const restricted = mayBeRestricted ? restrictions.ofWrite(exchange.remoteAddress, visitor) : undefined;
 	if (restricted !== undefined) return restricted;
+
 	try {
 		const ownToken = tokenOf(exchange.headers, query);
 		if (visitor !== undefined && route.path !== options.ui?.contentPath) {
@@ -126,20 +137,24 @@ async function answerTo(
 			if (refusal !== undefined) return refusal;
 		}
 		refuseNamespaces({ query, headers: exchange.headers }, route);
+
 		const body =
 			method === "GET" || route.streamsBody === true ? noBody : await bodyOf(exchange, route, context.config);
 		const isLargeJson = body.length > smallBodyBytesMax && operation.body !== undefined;
 		const parsedBody = isLargeJson ? await parseInTurn(body, parseBody) : undefined;
+
 		const token = ownToken || (options.tokens?.forRequests() ?? "");
 		const found = callerOf(token, operation, options);
 		const caller = found instanceof Promise ? await found : found;
 		const asked = new Asked(incoming, { route, body, parsedBody, token, ownToken, caller, operation, dispatcher });
 		authorizeOperation(asked, operation, context);
+
 		const isStreamed = method === "GET" && query.has("stream");
 		if (isStreamed && options.cache?.hasLastingPermissions(token) !== true) exchange.repeatNot?.();
 		const response = isStreamed
 			? await eventStream(asked, context, operation, dispatcher)
 			: await operation.handle(asked, context);
+
 		if (!isStreamed) dispatcher.recent.note(asked, response);
 		if (open.isOpen(exchange)) await turns.next();
 		return response;
@@ -153,12 +168,12 @@ async function answerTo(
 	}
 }
 
-/** The caller while ACLs are off. */
+/** The caller of every request while ACLs are disabled. */
 const anyCaller: TokenPermissions = { accessorId: "", permissions: allowAll };
 
 /**
- * Returns the rights of the request's token; undefined if the operation does not use them. Then unknown tokens are not refused here, and a
- * client agent does not ask a server. Fails with `ACL_NOT_FOUND`.
+ * Returns the permissions of the request's token, or undefined if the operation does not use them. In that case,
+ * unknown tokens are not rejected here, and a client agent does not contact a server. Fails with `ACL_NOT_FOUND`.
  */
 function callerOf(
 	token: string,
@@ -216,7 +231,7 @@ class Asked implements ApiRequest {
 	}
 
 	get caller(): TokenPermissions {
-		// An operation that checks permissions without saying so must not be allowed by accident.
+		// Fail if an operation checks permissions without declaring it, so that it is never allowed by accident.
 		assert(this.#caller !== undefined, "the operation declares that it checks permissions");
 		return this.#caller;
 	}
@@ -276,15 +291,16 @@ async function bodyOf(exchange: Exchange, route: Route, config: HttpConfig): Pro
 	const sizeMax = limit.bytes;
 	const body = exchange.body(sizeMax);
 	if (body === undefined) return noBody;
+
 	const { bytes, size } = body instanceof Promise ? await body : body;
 	if (size > sizeMax) throw new DiscoError("HTTP_TOO_LARGE", tooLargeText(size, sizeMax, limit.key));
 	return bytes;
 }
 
 /**
- * Returns the maximum size of a body, and the key that raises it. The agent's own endpoints have a lower limit, because every client that
- * can reach the agent may register, and a single registration must not fill its memory. The endpoint for several services has the general
- * limit.
+ * Returns the maximum body size, and the configuration key that raises it. The agent's own endpoints have a lower
+ * limit, because any client that can reach the agent may register, and a single registration must not exhaust its
+ * memory. The endpoint that registers several services uses the general limit.
  */
 function bodyLimit(
 	{ path, bodyBytesMax: own }: Route,
@@ -294,14 +310,16 @@ function bodyLimit(
 		const key = path === "/v1/txn" ? "limits.txn_max_req_len" : "limits.kv_max_value_size";
 		return path.startsWith("/v1/disco/") ? { bytes: own } : { bytes: own, key };
 	}
+
 	if (config.compat || !path.startsWith("/v1/agent/") || path === "/v1/agent/services/register")
 		return { bytes: bodyBytesMax };
 	return { bytes: config.agentBodyBytesMax ?? agentBodyBytesMaxDefault, key: "limits.http_max_request_body_size" };
 }
 
 /**
- * Answers methods that the route does not have: `OPTIONS` with the allowed methods, and all others with 405. The text of the 405 names the
- * allowed methods, too, because people read it, for example after `curl -H PUT` instead of `curl -X PUT`.
+ * Returns the handler for methods that the route does not support. It responds to `OPTIONS` with the allowed methods,
+ * and to all others with 405. The 405 text lists the allowed methods too, because users read it, for example after
+ * typing `curl -H PUT` instead of `curl -X PUT`.
  */
 function otherMethodOf(route: Route, compat: boolean): (method: string) => Reply {
 	const methods = Object.keys(route.methods);
@@ -311,24 +329,25 @@ function otherMethodOf(route: Route, compat: boolean): (method: string) => Reply
 		method === "OPTIONS" ? empty(200, headers) : plainText(405, `method ${method} not allowed${advice}`, headers);
 }
 
-/** Returns the token that decides what a request may do: its own, or the agent's. */
-function tokenFor(headers: IncomingHttpHeaders, query: Query | undefined, own: HttpServerOptions["tokens"]): string {
-	const fallback = visitorOf(headers) === undefined ? own?.forRequests() : undefined;
+/** Returns the token that applies to a request: the request's own token, or else the agent's default. */
+function tokenFor(headers: IncomingHttpHeaders, query: Query | undefined, tokens: HttpServerOptions["tokens"]): string {
+	const fallback = visitorOf(headers) === undefined ? tokens?.forRequests() : undefined;
 	return (query && tokenOf(headers, query)) || (fallback ?? "");
 }
 
-/** Returns the token from the parameter, the header or the bearer token. The order is Consul's. */
+/** Returns the token from `?token`, the `X-Consul-Token` header or the bearer token, in that order, as in Consul. */
 function tokenOf(headers: IncomingHttpHeaders, query: Query): string {
 	const given = query.first("token") || headers["x-consul-token"];
 	if (typeof given === "string" && given !== "") return given;
+
 	const { authorization } = headers;
 	if (authorization === undefined) return "";
 	const [, bearer] = /^bearer\s+(\S+)/i.exec(authorization) ?? [];
 	return bearer ?? "";
 }
 
-/** Returns Consul's text for a body above the limit, with the `key` of the configuration that raises the limit. */
+/** Returns Consul's message for a body that exceeds the limit. `key` is the configuration key that raises the limit. */
 export function tooLargeText(size: number, max: number, key?: string): string {
-	const advice = key === undefined ? "Send less at a time." : `Raise ${key} if it must be larger.`;
+	const advice = key === undefined ? "Send less data per request." : `Raise ${key} to allow larger bodies.`;
 	return `Request body(${size} bytes) too large, max size: ${max} bytes. ${advice}`;
 }

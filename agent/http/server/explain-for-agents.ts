@@ -8,22 +8,27 @@ import type { ApiRequest } from "../handler/route.ts";
 import { routes } from "../routes/routes.ts";
 import { bodyBytesMax, type Dispatcher, tooLargeText } from "./dispatch.ts";
 
-/** Returns the function with which a server explains requests for client agents. It passes them to the handler for HTTP requests. */
+/**
+ * Returns the function that a server uses to explain requests on behalf of client agents. It passes them to the HTTP
+ * handler.
+ */
 export function explainForAgents(options: HttpServerOptions, { context, readLimits }: Dispatcher): Explain {
 	const operation = routes(options).find(({ path }) => path === "/v1/acl/explain")?.methods.POST;
+
 	return async (question, signal) => {
 		if (operation === undefined) {
 			throw new DiscoError("ACL_EXPLAIN_ELSEWHERE", "the server cannot explain requests, because it runs with -compat");
 		}
+
 		const request = requestOf(question, readLimits, signal);
-		// Some requests are about the agent's node if they name no other one.
+		// Some requests default to the agent's own node, so use the node name of the client agent.
 		const asked = { ...context, config: { ...context.config, nodeName: question.node } };
 		const { body } = await operation.handle(request, asked);
 		return encodeJson(body.kind === "json" ? body.value : null);
 	};
 }
 
-/** Fails with `HTTP_TOO_LARGE`. */
+/** Builds the HTTP request for a client agent's question. Fails with `HTTP_TOO_LARGE`. */
 function requestOf(
 	{ token, body: text }: ExplainQuestion,
 	readLimits: ApiRequest["readLimits"],
@@ -31,8 +36,10 @@ function requestOf(
 ): ApiRequest {
 	const body = new TextEncoder().encode(text);
 	if (body.length > bodyBytesMax) throw new DiscoError("HTTP_TOO_LARGE", tooLargeText(body.length, bodyBytesMax));
+
 	// The endpoints check the token.
 	const permissions = compilePermissions([], "deny");
+
 	return {
 		item: "",
 		url: "/v1/acl/explain",

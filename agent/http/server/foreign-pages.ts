@@ -4,17 +4,18 @@ import type { HttpConfig } from "../handler/options.ts";
 import { plainText, type Reply } from "../handler/reply.ts";
 
 /**
- * Refuses requests that a page of another site makes the user's browser send. Requests of programs are never refused, because browsers
- * mark theirs with headers that pages cannot remove.
+ * Rejects requests that a page from another site makes the user's browser send. Requests from other programs are never
+ * rejected: browsers are recognized by headers that a page cannot remove.
  */
 export interface PageGuard {
 	/**
-	 * Returns the refusal, or undefined if the request is allowed. `address` returns the client's address, which is empty for a Unix socket.
+	 * Returns the 403 reply, or undefined if the request is allowed. `address` returns the client's address, which is
+	 * empty for a Unix socket.
 	 */
 	check(method: string, headers: IncomingHttpHeaders, address: () => string): Reply | undefined;
 }
 
-/** Names that resolve to the machine itself, also from containers. No other site can have them. */
+/** Host names that resolve to the local machine, including from inside containers. No other site can own them. */
 const ownNames = [
 	"localhost",
 	"*.localhost",
@@ -30,19 +31,23 @@ type Settings = Pick<HttpConfig, "allowedHosts" | "compat" | "dnsDomains" | "nod
 
 export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], nodeName }: Settings): PageGuard {
 	if (compat || allowedHosts.includes("*")) return { check: () => undefined };
+
 	const isOwn = matcher([...ownNames, nodeName.toLowerCase()]);
 	const isInOwnDns = matcher(dnsDomains.map((domain) => `*.${domain}`));
 	const isAllowed = matcher(allowedHosts);
 
 	/**
-	 * Detects DNS rebinding: the name of another site was made to resolve to this machine, so that the browser treats the agent as that site.
+	 * Detects DNS rebinding, in which another site's name is made to resolve to this machine, so that the browser treats
+	 * the agent as part of that site.
 	 */
 	function isRebound(host: string, headers: IncomingHttpHeaders, origin: string | undefined): boolean {
 		const { name, hasPort } = splitHost(host);
 		// A name without a dot belongs to the local network.
 		if (name === "" || !name.includes(".") || isIP(name) !== 0) return false;
 		if (isOwn(name) || isInOwnDns(name) || isAllowed(name)) return false;
-		// A browser that connects directly to the agent includes the port. If there is none, a proxy on port 80 or 443 is in between.
+
+		// A browser that connects directly to the agent includes the port. Without a port, the request came through a proxy
+		// on port 80 or 443.
 		const isProxied = !hasPort && (origin === undefined || origin.startsWith("https://"));
 		return !isProxied && isFromBrowser(headers);
 	}
@@ -51,6 +56,7 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 		const site = headers["sec-fetch-site"];
 		if (site === "same-origin" || site === "none") return false;
 		if (origin === undefined) return site === "cross-site";
+
 		const { name } = splitHost(origin.replace(/^[a-z][a-z0-9+.-]*:\/\//i, ""));
 		if (isAllowed(name)) return false;
 		if (origin === "null" || site === "cross-site") return true;
@@ -60,9 +66,10 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 	return {
 		check(method, headers, address) {
 			const { host = "", referer } = headers;
-			// Older browsers name the page that contains a form only in `Referer`.
+			// Older browsers identify the page that submitted a form only in `Referer`.
 			const origin = headers.origin ?? (referer === undefined ? undefined : /^https?:\/\/[^/]*/i.exec(referer)?.[0]);
 			const isWrite = method !== "GET" && method !== "HEAD" && method !== "OPTIONS";
+
 			if (!isFromBrowser(headers)) return undefined;
 			if (isWrite && isForeign(host, headers, origin)) return refusal(origin ?? "another site");
 			return isLoopback(address()) && isRebound(host, headers, origin) ? refusal(host) : undefined;
@@ -71,8 +78,9 @@ export function createPageGuard({ allowedHosts = [], compat, dnsDomains = [], no
 }
 
 /**
- * Returns whether a browser sent the request. Browsers always send `Accept-Language`, and they send `Sec-Fetch-Site` to `localhost` and
- * over HTTPS. Node's `fetch` sends `Accept-Language`, too, but it sends `Sec-Fetch-Mode` without `Sec-Fetch-Site`, which no browser does.
+ * Returns whether a browser sent the request. Browsers always send `Accept-Language`, and they send `Sec-Fetch-Site` to
+ * `localhost` and over HTTPS. Node's `fetch` sends `Accept-Language`, too, but it sends `Sec-Fetch-Mode` without
+ * `Sec-Fetch-Site`, which no browser does.
  */
 function isFromBrowser(headers: IncomingHttpHeaders): boolean {
 	if (headers.origin !== undefined || headers["sec-fetch-site"] !== undefined) return true;
@@ -80,13 +88,13 @@ function isFromBrowser(headers: IncomingHttpHeaders): boolean {
 	return headers["sec-fetch-mode"] === undefined;
 }
 
-/** Splits `name:port` or `[IPv6]:port`. The name is returned in lower case, without brackets and without a dot at its end. */
+/** Splits `name:port` or `[IPv6]:port`. The name is returned in lower case, without brackets or a trailing dot. */
 function splitHost(text: string): { readonly name: string; readonly hasPort: boolean } {
 	const [, bracketed, plain = "", port] = /^(?:\[([^\]]*)\]|([^:/]*))(:\d+)?/.exec(text) ?? [];
 	return { name: (bracketed ?? plain).toLowerCase().replace(/\.$/, ""), hasPort: port !== undefined };
 }
 
-/** Returns a function that tests whether a name is one of `patterns`. `*.example.com` includes all names below it. */
+/** Returns a function that tests whether a name matches one of `patterns`. `*.example.com` matches all subdomains. */
 function matcher(patterns: readonly string[]): (name: string) => boolean {
 	const exact = new Set(patterns.filter((pattern) => !pattern.startsWith("*.")));
 	const endings = patterns.filter((pattern) => pattern.startsWith("*.")).map((pattern) => pattern.slice(1));
@@ -101,6 +109,6 @@ function refusal(from: string): Reply {
 	const shown = JSON.stringify(from.slice(0, 200));
 	return plainText(
 		403,
-		`This agent refuses requests from pages of other sites, here ${shown}. If the site is yours, add its name to http_config.allowed_hosts.\n`,
+		`This agent rejects requests from pages on other sites (${shown}). If the site is yours, add its name to http_config.allowed_hosts.\n`,
 	);
 }

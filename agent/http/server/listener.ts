@@ -21,19 +21,22 @@ import { createPageGuard } from "./foreign-pages.ts";
 import type { OpenRequests } from "./open-requests.ts";
 import { createPathTable, type PathTable } from "./path-table.ts";
 
-/** Every method has to reach its route, because only the route knows which ones it allows. */
+/** Every method must reach its route, because only the route knows which methods it allows. */
 const methods = ["GET", "HEAD", "PUT", "POST", "DELETE", "PATCH", "OPTIONS", "TRACE"];
 
 const cachedQuestionsMax = 10_000;
 
-/** Answers a request with a clean path. `search` is the text after the `?`. */
+/** Handles a request whose path has already been validated. `search` is the text after the `?`. */
 type Response = (path: string, search: string, exchange: Exchange) => Promise<void> | void;
 
 /**
- * Creates the Fastify application. It passes all requests to one handler, which applies the path rules and finds the route, because one
- * Fastify route for each of ours would take a fifth of the agent's start. Replies are hijacked, because reading and writing must follow Go's
- * rules to the byte (bodies, names of headers, one write per small answer), and Fastify's own reply would only repeat that work. Wait for
- * `ready()` before you use `routing`. `server.ts` does the listening.
+ * Creates the Fastify application. All requests go to a single handler, which applies the path rules and finds the
+ * route, because registering a Fastify route for each of ours would take a fifth of the agent's startup time.
+ *
+ * Replies are hijacked, because reading and writing must match Go byte for byte (bodies, header names, one write per
+ * small response), and Fastify's own reply would only repeat that work.
+ *
+ * Wait for `ready()` before using `routing`. `server.ts` opens the listening sockets.
  */
 export function createListener(options: HttpServerOptions, dispatcher: Dispatcher): FastifyInstance {
 	const app = fastify({
@@ -41,7 +44,7 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 		schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
 		frameworkErrors: (_error, request, reply) => {
 			reply.hijack();
-			// Fastify refuses paths with invalid escapes. The path rules do so, too, with Consul's answer.
+			// Fastify rejects paths with invalid escapes. The path rules reject them too, but with Consul's response.
 			take(request.raw, reply.raw);
 		},
 		routerOptions: {
@@ -52,23 +55,27 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 			maxParamLength: Number.MAX_SAFE_INTEGER,
 		},
 	});
-	// The endpoint decides the type of a body, whatever the client claims. `dispatch` reads the body from the stream, up to a limit.
+
+	// The endpoint determines the type of a body, regardless of what the client claims. `dispatch` reads the body from
+	// the stream, up to a limit.
 	app.removeAllContentTypeParsers();
 	app.addContentTypeParser("*", (_request, _stream, done) => done(null));
 	app.addHook("onRequest", (request, _reply, done) => {
 		delete request.raw.headers["content-type"];
 		done();
 	});
+
 	const { allowUnprintable = false } = options.config;
 	const responses = answersOf(options, dispatcher);
 	const take = (request: IncomingMessage, response: ServerResponse): void => {
-		const reply: Response = (path, search, exchange) =>
+		const handle: Response = (path, search, exchange) =>
 			(responses.find(routedPath(exchange.url, path)) ?? answerUnknown)(path, search, exchange);
-		followPathRules(new NodeExchange(request, response), reply, allowUnprintable)?.catch((error: unknown) => {
+		followPathRules(new NodeExchange(request, response), handle, allowUnprintable)?.catch((error: unknown) => {
 			logFailure(options, request.method ?? "", error);
 			response.destroy();
 		});
 	};
+
 	app.route({
 		method: methods,
 		url: "*",
@@ -82,47 +89,54 @@ export function createListener(options: HttpServerOptions, dispatcher: Dispatche
 		reply.hijack();
 		take(request.raw, reply.raw);
 	});
+
 	return app;
 }
 
-/** Returns what answers each path: the routes and their redirects. */
+/** Builds the table of handlers by path, from the routes and their redirects. */
 function answersOf(options: HttpServerOptions, dispatcher: Dispatcher): PathTable<Response> {
 	const responses = createPathTable<Response>();
 	const table = routes(options);
 	const exact = new Set(table.map(({ path }) => path));
+
 	for (const route of table) {
 		responses.add(route.path, (path, search, exchange) =>
 			dispatch({ route, item: path.slice(route.path.length) }, { exchange, path, search }, dispatcher),
 		);
-		// A prefix without its slash redirects to the prefix, as in Go's ServeMux. That of the UI is relative, like the redirect of `/` below.
+
+		// A prefix without its trailing slash redirects to the prefix, as in Go's ServeMux. For the UI, the redirect is
+		// relative, like the one for `/` below.
 		const bare = route.path.slice(0, -1);
 		if (!route.path.endsWith("/") || bare === "" || exact.has(bare)) continue;
 		const isRelative = route.path === options.ui?.contentPath && !options.config.compat;
 		responses.add(bare, redirect(isRelative ? `.${route.path.slice(bare.lastIndexOf("/"))}` : route.path, 307));
 	}
+
 	const uiPath = options.ui?.contentPath ?? "/";
-	// A relative redirect also works behind a reverse proxy that adds a prefix. It is for `/` alone, not for the paths below.
+	// A relative redirect also works behind a reverse proxy that adds a prefix. It applies only to `/` itself, not to the
+	// paths under it.
 	if (uiPath !== "/") {
 		const toUi = redirect(options.config.compat ? uiPath : uiPath.slice(1), 301);
 		responses.add("/", (path, search, exchange) => (path === "/" ? toUi : answerUnknown)(path, search, exchange));
 	}
+
 	return responses;
 }
 
-/** Replaces Fastify's compilers for schemas, which take long to load. The routes have none, so this is never called. */
+/** Replaces Fastify's schema compilers, which are slow to load. The routes have no schemas, so this is never called. */
 const noSchemas = (): never => {
 	throw new Error("the routes of the HTTP API have no schemas");
 };
 
 const answerUnknown: Response = (path, _search, exchange) => sendBare(exchange, unknownPath(path));
 
-/** Creates what routes need, for requests through node:http and on quick connections. */
+/** Creates the state that routes need. Requests through node:http and on quick connections share it. */
 export function createDispatcher(
 	options: HttpServerOptions,
 	open: OpenRequests,
 	ownCertificates: Context["ownCertificates"],
 ): Dispatcher {
-	// Only the default policy changes while the agent runs.
+	// The default ACL policy is the only common header that can change while the agent runs.
 	let headers = commonHeaders(options);
 	const present = () => {
 		const { defaultAclPolicy = "allow" } = options.config;
@@ -130,6 +144,7 @@ export function createDispatcher(
 		return headers;
 	};
 	const forTools = options.consumers === undefined ? [] : ["X-Disco-Announce", "true"];
+
 	return {
 		options,
 		context: contextOf(options, ownCertificates),
@@ -146,8 +161,8 @@ export function createDispatcher(
 }
 
 /**
- * Returns a function that answers common requests to the busiest routes without Fastify. It uses the same `dispatch`, after a look-up in a
- * short table. It returns false for all other requests.
+ * Returns a function that handles common requests to the busiest routes without Fastify. It looks the route up in a
+ * short table and calls the same `dispatch`. For all other requests, it returns false.
  */
 export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatcher): Take {
 	const routeOf = createQuickRoutes(quickRoutes(options), options.config.headerBytesMax);
@@ -155,6 +170,7 @@ export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatch
 		const { path, search, method } = request;
 		const route = routeOf(request);
 		if (route === undefined) return false;
+
 		dispatch({ route, item: path.slice(route.path.length) }, { exchange, path, search }, dispatcher).catch(
 			(error: unknown) => {
 				logFailure(options, method, error);
@@ -165,7 +181,7 @@ export function createQuickTake(options: HttpServerOptions, dispatcher: Dispatch
 	};
 }
 
-/** Returns the routes whose common requests are answered without Fastify. */
+/** Returns the routes whose common requests are handled without Fastify. */
 export function quickRoutes(options: HttpServerOptions): readonly Route[] {
 	return routes(options).filter((route) => route.isQuick === true);
 }
@@ -174,17 +190,21 @@ function logFailure({ logger }: HttpServerOptions, method: string, error: unknow
 	logger.error("request failed", { method, error: errorMessage(error) });
 }
 
-/** Refuses paths with unprintable characters, and redirects unclean paths to the clean ones, before a route's handler is called. */
-function followPathRules(exchange: Exchange, response: Response, allowUnprintable: boolean): Promise<void> | void {
+/**
+ * Rejects paths with unprintable characters and redirects non-canonical paths to their canonical form. Passes all other
+ * requests to `handle`.
+ */
+function followPathRules(exchange: Exchange, handle: Response, allowUnprintable: boolean): Promise<void> | void {
 	const { url } = exchange;
 	const question = url.indexOf("?");
 	const search = question < 0 ? "" : url.slice(question + 1);
+
 	const verdict = judgePath(question < 0 ? url : url.slice(0, question), allowUnprintable);
 	if (verdict.kind === "refused") {
 		return sendBare(exchange, verdict.why === "" ? empty(400) : plainText(400, verdict.why));
 	}
 	if (verdict.kind === "moved") return sendBare(exchange, moved(exchange, verdict.location, search, 307));
-	return response(verdict.path, search, exchange);
+	return handle(verdict.path, search, exchange);
 }
 
 function redirect(location: string, status: number): Response {
@@ -201,11 +221,12 @@ function commonHeaders({ config }: HttpServerOptions): readonly string[] {
 }
 
 /**
- * Returns the timers for requests. There is one metric per route and method, named as in Consul: `api.http{method="GET",path="v1_kv_"}`,
- * in milliseconds.
+ * Returns the timers for requests. There is one metric per route and method, named as in Consul:
+ * `api.http{method="GET",path="v1_kv_"}`, in milliseconds.
  */
 function requestTimers({ metrics }: HttpServerOptions): RequestTimers {
 	if (metrics === undefined) return () => () => {};
+
 	const timers = new WeakMap<Route, Map<string, (elapsedMs: number) => void>>();
 	return (route, method) => {
 		let ofRoute = timers.get(route);
@@ -213,12 +234,14 @@ function requestTimers({ metrics }: HttpServerOptions): RequestTimers {
 			ofRoute = new Map();
 			timers.set(route, ofRoute);
 		}
+
 		const known = Object.hasOwn(route.methods, method) ? method : "other";
 		let timer = ofRoute.get(known);
 		if (timer === undefined) {
 			timer = metrics.metrics.sampler("api.http", { method: known, path: route.path.slice(1).replaceAll("/", "_") });
 			ofRoute.set(known, timer);
 		}
+
 		return timer;
 	};
 }
@@ -241,10 +264,11 @@ function contextOf(options: HttpServerOptions, ownCertificates: Context["ownCert
 	};
 }
 
-/** Redirects like Go's `http.Redirect`: the answer to a read contains a page with a link. */
+/** Redirects like Go's `http.Redirect`: the response to a GET or HEAD request contains a page with a link. */
 function moved({ method }: Exchange, path: string, search: string, status: number): Reply {
 	const location = search === "" ? path : `${path}?${search}`;
 	if (method !== "GET" && method !== "HEAD") return empty(status, { Location: location });
+
 	const page = `<a href="${escapeHtml(location)}">${STATUS_CODES[status] ?? ""}</a>.\n\n`;
 	return {
 		status,

@@ -2,29 +2,35 @@ import type { EndSignal } from "../../endpoints/index.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
 /**
- * The requests that are waiting for something. Each one learns when its client disconnects, and all of them learn when the server closes.
+ * Tracks the requests that are waiting for something. Each one is notified when its client disconnects, and all of them
+ * when the server closes.
  */
 export interface OpenRequests {
 	/**
-	 * Returns a signal that is aborted by `abortAll`, or if the connection closes before the answer was sent. `begin` is called for the first
-	 * signal of a request, and the function that it returns when the request ends.
+	 * Returns a signal that is aborted by `abortAll`, or when the connection closes before the response has been sent.
+	 * `begin` is called the first time a request asks for its signal. The function that `begin` returns is called when
+	 * the request completes.
 	 */
 	signalOf(exchange: Exchange, begin?: () => (() => void) | undefined): EndSignal;
-	/** Returns whether the request has asked for its signal, because it may then have waited together with others. */
+	/**
+	 * Returns whether the request has asked for its signal. If so, it may have been woken together with other requests.
+	 */
 	isOpen(exchange: Exchange): boolean;
-	/** Stops watching a request that was answered. */
+	/** Stops tracking a request after its response has been sent. */
 	done(exchange: Exchange): void;
-	/** Aborts the signals of all present and future requests. */
+	/** Aborts the signals of all current and future requests. */
 	abortAll(): void;
 }
 
 export function createOpenRequests(): OpenRequests {
 	const open = new Map<Exchange, RequestSignal>();
 	let closing = false;
+
 	return {
 		signalOf(exchange, begin) {
 			const known = open.get(exchange);
 			if (known !== undefined) return known;
+
 			const signal = new RequestSignal();
 			open.set(exchange, signal);
 			signal.onDone = begin?.();
@@ -32,14 +38,18 @@ export function createOpenRequests(): OpenRequests {
 			if (closing || exchange.isGone) signal.abort();
 			return signal;
 		},
+
 		isOpen: (exchange) => open.has(exchange),
+
 		done(exchange) {
 			const signal = open.get(exchange);
 			if (signal === undefined) return;
+
 			open.delete(exchange);
 			exchange.onGone(undefined);
 			signal.onDone?.();
 		},
+
 		abortAll() {
 			closing = true;
 			for (const signal of open.values()) signal.abort();
@@ -47,10 +57,13 @@ export function createOpenRequests(): OpenRequests {
 	};
 }
 
-/** A signal that needs a fifth of an AbortSignal's time and memory, because thousands of long polls have one each. */
+/**
+ * A lightweight signal that takes a fifth of an AbortSignal's time and memory. This matters because thousands of long
+ * polls have one each.
+ */
 class RequestSignal implements EndSignal {
 	aborted = false;
-	/** Called when the request ends. */
+	/** Called when the request completes. */
 	onDone: (() => void) | undefined;
 	/** Contains a single listener in nearly all cases. */
 	#listeners: (() => void)[] = [];

@@ -6,8 +6,9 @@ import type { QuickDependencies } from "../quick/quick-connection.ts";
 import { createQuickConnections, type QuickConnections, type QuickLimits } from "../quick/quick-connections.ts";
 
 /**
- * Puts quick connections in front of a node:http server. The server listens, counts and closes as before, but it gets a connection only
- * with the first request that is not quick. `take` answers a request or returns false, and `repeat` answers it if its answer is cached.
+ * Puts quick connections in front of a node:http server. The server still listens, counts connections and closes as
+ * usual, but a connection is handed to it only at the first request that is not quick. `take` handles a request or
+ * returns false, and `repeat` replays the response if it is cached.
  */
 export function putQuickBefore(
 	server: Server,
@@ -17,7 +18,7 @@ export function putQuickBefore(
 		queue,
 		onGeneral,
 	}: Pick<QuickDependencies, "take" | "repeat" | "queue"> & {
-		/** Called before node:http gets a connection whose request has had its turn. */
+		/** Called before node:http receives a connection whose request has already had its turn in the queue. */
 		readonly onGeneral?: (socket: Socket) => void;
 	},
 	{ clock, limits }: { readonly clock: Clock; readonly limits: QuickLimits },
@@ -27,6 +28,7 @@ export function putQuickBefore(
 	const ready = isSecure ? "secureConnection" : "connection";
 	const general = server.listeners(ready) as ((this: Server, socket: Socket) => void)[];
 	server.removeAllListeners(ready);
+
 	const connections = createQuickConnections(
 		{
 			take,
@@ -40,6 +42,7 @@ export function putQuickBefore(
 		},
 		{ clock, limits },
 	);
+
 	server.on(ready, (socket: Socket) => {
 		if (hasLeft(socket)) socket.destroy();
 		else connections.add(socket);
@@ -48,8 +51,9 @@ export function putQuickBefore(
 }
 
 /**
- * Returns whether the client of a TCP connection has already reset it. Its request could still be read, but without its address it would count as
- * one from a Unix socket, which `allow_write_http_from` allows. For all others, Node caches the address from now on.
+ * Returns whether the client has already reset its TCP connection. The request could still be read, but without a
+ * remote address it would look like a request from a Unix socket, which `allow_write_http_from` allows. For all other
+ * connections, this call makes Node cache the address.
  */
 function hasLeft(socket: Socket): boolean {
 	return socket.remoteAddress === undefined && socket.localAddress !== undefined;

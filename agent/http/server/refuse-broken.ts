@@ -3,30 +3,31 @@ import { errorCode } from "../../../lib/errors.ts";
 
 type Response = readonly [status: string, text: (headerBytesMax: number) => string];
 
-/** Maps Node's error codes to the status line and to a text that says what to do. */
+/** Maps Node's error codes to a status line and an explanation. */
 const responses: Readonly<Record<string, Response>> = {
 	HPE_HEADER_OVERFLOW: [
 		"431 Request Header Fields Too Large",
 		(max) =>
-			`The request line and headers are larger than ${max} bytes. Raise http_config.max_header_bytes if they must be.`,
+			`The request line and headers are larger than ${max} bytes. Raise http_config.max_header_bytes to allow more.`,
 	],
-	HPE_INVALID_URL: ["400 Bad Request", () => "The URL has characters that must be percent-encoded."],
-	HPE_CHUNK_EXTENSIONS_OVERFLOW: ["413 Payload Too Large", () => "The extensions of a chunk are too large."],
+	HPE_INVALID_URL: ["400 Bad Request", () => "The URL contains characters that must be percent-encoded."],
+	HPE_CHUNK_EXTENSIONS_OVERFLOW: ["413 Payload Too Large", () => "The chunk extensions are too large."],
 	ERR_HTTP_REQUEST_TIMEOUT: ["408 Request Timeout", () => "The request did not arrive in time."],
 };
 const notHttp: Response = ["400 Bad Request", () => "This is not an HTTP request."];
 
-/** Answers a request that node:http could not read, and closes its connection. */
+/** Responds to a request that node:http could not parse, and closes its connection. */
 export function refuseBroken(error: Error, socket: Duplex, headerBytesMax: number): void {
 	const code = errorCode(error);
-	// No other answer can follow one that has already begun.
+	// If a response has already started, no other response can follow it.
 	const { _httpMessage: answering } = socket as { readonly _httpMessage?: { readonly headersSent: boolean } };
-	// Data after a client's last request is ignored, but the answer to that request still has to be sent.
+	// Data after a client's last request is ignored, but the response to that request still has to be sent.
 	if (code === "HPE_CLOSED_CONNECTION" && answering) return;
 	if (!socket.writable || answering?.headersSent === true || code === "ECONNRESET" || code === "EPIPE") {
 		socket.destroy();
 		return;
 	}
+
 	const [status, textOf] = (code !== undefined && Object.hasOwn(responses, code) && responses[code]) || notHttp;
 	const text = textOf(headerBytesMax);
 	const head = ["Content-Type: text/plain; charset=utf-8", `Content-Length: ${text.length + 1}`, "Connection: close"];

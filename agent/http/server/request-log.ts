@@ -4,9 +4,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { decodePercent } from "../handler/query-string.ts";
 import type { Exchange } from "../wire/exchange.ts";
 
-/** Logs each request at level debug, worded as in Consul. It does nothing if no one reads that level. */
+/** Logs a finished request at debug level, in Consul's wording. Does nothing unless debug messages are being read. */
 export function logFinished(exchange: Exchange, elapsedMs: number, logger: Logger): void {
 	if (logger.isRead?.("debug") !== true) return;
+
 	const { method, url, headers } = exchange;
 	logger.debug("Request finished", {
 		method,
@@ -17,19 +18,25 @@ export function logFinished(exchange: Exchange, elapsedMs: number, logger: Logge
 	});
 }
 
-/** Returns the address and port of the connection's other end. */
+/** Formats the remote address and port of the connection. */
 export function remoteOf({ remoteAddress, remotePort }: Exchange): string {
 	return remoteAddress.includes(":") ? `[${remoteAddress}]:${remotePort}` : `${remoteAddress}:${remotePort}`;
 }
 
 const requestIdLengthMax = 128;
 
-/** Returns the ID that the client or a proxy has given the request (`X-Request-Id`), so that its lines can be found in the log. */
+/**
+ * Returns the ID that the client or a proxy assigned to the request (`X-Request-Id`), which makes its lines easy to
+ * find in the log.
+ */
 export function requestId({ "x-request-id": id }: IncomingHttpHeaders): string | undefined {
 	return typeof id === "string" && id !== "" ? id.slice(0, requestIdLengthMax) : undefined;
 }
 
-/** Removes tokens: those in the query, however the parameter's name is escaped, and those in the paths of the legacy ACL endpoints. */
+/**
+ * Hides tokens in a URL: those in the query string, even if the parameter name is escaped, and those in the paths of
+ * the legacy ACL endpoints.
+ */
 export function withoutSecrets(url: string): string {
 	return url
 		.replace(/([?&])([^=&]*)(=[^&]*)?/g, (pair, before: string, name: string, value?: string) =>

@@ -6,7 +6,10 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { serverOptions } from "../../../lib/tls/index.ts";
 import type { HttpTls } from "../handler/options.ts";
 
-/** Creates a server for HTTP/1.1 over TLS. Connections whose handshake fails are closed and logged at level debug. */
+/**
+ * Creates a server for HTTP/1.1 over TLS. If a handshake fails, the connection is closed and the failure is logged at
+ * debug level.
+ */
 export function createSecureServer(
 	options: ServerOptions,
 	tls: HttpTls,
@@ -17,6 +20,7 @@ export function createSecureServer(
 		{ ...options, ...secureOptions(tls), handshakeTimeout: tls.handshakeTimeoutMs },
 		listener,
 	);
+
 	server.on("tlsClientError", (error, socket) => {
 		logger.debug("TLS handshake failed", { from: socket.remoteAddress ?? "", error: handshakeFailure(error) });
 		socket.destroy();
@@ -24,7 +28,7 @@ export function createSecureServer(
 	return server;
 }
 
-/** Returns Node's options for servers of HTTP/1.1 over TLS. */
+/** Returns Node's options for a server that speaks HTTP/1.1 over TLS. */
 function secureOptions({ files, verifyIncoming }: HttpTls) {
 	return {
 		...serverOptions(files),
@@ -34,17 +38,20 @@ function secureOptions({ files, verifyIncoming }: HttpTls) {
 	};
 }
 
-/** Uses other TLS settings for new connections. */
+/** Replaces the TLS settings that apply to new connections. */
 export function replaceTls(server: object, tls: HttpTls): void {
 	const secure = server as Server & Pick<ReturnType<typeof secureOptions>, "requestCert" | "rejectUnauthorized">;
 	const { requestCert, rejectUnauthorized, ...context } = secureOptions(tls);
 	secure.setSecureContext(context);
-	// Node reads these properties for each connection and has no other way to change them. A test checks that this still works.
+	// Node reads these properties for each connection and offers no API to change them. A test checks that this still
+	// works.
 	secure.requestCert = requestCert;
 	secure.rejectUnauthorized = rejectUnauthorized;
 }
 
-/** Returns why a handshake failed: OpenSSL's own reason if there is one, such as `peer did not return a certificate`. */
+/**
+ * Returns why a handshake failed: OpenSSL's own reason if there is one, such as `peer did not return a certificate`.
+ */
 function handshakeFailure(error: Error): string {
 	return "reason" in error && typeof error.reason === "string" ? error.reason : errorMessage(error);
 }

@@ -25,13 +25,16 @@ import { WaitForTurn } from "./wait-for-turn.ts";
 
 /** Maximum size of the request line and headers together, in bytes. The request line contains the KV key. */
 const headerBytesMaxDefault = 128 * 1024;
-/** Maximum number of connections per listening address. Further ones are closed immediately. */
+/** Maximum number of connections per listening address. Additional connections are closed immediately. */
 const connectionsMax = 20_000;
-/** Maximum number of connections that wait to be accepted, because thousands of watchers reconnect together after a restart. */
+/**
+ * Maximum number of connections waiting to be accepted. It is large because thousands of watchers reconnect at the same
+ * time after a restart.
+ */
 const backlog = 4096;
-/** How long `close` waits for answers in progress. */
+/** How long `close` waits for responses in progress. */
 const closeGraceMs = 1_000;
-/** How often `close` looks for connections whose answer was sent in the meantime. */
+/** How often `close` looks for connections that have finished their response. */
 const closePollMs = 10;
 
 interface Listening {
@@ -39,16 +42,17 @@ interface Listening {
 	readonly isSecure: boolean;
 	/** The quick connections in front of the server. */
 	readonly quick: QuickConnections;
-	/** Closes what `acceptFaster` has opened. */
+	/** Closes the extra handles that `acceptFaster` opened. */
 	readonly closeFurther: () => void;
 }
 
-/** Creates the server of the HTTP API. It does not listen before `start`. */
+/** Creates the HTTP API server. It does not listen until `start` is called. */
 export function createHttpServer(given: HttpServerOptions): HttpServer {
 	const open = createOpenRequests();
 	const versions = given.cache && new Versions(given.cache.store);
 	const options = noticingTokens(given, () => versions?.rulesChanged());
 	let { tls } = options;
+
 	const dispatcher = createDispatcher(options, open, () => ({
 		rpc: options.rpcCertificate?.(),
 		https: tls?.files.cert,
@@ -57,9 +61,11 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 	const answering = answerQuick(options, dispatcher, versions);
 	const { queue = new FairQueue(options.clock) } = options;
 	const turns = new WaitForTurn(queue);
+
 	const servers: Listening[] = [];
 	const limits = timeLimitsOf(options.config);
 	let closing: Promise<void> | undefined;
+
 	return {
 		async start() {
 			const bound: HttpListenAddress[] = [];
@@ -67,9 +73,10 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 				await app.ready();
 				const warning = await ownDescriptorWarning(connectionsMax);
 				if (warning !== undefined) options.logger.warn(warning);
+
 				for (const address of options.config.listen) {
 					const isSecure = address.secure === true;
-					assert(!isSecure || tls !== undefined, "an HTTPS address comes with its TLS");
+					assert(!isSecure || tls !== undefined, "an HTTPS address has TLS settings");
 					const server = createNodeServer(options, isSecure ? tls : undefined, (request, response) => {
 						request.url = withoutOrigin(request.url ?? "/");
 						turns.enter(request, response, () => app.routing(request, response));
@@ -79,9 +86,11 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 						{ ...answering, queue, onGeneral: (socket) => turns.admit(socket) },
 						{ clock: options.clock, limits },
 					);
+
 					const { connectionsPerClientMax = 0 } = options.config;
 					if (connectionsPerClientMax > 0) limitConnections(server, connectionsPerClientMax, { isTls: isSecure });
 					if ("admits" in address) admitClients(server, address.admits);
+
 					let closeFurther = () => {};
 					servers.push({ server, isSecure, quick, closeFurther: () => closeFurther() });
 					bound.push(await listen(server, address));
@@ -91,14 +100,18 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 				await this.close();
 				throw error;
 			}
+
 			return bound;
 		},
+
 		explain: explainForAgents(options, dispatcher),
+
 		replaceTls(next) {
 			tls = next;
 			versions?.rulesChanged();
 			for (const { server, isSecure } of servers) if (isSecure) replaceTls(server, next);
 		},
+
 		close() {
 			closing ??= closeAll(servers, options.clock, () => open.abortAll())
 				.then(() => {
@@ -111,26 +124,31 @@ export function createHttpServer(given: HttpServerOptions): HttpServer {
 	};
 }
 
-/** Returns the options with tokens that call `changed` as soon as one of them has another value. */
+/** Returns a copy of the options that calls `changed` whenever one of the agent's tokens is replaced. */
 function noticingTokens(options: HttpServerOptions, changed: () => void): HttpServerOptions {
 	const { tokens } = options;
 	if (tokens === undefined) return options;
+
 	const replace: typeof tokens.replace = (name, secret) => {
 		const stored = tokens.replace(name, secret);
 		changed();
 		return stored;
 	};
+
 	return {
 		...options,
 		tokens: { ...tokens, replace },
-		// The rights change when a cluster becomes secure, so the present ones must not be copied.
+		// Use a getter instead of copying the current value, because the permissions change when a cluster is secured.
 		get permissions() {
 			return options.permissions;
 		},
 	};
 }
 
-/** Returns how quick connections are answered: through the cache on a server, and each alone on a client agent. */
+/**
+ * Creates the handler for quick connections. A server uses the read cache, whereas a client agent handles each request
+ * separately.
+ */
 function answerQuick(options: HttpServerOptions, dispatcher: Dispatcher, versions: Versions | undefined): ReadCache {
 	const { cache, clock, logger, config } = options;
 	const take = createQuickTake(options, dispatcher);
@@ -140,12 +158,13 @@ function answerQuick(options: HttpServerOptions, dispatcher: Dispatcher, version
 			close: () => {},
 		};
 	}
+
 	cache.onLeadership(() => versions.rulesChanged());
 	const routeOf = createQuickRoutes(quickRoutes(options), config.headerBytesMax);
 	return createReadCache({
 		take,
 		versions,
-		// The request log would miss answers that do not pass `dispatch`.
+		// Responses that bypass `dispatch` would be missing from the request log.
 		mayShare: () => cache.mayAnswer() && logger.isRead?.("debug") !== true,
 		timerOf(request) {
 			const route = routeOf(request);
@@ -171,20 +190,23 @@ function createNodeServer(
 		connectionsCheckingInterval: limits.checkEveryMs,
 		noDelay: true,
 	};
+
 	const server =
 		tls === undefined ? createServer(nodeOptions, listener) : createSecureServer(nodeOptions, tls, listener, logger);
 	server.maxConnections = connectionsMax;
-	// The size of all headers is limited already. Node would also drop headers above a certain number, including those that say who sent the
-	// request.
+	// The total size of the headers is already limited. With a limit on their number, Node would drop the excess headers,
+	// including those that identify the sender.
 	server.maxHeadersCount = 0;
-	server.on("drop", () => logger.warn("refused a connection, because too many are open", { max: connectionsMax }));
+	server.on("drop", () => logger.warn("rejected a connection because too many are open", { max: connectionsMax }));
 	server.setTimeout(limits.idleTimeoutMs);
+
 	server.on("clientError", (error, socket) => refuseBroken(error, socket, nodeOptions.maxHeaderSize));
 	return server;
 }
 
 async function listen(server: Server, address: HttpListenAddress): Promise<HttpListenAddress> {
 	if ("path" in address) await removeStaleSocket(address.path);
+
 	await new Promise<void>((resolve, reject) => {
 		server.once("error", (error) => reject(listenError(error, address)));
 		server.listen(
@@ -195,10 +217,12 @@ async function listen(server: Server, address: HttpListenAddress): Promise<HttpL
 			},
 		);
 	});
+
 	if ("path" in address) {
 		await setPermissions(address.path, address);
 		return address;
 	}
+
 	const taken = server.address();
 	return { ...address, port: typeof taken === "object" && taken !== null ? taken.port : address.port };
 }
@@ -218,7 +242,10 @@ async function setPermissions(path: string, { mode, userId, groupId }: SocketPer
 	}
 }
 
-/** Deletes the socket that a killed agent left behind. Other kinds of files stay, and listening then fails. */
+/**
+ * Deletes the socket that a killed agent left behind. Any other kind of file is left in place, and listening then
+ * fails.
+ */
 async function removeStaleSocket(path: string): Promise<void> {
 	// If the path cannot be examined, `listen` reports the reason.
 	const found = await stat(path).catch(() => undefined);
@@ -235,11 +262,12 @@ function listenError(error: unknown, address: HttpListenAddress): DiscoError {
 			{ cause: error },
 		);
 	}
+
 	const why =
 		code === "EADDRNOTAVAIL" || code === "ENOTFOUND"
 			? "is not an address of this machine; set one with -client (addresses.http)"
 			: code === "EACCES"
-				? "needs root, because its port is below 1024"
+				? "requires root because its port is below 1024"
 				: `cannot be used: ${errorMessage(error)}`;
 	return new DiscoError("ADDRESS_NOT_AVAILABLE", `HTTP address ${shown} ${why}`, { cause: error });
 }
@@ -248,9 +276,11 @@ async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits:
 	const closed = servers.map(({ server }) => new Promise<void>((resolve) => server.close(() => resolve())));
 	for (const { closeFurther } of servers) closeFurther();
 	abortWaits();
+
 	const deadlineMs = clock.monotonicMs() + closeGraceMs;
-	// A connection becomes idle as soon as its answer was sent.
+	// A connection becomes idle as soon as its response has been sent.
 	let timer = clock.after(0, closeIdle);
+
 	function closeIdle(): void {
 		const late = clock.monotonicMs() >= deadlineMs;
 		for (const part of servers.flatMap(({ server, quick }) => [server, quick])) {
@@ -259,6 +289,7 @@ async function closeAll(servers: readonly Listening[], clock: Clock, abortWaits:
 		}
 		timer = clock.after(closePollMs, closeIdle);
 	}
+
 	await Promise.all(closed);
 	timer.cancel();
 	for (const { quick } of servers) quick.stop();

@@ -1,6 +1,7 @@
 /**
- * Duplicates descriptors by sending them through a pipe from this process to itself. Node offers this only between processes (`subprocess.send`).
- * This file uses the same handles, which have no types and no documentation. `isSupported` says whether they exist.
+ * Duplicates descriptors by sending them through a pipe from this process to itself. Node's public API can send
+ * descriptors only between processes (`subprocess.send`). This file uses the same internal handles, which are untyped
+ * and undocumented. `isSupported` reports whether they exist.
  */
 
 /** The part of a pipe's or socket's handle that we use. */
@@ -30,6 +31,7 @@ interface Bindings {
 function bindings(): Bindings | undefined {
 	const { binding } = process as unknown as { readonly binding?: (name: string) => Partial<Bindings> };
 	if (process.platform !== "linux" || binding === undefined) return undefined;
+
 	try {
 		const { Pipe, PipeConnectWrap, constants } = binding("pipe_wrap");
 		const { WriteWrap } = binding("stream_wrap");
@@ -42,7 +44,7 @@ function bindings(): Bindings | undefined {
 	}
 }
 
-/** Returns whether this version of Node has the handles. */
+/** Returns whether this version of Node provides the internal handles. */
 export function isSupported(): boolean {
 	return bindings() !== undefined;
 }
@@ -54,18 +56,19 @@ export interface SocketPipe {
 	close(): void;
 }
 
-/** The first connection that knows the secret gets the pipe; more than one can be in the queue. */
+/** The first connection that presents the secret gets the pipe, but other connections may be queued too. */
 const backlog = 4;
 
 /**
- * Handles of accepted pipes. A second handle uses the same descriptor, because Node cannot make the first one pass connections. Only the second
- * one is closed, so the first one must never be collected: it would close a descriptor that belongs to something else by then.
+ * The original handles of accepted pipes. Node cannot make them pass connections, so a second handle is opened on the
+ * same descriptor. Only the second handle is closed. The original must never be garbage-collected, because it would
+ * close a descriptor that belongs to something else by then.
  */
 const retired: Handle[] = [];
 
 /**
- * Waits for a connection to `name` that proves that it knows `secret`, because other programs of this machine could connect, too.
- * The returned function ends this.
+ * Waits for a connection to `name` that presents `secret`. The secret is needed because other programs on this machine
+ * could connect too. Call the returned function to stop waiting.
  */
 export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe) => void): () => void {
 	const node = needed();
@@ -75,14 +78,17 @@ export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe)
 		if (isOpen) server.close();
 		isOpen = false;
 	};
+
 	if (server.bind(`\0${name}`) !== 0 || server.listen(backlog) !== 0) throw new Error(`cannot listen on ${name}`);
 	server.unref();
+
 	server.onconnection = (status, accepted) => {
 		if (status !== 0) return;
 		retired.push(accepted);
 		const handle = new node.Pipe(node.constants.IPC);
 		handle.open(accepted.fd);
 		handle.unref();
+
 		let given = "";
 		handle.onread = (data) => {
 			given += data === undefined ? "" : Buffer.from(data).toString("latin1");
@@ -94,10 +100,14 @@ export function awaitPipe({ name, secret }: PipeName, onPipe: (pipe: SocketPipe)
 		};
 		handle.readStart();
 	};
+
 	return stop;
 }
 
-/** Connects to `awaitPipe`, and calls `onHandle` with each handle that arrives. If the connection fails, it calls nothing. */
+/**
+ * Connects to the pipe that `awaitPipe` listens on, and calls `onHandle` with each handle that arrives. If the
+ * connection fails, neither callback is called.
+ */
 export function openPipe(
 	{ name, secret }: PipeName,
 	onPipe: (pipe: SocketPipe) => void,
@@ -111,6 +121,7 @@ export function openPipe(
 			handle.close();
 			return;
 		}
+
 		handle.writeLatin1String(new node.WriteWrap(), secret);
 		handle.onread = () => {
 			const { pendingHandle } = handle;
@@ -120,6 +131,7 @@ export function openPipe(
 		handle.readStart();
 		onPipe(pipeOf(handle, node));
 	};
+
 	handle.connect(request, `\0${name}`);
 }
 

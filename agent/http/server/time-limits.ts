@@ -5,15 +5,15 @@ export interface TimeLimits {
 	readonly headersTimeoutMs: number;
 	readonly requestTimeoutMs: number;
 	readonly keepAliveTimeoutMs: number;
-	/** Maximum time without traffic on a connection while a request is being answered. */
+	/** Maximum time without traffic on a connection while a request is being handled. */
 	readonly idleTimeoutMs: number;
-	/** Time between two comparisons of connections with these limits. */
+	/** Interval at which connections are checked against these limits. */
 	readonly checkEveryMs: number;
 }
 
 /**
- * Connections are checked this many times within the shortest limit, so that limits are exceeded only by a fraction. The time between two
- * checks stays between the following values.
+ * Connections are checked this many times within the shortest limit, so that a limit is exceeded only by a fraction.
+ * The interval is clamped to the range below.
  */
 const checksPerLimit = 4;
 const checkEveryMsMax = 5_000;
@@ -22,25 +22,28 @@ const checkEveryMsMin = 50;
 const headersTimeoutMsDefault = 60_000;
 const requestTimeoutMsDefault = 300_000;
 /**
- * Longer than the pauses of clients that keep connections open, so that they do not send a request while the server closes the connection.
+ * Longer than the usual pauses of keep-alive clients, so that they do not send a request just as the server closes the
+ * connection.
  */
 const keepAliveTimeoutMsDefault = 120_000;
 const idleTimeoutMsDefault = 900_000;
 const waitMsMaxDefault = 600_000;
-/** Maximum delay of `setTimeout`. Node fires timers with a longer one immediately. */
+/** Maximum delay of `setTimeout`. Node fires timers with a longer delay immediately. */
 const timeoutMsMax = 2 ** 31 - 1;
 
 /**
- * Returns the limits of `http_config`, or the defaults. A blocking query waits up to a sixteenth longer than requested, and its connection
- * has no traffic during that time. The idle limit is therefore always longer.
+ * Returns the limits from `http_config`, or the defaults. A blocking query waits up to a sixteenth longer than
+ * requested, and its connection has no traffic during that time, so the idle limit is always longer than that.
  */
 export function timeLimitsOf({ timeLimits = {}, waitMaxMs = waitMsMaxDefault }: HttpConfig): TimeLimits {
 	const requestTimeoutMs = whole(timeLimits.requestMs ?? requestTimeoutMsDefault);
 	const waitMs = waitMaxMs * (1 + 1 / 16) + 60_000;
-	// Node refuses headers that may take longer than the whole request.
+
+	// Node does not allow a headers timeout that is longer than the request timeout.
 	const headersTimeoutMs = Math.min(whole(timeLimits.headersMs ?? headersTimeoutMsDefault), requestTimeoutMs);
 	const keepAliveTimeoutMs = whole(timeLimits.keepAliveMs ?? keepAliveTimeoutMsDefault);
 	const checkEveryMs = Math.min(headersTimeoutMs, keepAliveTimeoutMs) / checksPerLimit;
+
 	return {
 		requestTimeoutMs,
 		headersTimeoutMs,

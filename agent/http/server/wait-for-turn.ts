@@ -3,15 +3,15 @@ import type { Socket } from "node:net";
 import type { FairQueue, QueuedRequest } from "../../util/fair-queue/index.ts";
 import { isVital, refusalOf, refusalText } from "../quick/refusals.ts";
 
-/** Size of a request without its body, as far as it counts for the queue. */
+/** Size that a request counts for in the queue, not including its body. */
 const headBytes = 2 * 1024;
-/** Node reads no more of a body while nothing uses it. */
+/** Node buffers at most this much of a body until something reads it. */
 const bodyBytesMax = 64 * 1024;
 
 /** Lets requests that arrive through node:http wait in the same queue as those of quick connections. */
 export class WaitForTurn {
 	readonly #queue: FairQueue;
-	/** Connections whose next request has already had its turn, because it began on a quick connection. */
+	/** Connections whose next request has already had its turn, because it started on a quick connection. */
 	readonly #admitted = new WeakSet<Socket>();
 	readonly #ranMs = new WeakMap<Socket, number>();
 
@@ -24,13 +24,14 @@ export class WaitForTurn {
 		this.#admitted.add(socket);
 	}
 
-	/** Calls `reply` when it is the request's turn, or refuses the request. */
+	/** Calls `handle` when it is the request's turn, or rejects the request. */
 	enter(request: IncomingMessage, response: ServerResponse, reply: () => void): void {
 		const { socket, method = "GET", url = "/", headers } = request;
 		if (this.#admitted.delete(socket) || this.#queue.isFree()) {
 			reply();
 			return;
 		}
+
 		const ranMs = this.#ranMs;
 		const queued: QueuedRequest = {
 			client: socket.remoteAddress ?? "",
@@ -51,6 +52,7 @@ export class WaitForTurn {
 				response.end(refusalText);
 			},
 		};
+
 		this.#queue.enter(queued);
 	}
 }

@@ -7,6 +7,7 @@ import { agent } from "./test-agent.ts";
 function counting(store: () => CacheOptions["store"], mayAnswer: () => boolean = () => true) {
 	let made = 0;
 	let leadershipChanged = () => {};
+
 	const cache: CacheOptions = {
 		store: {
 			get changes() {
@@ -23,16 +24,21 @@ function counting(store: () => CacheOptions["store"], mayAnswer: () => boolean =
 			return token !== "short";
 		},
 	};
+
 	return { cache, made: () => made, leadershipChanged: () => leadershipChanged() };
 }
 
-/** Starts an agent that counts how often it makes an answer that it could repeat. The token `short` can expire. */
+/**
+ * Starts an agent that counts how often it generates a cacheable response. The token `short` is treated as one that can
+ * expire.
+ */
 export async function countedAgent(
 	parts: { readonly mayAnswer?: () => boolean } & Pick<Partial<HttpServerOptions>, "logger" | "consumers"> = {},
 ) {
 	const { mayAnswer, ...options } = parts;
 	const metrics = createMetrics(nodeClock);
 	const counted = counting(() => started.store, mayAnswer);
+
 	const started: Awaited<ReturnType<typeof agent>> = await agent(
 		{},
 		{
@@ -41,13 +47,17 @@ export async function countedAgent(
 			metrics: { metrics, prefix: "consul", gaugeHost: "", prometheus: false },
 		},
 	);
+
 	const client = new RawClient(started.port);
-	/** Sends a read several times, and returns how often its answer was made. */
+
+	/** Sends a read several times, and returns how often its response was generated rather than replayed. */
 	const read = async (line: string, headers = "", times = 5) => {
 		const before = counted.made();
 		for (let time = 0; time < times; time++) await client.send(request(`GET ${line}`, headers)).answer();
 		return counted.made() - before;
 	};
+
 	const put = (path: string, body: string) => client.send(request(`PUT ${path}`, "", body)).answer();
+
 	return { ...started, ...counted, client, read, put, metrics };
 }

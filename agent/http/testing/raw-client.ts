@@ -1,23 +1,24 @@
 import { connect, type Socket } from "node:net";
 
-/** Returns the text of a request. `headers` are whole lines. */
+/** Returns the text of a request. `headers` must consist of complete lines. */
 export const request = (line: string, headers = "", body = "") =>
 	`${line} HTTP/1.1\r\nHost: x\r\n${headers}${body === "" ? "" : `Content-Length: ${Buffer.byteLength(body)}\r\n`}\r\n${body}`;
 
-/** Sends requests on one connection and collects one answer for each, with masked dates. */
+/** Sends requests on a single connection and reads one response for each, with the date masked. */
 export class RawClient {
 	readonly #socket: Socket;
 	#received = Buffer.alloc(0);
 	#wake: () => void = () => {};
 	#ended = false;
 
-	/** `address` is a port of this machine or the path of a Unix socket. */
+	/** `address` is a port on this machine or the path of a Unix socket. */
 	constructor(address: number | string) {
 		this.#socket = typeof address === "string" ? connect(address) : connect(address, "127.0.0.1");
 		this.#socket.on("data", (chunk: Buffer) => {
 			this.#received = Buffer.concat([this.#received, chunk]);
 			this.#wake();
 		});
+
 		const end = () => {
 			this.#ended = true;
 			this.#wake();
@@ -40,6 +41,7 @@ export class RawClient {
 				this.#received = this.#received.subarray(size);
 				return response.replace(/^Date: .{29}/m, "Date: then");
 			}
+
 			if (this.#ended) return `ended: ${this.#received.toString("latin1")}`;
 			await new Promise<void>((resolve) => {
 				this.#wake = resolve;
@@ -47,13 +49,15 @@ export class RawClient {
 		}
 	}
 
-	/** Disconnects without notice. */
+	/** Disconnects abruptly. */
 	destroy(): void {
 		this.#socket.destroy();
 	}
 }
 
-/** Sends a request and resets the connection, so that the server reads the request after its client has left. */
+/**
+ * Sends a request and resets the connection, so that the server reads the request after the client has disconnected.
+ */
 export function sendAndReset(port: number, text: string): Promise<void> {
 	return new Promise((resolve) => {
 		const socket = connect(port, "127.0.0.1", () => {

@@ -35,10 +35,13 @@ export const put = (url: string, body: unknown = "", headers: Record<string, str
 
 export const list = async (url: string) => (await (await fetch(url)).json()) as Record<string, unknown>[];
 
-/** Starts an agent without checks and DNS on a free port. */
+/** Starts an agent on a free port, without checks or DNS. */
 export async function agent(
 	config: Partial<HttpConfig> = {},
-	/** With `permissions`, the endpoints check permissions, too. `presentPermissions` is for rights that change while the agent runs. */
+	/**
+	 * With `permissions`, the endpoints check permissions too. Use `presentPermissions` for permissions that change while
+	 * the agent runs.
+	 */
 	{
 		presentPermissions,
 		...parts
@@ -51,7 +54,7 @@ export async function agent(
 	const store = new StateStore({ wakeSlices: (slice) => void setImmediate(slice), hashSecret: String });
 	const log = new MemoryLog<CommandResult>({ machine: stateMachine(store) });
 	await log.start();
-	const own = createServerEndpoints({
+	const unguarded = createServerEndpoints({
 		store,
 		log,
 		clock: rpcClock,
@@ -60,12 +63,14 @@ export async function agent(
 		leaderAddress: () => "127.0.0.1:8300",
 		peerAddresses: () => ["127.0.0.1:8300"],
 	});
+
 	const { permissions } = parts;
 	const guard = { datacenter: "dc1", state: store, filters: responseFilters, keyListPolicy: false };
 	const endpoints =
 		permissions === undefined
-			? openToAll(own)
-			: guardEndpoints(own, { ...guard, permissions: permissions as GuardDependencies["permissions"] });
+			? openToAll(unguarded)
+			: guardEndpoints(unguarded, { ...guard, permissions: permissions as GuardDependencies["permissions"] });
+
 	const local = await createLocalAgent({
 		identity: { id: "", node: "n1", address: "127.0.0.1", datacenter: "dc1", taggedAddresses: {}, meta: {} },
 		own: { checks: [] },
@@ -79,6 +84,7 @@ export async function agent(
 		scriptChecks: false,
 	});
 	opened.push(() => local.close());
+
 	const options: HttpServerOptions = {
 		config: {
 			listen: [{ host: "127.0.0.1", port: 0 }],
@@ -106,9 +112,10 @@ export async function agent(
 	};
 	if (presentPermissions !== undefined)
 		Object.defineProperty(options, "permissions", { get: presentPermissions, enumerable: true });
+
 	const server = createHttpServer(options);
 	opened.push(() => server.close());
 	const [address] = await server.start();
-	if (address === undefined || !("port" in address)) throw new Error("no port");
+	if (address === undefined || !("port" in address)) throw new Error("the test agent is not listening on a TCP port");
 	return { base: `http://127.0.0.1:${address.port}`, port: address.port, server, store };
 }

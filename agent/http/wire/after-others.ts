@@ -1,15 +1,16 @@
-/** A new connection needs about three turns of the event loop until its request is answered. */
+/** A new connection needs about three turns of the event loop before its request gets a response. */
 const turnsMax = 4;
-/** Other tasks get no further turn after this time, so that a busy agent still makes progress with large answers. */
+/** Other tasks get no more turns after this time, so that a busy agent still makes progress on large responses. */
 const othersMsMax = 1;
 
 /**
- * Calls `act` after other tasks have had some turns of the event loop. A request that needs several turns then waits for one slice of a large answer, and not for one
- * in each turn. Turns without work take microseconds.
+ * Calls `callback` after other tasks have had a few turns of the event loop. A request that needs several turns is then
+ * delayed by only one slice of a large response, instead of one slice per turn. Idle turns take only microseconds.
  */
 export function afterOthers(act: () => void): void {
 	const endMs = performance.now() + othersMsMax;
 	let turns = 0;
+
 	const look = () => {
 		if (++turns < turnsMax && performance.now() < endMs) setImmediate(look);
 		else act();

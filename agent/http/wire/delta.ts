@@ -2,14 +2,14 @@ import { encodeJson, joined } from "../../../lib/json/index.ts";
 import type { JsonPieces } from "../handler/reply.ts";
 import { elementText } from "./element-text.ts";
 
-/** An answer whose elements have keys. */
+/** The elements of a response, each identified by a key. */
 export interface Elements {
 	readonly items: readonly unknown[];
-	/** Absent if the keys are in the texts of the elements. */
+	/** Returns the key of an element. Undefined if the keys are part of the elements' text. */
 	readonly keyOf?: ((item: unknown) => string) | undefined;
 	/** Returns an element as JSON. */
 	readonly textOf: (item: unknown) => string;
-	/** Returns each element as JSON by its key. Sorted by the bytes of their keys, they have the answer's order. */
+	/** Returns the JSON of each element by key. Sorting the keys by their bytes gives the order of the response. */
 	readonly byKey: () => ReadonlyMap<string, string>;
 }
 
@@ -21,12 +21,13 @@ type Element = readonly [string, string];
 const sharedElements = new WeakMap<object, Map<string, Elements>>();
 
 /**
- * Returns the elements of an answer, or undefined if they have no keys. Such an answer is always sent as a whole. All streams with the same
- * answer get the same object.
+ * Returns the elements of a response, or undefined if they have no keys. A response without keys is always sent in
+ * full. All streams that share a response get the same object.
  */
 export function elementsOf(pieces: JsonPieces): Elements | undefined {
 	const { shared } = pieces;
 	if (shared === undefined) return makeElements(pieces);
+
 	const byView = sharedElements.get(shared.source) ?? new Map<string, Elements>();
 	sharedElements.set(shared.source, byView);
 	const elements = byView.get(shared.view) ?? makeElements(pieces);
@@ -36,15 +37,17 @@ export function elementsOf(pieces: JsonPieces): Elements | undefined {
 
 function makeElements({ items, encode, open, keyOf }: JsonPieces): Elements | undefined {
 	if (open === "[" && keyOf === undefined) return items.length === 0 ? noElements : undefined;
+
 	const textOfItem = (item: unknown) => elementText(item, encode);
 	let texts: ReadonlyMap<string, string> | undefined;
 	const byKey = () => {
-		// The key of a member is its name.
+		// For an object, the key of each member is its name.
 		texts ??= new Map(
 			items.map((item) => (open === "{" ? member(textOfItem(item)) : [keyOf?.(item) ?? "", textOfItem(item)])),
 		);
 		return texts;
 	};
+
 	return { items, keyOf: open === "{" ? undefined : keyOf, textOf: textOfItem, byKey };
 }
 
@@ -59,13 +62,16 @@ export function snapshotJson(elements: Elements): string {
 	return objectJson([...elements.byKey()]);
 }
 
-/** The last delta after each answer. Streams of the same question usually need the same one. */
+/**
+ * Caches the last delta that was computed from each response. Streams for the same query usually need the same delta.
+ */
 const lastDeltas = new WeakMap<Elements, { readonly after: WeakRef<Elements>; readonly json: string | undefined }>();
 
 /** Returns the differences as JSON, or undefined if there are none. */
 export function deltaJson(before: Elements, after: Elements): string | undefined {
 	const cached = lastDeltas.get(before);
 	if (cached?.after.deref() === after) return cached.json;
+
 	const json = makeDelta(before, after);
 	lastDeltas.set(before, { after: new WeakRef(after), json });
 	return json;
@@ -74,6 +80,7 @@ export function deltaJson(before: Elements, after: Elements): string | undefined
 function makeDelta(before: Elements, after: Elements): string | undefined {
 	const inPlace = changedInPlace(before, after);
 	if (inPlace !== undefined) return inPlace.length === 0 ? undefined : written([], inPlace, []);
+
 	const [old, now] = [before.byKey(), after.byKey()];
 	const added: Element[] = [];
 	const changed: Element[] = [];
@@ -82,26 +89,30 @@ function makeDelta(before: Elements, after: Elements): string | undefined {
 		if (known === undefined) added.push(element);
 		else if (known !== element[1]) changed.push(element);
 	}
+
 	const removed = [...old.keys()].filter((key) => !now.has(key));
 	return added.length + changed.length + removed.length === 0 ? undefined : written(added, changed, removed);
 }
 
 /**
- * Returns the elements that have changed if all keys are the same. Most elements of long lists are the same objects as before, so this needs no
- * texts and no map. Otherwise, it returns undefined.
+ * Returns the changed elements if both responses have the same keys in the same order, and undefined otherwise. Most
+ * elements of a long list are the same objects as before, so this avoids encoding them and building a map.
  */
 function changedInPlace(before: Elements, after: Elements): readonly Element[] | undefined {
 	const { keyOf } = after;
 	if (keyOf === undefined || before.keyOf === undefined || before.items.length !== after.items.length) return undefined;
+
 	const changed: Element[] = [];
 	for (const [at, item] of after.items.entries()) {
 		const known = before.items[at];
 		if (known === item) continue;
+
 		const key = keyOf(item);
 		if (before.keyOf(known) !== key) return undefined;
 		const text = after.textOf(item);
 		if (before.textOf(known) !== text) changed.push([key, text]);
 	}
+
 	return changed;
 }
 

@@ -1,19 +1,25 @@
 import type { JsonPieces } from "../handler/reply.ts";
 
-/** The JSON of records by their encoder. It is freed when the state no longer has the record. */
+/** Caches the JSON of records, per encoder. An entry is freed once the state no longer holds the record. */
 const encoded = new WeakMap<JsonPieces["encode"], WeakMap<object, string>>();
 
-/** Returns the compact JSON of an element of a list. A record never changes, so it is encoded once for all streams and filtered answers. */
+/**
+ * Returns the compact JSON of a list element. Records are immutable, so each is encoded only once for all streams and
+ * filtered responses.
+ */
 export function elementText(item: unknown, encode: JsonPieces["encode"]): string {
 	if (typeof item !== "object" || item === null) return encode(item, false);
+
 	let texts = encoded.get(encode);
 	if (texts === undefined) {
 		texts = new WeakMap();
 		encoded.set(encode, texts);
 	}
+
 	let text = texts.get(item);
 	if (text === undefined) {
-		// V8 keeps a concatenated string as a tree of its parts, which is several times as large and slow to copy.
+		// Flatten the string. V8 stores a concatenated string as a tree of its parts, which is several times larger and
+		// slow to copy.
 		text = Buffer.from(encode(item, false)).toString();
 		texts.set(item, text);
 	}

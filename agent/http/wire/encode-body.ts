@@ -8,18 +8,18 @@ import { type Block, BlockCache, nextBlock } from "./encoded-blocks.ts";
 import { EncodingTurns } from "./encoding-turns.ts";
 import { gzipPieces } from "./gzip-pieces.ts";
 
-/** Time after which encoding gives other tasks a turn. */
+/** Time after which encoding yields to other tasks. */
 const sliceMs = 1;
-/** Lists with up to as many items and about as much text are encoded immediately. */
+/** Lists with at most this many items and roughly this many characters are encoded immediately. */
 const shortList = { items: 32, characters: 128 * 1024 };
-/** Minimum size of answers that are compressed for clients that accept it. */
+/** Minimum size of a response that is compressed for clients that accept gzip. */
 const gzipBytesMin = 1400;
 /**
- * Text up to this size stays a string. Node writes it together with the headers, in one system call and one packet, whereas bytes need two
- * buffers. This allows 15 % more answers per second.
+ * Text up to this size stays a string. Node writes a string together with the headers, in one system call and one
+ * packet, whereas bytes need two buffers. This yields 15% more responses per second.
  */
 const textBytesMax = 16 * 1024;
-/** Larger answers stay in several pieces, because copying them would take time and memory. */
+/** Larger responses stay in several pieces, because joining them would cost time and memory. */
 const joinedBytesMax = 512 * 1024;
 const jsonType = "application/json";
 
@@ -28,35 +28,44 @@ const encodingTurns = new EncodingTurns();
 const gzipAsync = promisify(gzip);
 const gzipOptions = { level: constants.Z_BEST_SPEED };
 
-/** The bytes of an answer, ready to be sent. */
+/** The body of a response, ready to be sent. */
 export interface EncodedBody {
-	/** A string up to `textBytesMax`, which is sent with the headers in one piece. Several pieces if joining them would take too long. */
+	/**
+	 * A string if the body is at most `textBytesMax`, so that it is sent together with the headers. Several pieces if
+	 * joining them would take too long.
+	 */
 	readonly content: string | Uint8Array | readonly Uint8Array[];
 	readonly byteLength: number;
 	readonly contentType: string;
 	readonly isCompressed: boolean;
-	/** Whether a string has as many bytes as characters. */
+	/** Whether the content is a string with one byte per character. */
 	readonly isAscii: boolean;
-	/** The parts of a long list, which keep those in memory that the next answer can repeat. */
+	/** The blocks of a long list. This reference keeps them in memory, so that the next response can reuse them. */
 	readonly blocks?: readonly Block[] | undefined;
-	/** How the answer was last sent, so that the same bytes can be sent again. Only for answers that several clients may get. */
+	/**
+	 * How the response was last sent, so that the same bytes can be sent again. Set only for responses that several
+	 * clients may share.
+	 */
 	readonly sent?: SentResponse;
 }
 
-/** The head of an answer, and all of its bytes if it is sent often. */
+/** The head of a response and, if it is sent often, all of its bytes. */
 export interface SentResponse {
 	head: string;
-	/** The rest of the head, which contains the time. */
+	/** The end of the head, which contains the date. */
 	end: string;
 	bytes: Buffer | undefined;
 }
 
-/** Encoded answers by their variant, of which there are few, and by the object that they were made from. They are freed with that object. */
+/**
+ * Encoded responses, first by variant (there are only a few) and then by their source object. They are freed together
+ * with that object.
+ */
 export type EncodedResponses = Map<string, WeakMap<object, EncodedBody | Promise<EncodedBody>>>;
 
 /**
- * Returns the bytes of a list or object. Large ones are encoded in slices, once for all clients that ask in the meantime. Others, and
- * those that are already encoded, are returned without a promise.
+ * Encodes a list or object. A large one is encoded in slices, only once for all clients that request it in the
+ * meantime. Small ones, and those that are already encoded, are returned synchronously.
  */
 export function encodePieces(
 	pieces: JsonPieces,
@@ -84,6 +93,7 @@ export function encodePieces(
 		kept.set(source, body);
 		return body;
 	}
+
 	const later = response.then(forMany);
 	kept.set(source, later);
 	later.then(
@@ -93,7 +103,10 @@ export function encodePieces(
 	return later;
 }
 
-/** Lists the fields, because a spread with a further field takes several microseconds. */
+/**
+ * Returns a copy of a body that several clients can share. The fields are listed explicitly, because a spread with an
+ * additional field takes several microseconds.
+ */
 function forMany({ content, byteLength, contentType, isCompressed, isAscii, blocks }: EncodedBody): EncodedBody {
 	return {
 		content,
@@ -114,11 +127,12 @@ function made(
 	const { open, items } = pieces;
 	const texts = items.length > shortList.items ? undefined : encodeShort(pieces, options.pretty);
 	if (texts === undefined) return encodedInSlices(pieces, options, clock);
+
 	const text = joined(open, closing(open), texts, options.pretty, 0) + finalNewline(options.pretty);
 	return squeezed(encodedText(text, jsonType), options.gzip);
 }
 
-/** Returns undefined if there is much text. */
+/** Encodes the items of a short list. Returns undefined if they turn out to contain too much text. */
 function encodeShort({ items, encode, isSelection }: JsonPieces, pretty: boolean): readonly string[] | undefined {
 	const texts: string[] = [];
 	let characters = 0;
@@ -128,16 +142,20 @@ function encodeShort({ items, encode, isSelection }: JsonPieces, pretty: boolean
 		characters += text.length;
 		texts.push(text);
 	}
+
 	return texts;
 }
 
-/** Encoding shorter lists takes less than a millisecond, so their blocks are not worth the memory. */
+/** Shorter lists are encoded in less than a millisecond, so caching their blocks is not worth the memory. */
 const sharedItemsMin = 512;
 
-/** The blocks of answers by the encoder of their items, separately for indented text. */
+/** The block caches by item encoder, separately for compact and indented text. */
 const blockCaches = { compact: new WeakMap<object, BlockCache>(), pretty: new WeakMap<object, BlockCache>() };
 
-/** Returns the blocks that an answer can share with earlier ones. Only records of the state are certain not to change. */
+/**
+ * Returns the cache of blocks that a response can share with earlier ones, if there is one. Only state records are
+ * guaranteed not to change.
+ */
 function blockCacheFor({ shared, items, encode }: JsonPieces, pretty: boolean): BlockCache | undefined {
 	if (shared === undefined || items.length < sharedItemsMin) return undefined;
 	const byEncoder = blockCaches[pretty ? "pretty" : "compact"];
@@ -146,7 +164,7 @@ function blockCacheFor({ shared, items, encode }: JsonPieces, pretty: boolean): 
 	return cache;
 }
 
-/** Encodes the items in slices, and compresses them. */
+/** Encodes the items in time slices, and compresses the result if requested. */
 async function encodedInSlices(
 	pieces: JsonPieces,
 	{ pretty, gzip: isCompressed }: { readonly pretty: boolean; readonly gzip: boolean },
@@ -157,10 +175,12 @@ async function encodedInSlices(
 	const cache = blockCacheFor(pieces, pretty);
 	const options = { pretty, separator, cache };
 	const blocks: Block[] = [];
+
 	try {
 		for (let next = 0, newBytes = 0; next < items.length; ) {
 			await encodingTurns.next(blocks, newBytes);
 			newBytes = 0;
+
 			const endMs = clock.monotonicMs() + sliceMs;
 			do {
 				const block = nextBlock(pieces, next, options);
@@ -169,10 +189,12 @@ async function encodedInSlices(
 				newBytes += block.bytes.length;
 			} while (next < items.length && clock.monotonicMs() < endMs);
 		}
+
 		const end = `${pretty ? "\n" : ""}${closing(open)}${finalNewline(pretty)}`;
 		const start = pretty ? `${open}\n    ` : open;
 		const body = bodyOf(blocks, { start, separator, end });
 		if (cache === undefined) return await squeezed(body, isCompressed);
+
 		const shared = blocksIn(body, blocks, { start, separator });
 		for (const block of shared) cache.add(block);
 		return await squeezed({ ...body, blocks: shared }, isCompressed);
@@ -181,7 +203,7 @@ async function encodedInSlices(
 	}
 }
 
-/** Puts the text between and around the blocks. */
+/** Builds a body from blocks by adding the text between and around them. */
 function bodyOf(
 	blocks: readonly Block[],
 	{ start, separator, end }: { readonly start: string; readonly separator: string; readonly end: string },
@@ -190,18 +212,20 @@ function bodyOf(
 	const pieces: Uint8Array[] = [Buffer.from(start)];
 	for (const { bytes } of blocks) pieces.push(bytes, between);
 	pieces[pieces.length - 1] = Buffer.from(end);
+
 	const byteLength = pieces.reduce((sum, { length }) => sum + length, 0);
 	const content = byteLength > joinedBytesMax ? pieces : Buffer.concat(pieces, byteLength);
 	return { content, byteLength, contentType: jsonType, isCompressed: false, isAscii: false };
 }
 
-/** Returns the blocks of a body. If its text is in one piece, they share its memory. */
+/** Returns the blocks of a body. If the body is a single buffer, the returned blocks are views into it. */
 function blocksIn(
 	{ content }: EncodedBody,
 	blocks: readonly Block[],
 	{ start, separator }: { readonly start: string; readonly separator: string },
 ): readonly Block[] {
 	if (!(content instanceof Uint8Array)) return blocks;
+
 	let next = start.length;
 	return blocks.map(({ items, bytes }) => {
 		const from = next;
@@ -227,11 +251,12 @@ export function encodedText(text: string, contentType: string): EncodedBody {
 }
 
 /**
- * Compresses a body in the thread pool if the client accepts this and the body is large enough. It uses the fastest level, because speed
- * matters more than the last per cent.
+ * Compresses a body in the thread pool if the client accepts gzip and the body is large enough. Uses the fastest level,
+ * because speed matters more than the last few percent of size.
  */
 export function squeezed(body: EncodedBody, gzip: boolean): EncodedBody | Promise<EncodedBody> {
 	if (!gzip || body.byteLength < gzipBytesMin) return body;
+
 	const { content, contentType } = body;
 	if (isPieces(content)) {
 		return gzipPieces(content, gzipOptions).then((pieces) => ({
@@ -242,6 +267,7 @@ export function squeezed(body: EncodedBody, gzip: boolean): EncodedBody | Promis
 			isAscii: false,
 		}));
 	}
+
 	return gzipAsync(content, gzipOptions).then((compressed) => ({
 		content: compressed,
 		byteLength: compressed.byteLength,
@@ -255,7 +281,7 @@ function isPieces(content: EncodedBody["content"]): content is readonly Uint8Arr
 	return Array.isArray(content);
 }
 
-/** Returns the parts that have to be written one after the other. */
+/** Returns the content as a list of pieces to be written in order. */
 export function piecesOf(content: EncodedBody["content"]): readonly (string | Uint8Array)[] {
 	return isPieces(content) ? content : [content];
 }

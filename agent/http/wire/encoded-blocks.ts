@@ -1,19 +1,26 @@
 import type { JsonPieces } from "../handler/reply.ts";
 
-/** Consecutive items of a list, and their text with separators between them. */
+/** Consecutive items of a list, and their encoded text with separators between them. */
 export interface Block {
 	readonly items: readonly unknown[];
 	readonly bytes: Uint8Array;
 }
 
-/** A block usually ends when it has as many items or characters as this. The items only count if later answers may share the block. */
+/**
+ * A block normally ends when it reaches this many items or characters. The item limit applies only if later responses
+ * may share the block.
+ */
 const usual = { items: 64, characters: 64 * 1024 };
-/** A block may be smaller or larger by this factor, so that the next one begins with the same item as in the answer before. */
+/**
+ * A block may be smaller or larger by this factor, so that the next block starts with the same item as in the previous
+ * response.
+ */
 const spread = 2;
 
 /**
- * Finds the blocks of earlier answers by their first item. Records never change, so a block can be sent again while a list has the same records in
- * the same order. It does not keep the blocks in memory: the answers do.
+ * Looks up the blocks of earlier responses by their first item. Records are immutable, so a block can be reused as long
+ * as a list has the same records in the same order. The cache holds only weak references; the responses keep the blocks
+ * in memory.
  */
 export class BlockCache {
 	readonly #blocks = new WeakMap<object, WeakRef<Block>>();
@@ -23,11 +30,12 @@ export class BlockCache {
 		if (isObject(first) && this.#blocks.get(first)?.deref() !== block) this.#blocks.set(first, new WeakRef(block));
 	}
 
-	/** Returns the block whose items are the next ones of the list. */
+	/** Returns the cached block that matches the items starting at `next`, if any. */
 	find(items: readonly unknown[], next: number): Block | undefined {
 		const first = items[next];
 		const block = isObject(first) ? this.#blocks.get(first)?.deref() : undefined;
 		if (block === undefined) return undefined;
+
 		for (let at = 1; at < block.items.length; at++) if (block.items[at] !== items[next + at]) return undefined;
 		return block;
 	}
@@ -41,7 +49,7 @@ function isObject(item: unknown): item is object {
 	return typeof item === "object" && item !== null;
 }
 
-/** Encodes the block that begins with the item at `next`, or returns it from an earlier answer. */
+/** Returns the block that starts with the item at `next`, either from the cache or by encoding it. */
 export function nextBlock(
 	{ items, encode }: JsonPieces,
 	next: number,
@@ -53,10 +61,12 @@ export function nextBlock(
 ): Block {
 	const same = cache?.find(items, next);
 	if (same !== undefined) return same;
+
 	let text = encode(items[next], pretty);
 	let end = next + 1;
-	/** Set when the block has its usual size. */
+	/** Set once the block has reached its target size. */
 	let endMax: number | undefined;
+
 	while (end < items.length) {
 		if (cache === undefined) {
 			if (text.length >= usual.characters) break;
@@ -66,12 +76,14 @@ export function nextBlock(
 			if (size >= 1) endMax ??= nextFirst(items, end, cache);
 			if (end === endMax) break;
 		}
+
 		text += separator + encode(items[end++], pretty);
 	}
+
 	return { items: items.slice(next, end), bytes: Buffer.from(text) };
 }
 
-/** Returns the position of the next item with which a cached block begins, or `from` if it is too far away. */
+/** Returns the position of the next item that starts a cached block, or `from` if there is none nearby. */
 function nextFirst(items: readonly unknown[], from: number, cache: BlockCache): number {
 	const end = Math.min(items.length, from + usual.items * (spread - 1));
 	for (let at = from; at < end; at++) if (cache.hasFirst(items[at])) return at;

@@ -1,19 +1,24 @@
 import { afterOthers } from "./after-others.ts";
 
-/** Number of answers that are encoded in one turn of the event loop. Each slice takes about two milliseconds. */
+/**
+ * Number of responses that may encode a slice in one turn of the event loop. Each slice takes about two milliseconds.
+ */
 const slicesPerTurn = 2;
-/** Maximum size of all answers that are being encoded or compressed. Above it, only the oldest one continues. */
+/**
+ * Maximum total size of the responses that are being encoded or compressed. Above this limit, only the oldest one
+ * continues.
+ */
 const encodedBytesMax = 256 * 1024 * 1024;
 
 /**
- * Lets the answers that are encoded in slices take turns. If each had a slice in every turn of the event loop, many of them would block it, and
- * all of them together could fill the memory.
+ * Makes responses that are encoded in slices take turns. If each one encoded a slice in every turn of the event loop,
+ * many responses would block the loop, and together they could exhaust the memory.
  */
 export class EncodingTurns {
 	readonly #bytesMax: number;
-	/** The size of each answer so far, the oldest one first. */
+	/** The size of each response so far, oldest first. */
 	readonly #sizes = new Map<object, number>();
-	/** Continues the answers that wait, in the order of their turns. */
+	/** The callbacks that resume the waiting responses, in the order of their turns. */
 	readonly #waiting = new Map<object, () => void>();
 	#bytes = 0;
 	#isScheduled = false;
@@ -22,7 +27,10 @@ export class EncodingTurns {
 		this.#bytesMax = bytesMax;
 	}
 
-	/** Resolves when the answer may encode its next slice. `bytes` is the size of the former one. Call `end` when the answer is complete. */
+	/**
+	 * Resolves when the response may encode its next slice. `bytes` is the size of the previous slice. Call `end` when
+	 * the response is complete.
+	 */
 	next(response: object, bytes: number): Promise<void> {
 		this.#bytes += bytes;
 		this.#sizes.set(response, (this.#sizes.get(response) ?? 0) + bytes);
@@ -48,6 +56,7 @@ export class EncodingTurns {
 		this.#isScheduled = false;
 		const isFull = this.#bytes >= this.#bytesMax;
 		const chosen = isFull ? [...this.#sizes.keys()].slice(0, 1) : [...this.#waiting.keys()].slice(0, slicesPerTurn);
+
 		let count = 0;
 		for (const response of chosen) {
 			const resolve = this.#waiting.get(response);
@@ -56,7 +65,8 @@ export class EncodingTurns {
 			resolve();
 			count++;
 		}
-		// While the oldest answer is being compressed, the others wait for its end.
+
+		// While the oldest response is being compressed, the others wait for it to finish.
 		if (count > 0) this.#schedule();
 	};
 }

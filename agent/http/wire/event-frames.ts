@@ -1,10 +1,13 @@
 import { encodeJson } from "../../../lib/json/index.ts";
 
-/** The text of Server-Sent Events. A stream yields each event in one or more pieces, of which the first and the last are strings. */
+/**
+ * Formats Server-Sent Events. A stream yields each event in one or more pieces, and the first and last piece are always
+ * strings.
+ */
 
 export const eventEnd = "\n\n";
 
-/** Returns the text before the data of an event, which must be on one line. */
+/** Returns the text that precedes the data of an event. The data must be a single line. */
 export function eventStart(event: string, id: string | undefined): string {
 	return `${id === undefined ? "" : `id: ${id}\n`}event: ${event}\ndata: `;
 }
@@ -13,7 +16,7 @@ export function frame(event: string, id: string | undefined, data: string): stri
 	return eventStart(event, id) + data + eventEnd;
 }
 
-/** Returns the last event of a stream that failed. */
+/** Returns the final event of a stream that has failed. */
 export function errorEvent(message: string): string {
 	return frame("error", undefined, encodeJson(message));
 }

@@ -11,14 +11,14 @@ import { errorEvent, eventEnd, eventStart, frame } from "./event-frames.ts";
 import type { RecentResponses } from "./recent-responses.ts";
 import type { Turns } from "./turns.ts";
 
-/** Maximum time of one wait. Then a comment is sent, which reveals dead connections. */
+/** Maximum duration of one wait. A comment is then sent, which reveals dead connections. */
 const roundMs = 30_000;
-/** Time after which a client that lost the stream connects again. */
+/** How long a client waits before it reconnects to a lost stream. */
 const retryMs = 1_000;
 
 /**
- * Streams of this many elements, and all streams with `?brief`, send at most four events a second, because pages do not draw more often. They do
- * so at the same moments, because the work is then shared.
+ * Streams with at least this many elements, and all streams with `?brief`, send at most four events per second, because
+ * pages do not redraw more often. All of them send on the same tick, so that they share the work.
  */
 const longFrom = 1_000;
 const beatMs = 250;
@@ -30,15 +30,17 @@ interface StreamParts {
 }
 
 /**
- * Answers `?stream` on a blocking endpoint with Server-Sent Events (WHATWG HTML section 9.2). Each event has the current state of the
- * answer. If a client reads slowly, the next event includes all changes since the last one, so that nothing accumulates here. The ID of an
- * event is the index. A client that connects again with it in `Last-Event-ID` does not get what it already has.
+ * Serves `?stream` on a blocking endpoint with Server-Sent Events (WHATWG HTML section 9.2). Each event carries the
+ * current state of the response. If a client reads slowly, its next event includes all changes since the last one, so
+ * nothing accumulates on the server. The ID of an event is the index. A client that reconnects with that ID in
+ * `Last-Event-ID` is not sent what it already has.
  *
- * The event `snapshot` contains the answer as it is without `?stream` (`[]` for a key that does not exist). With `&delta`, it contains an
- * object with the answer's elements by key, and the following events are `delta`:
- * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshot` replaces all elements (`cache/streams.ts` says when).
+ * A `snapshot` event contains the same body as the response without `?stream` (`[]` for a key that does not exist).
+ * With `&delta`, it contains an object with the elements by key, and later events are of type `delta`:
+ * `{"Added":{key:element},"Changed":{...},"Removed":[key]}`. A later `snapshot` replaces all elements (see
+ * `cache/streams.ts` for when that happens).
  *
- * Fails with 400 for `?raw`, and if the endpoint does not support blocking queries.
+ * Fails with 400 for `?raw`, or if the endpoint does not support blocking queries.
  */
 export async function eventStream(
 	request: ApiRequest,
@@ -47,10 +49,12 @@ export async function eventStream(
 	deps: StreamParts,
 ): Promise<Reply> {
 	if (request.query.has("raw")) throw badRequest("Cannot stream a raw value; remove ?raw");
+
 	const first = await ask(request, context, operation, "");
 	if (first.status !== 200 && first.status !== 404) return first;
 	if (indexOf(first) === undefined)
 		throw badRequest("This endpoint cannot be streamed, because it does not support blocking queries");
+
 	const seen = request.headers["last-event-id"];
 	const events = eventsOf(first, typeof seen === "string" ? seen : "", {
 		next: (index) => ask(request, context, operation, index),
@@ -62,8 +66,9 @@ export async function eventStream(
 		},
 		isPaced: request.query.has("brief"),
 		context,
-		parts: deps,
+		deps,
 	});
+
 	return stream(events, "text/event-stream", { "Cache-Control": "no-store", "X-Accel-Buffering": "no" });
 }
 
@@ -71,17 +76,21 @@ interface Source {
 	readonly next: (index: string) => Promise<Reply>;
 	readonly signal: EndSignal;
 	readonly delta: boolean;
-	/** Returns the elements that a client has read as the answer with this index, if they are cached. */
+	/**
+	 * Returns the elements of the response with this index, which the client has already read, if they are still cached.
+	 */
 	readonly before: (index: string) => Elements | undefined;
-	/** Whether the stream has a beat even if it is short. */
+	/** Whether the stream sends only on ticks even if it has few elements. */
 	readonly isPaced: boolean;
 	readonly context: Context;
-	readonly parts: StreamParts;
+	readonly deps: StreamParts;
 }
 
+/** Yields the events of a stream: first what the client is missing, then one event for each change. */
 async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGenerator<Uint8Array | string> {
-	const { signal, parts } = source;
+	const { signal, deps } = source;
 	yield `retry: ${retryMs}\n\n`;
+
 	let reply = first;
 	let index = indexOf(first) ?? "1";
 	let known: Elements | undefined;
@@ -96,8 +105,10 @@ async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGener
 			yield* opening.pieces;
 		}
 	}
+
 	while (!signal.aborted) {
 		if (source.isPaced || (known !== undefined && known.items.length >= longFrom)) await nextBeat(source.context);
+
 		const { clock } = source.context;
 		const askedMs = clock.monotonicMs();
 		try {
@@ -106,14 +117,16 @@ async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGener
 			if (!signal.aborted) yield errorEvent(errorMessage(error));
 			return;
 		}
-		await parts.turns.next();
+		await deps.turns.next();
+
 		const now = indexOf(reply) ?? index;
 		if (now === index) {
-			// An endpoint that answers without waiting must not keep the agent busy.
+			// An endpoint that responds without blocking must not keep the agent busy.
 			if (clock.monotonicMs() - askedMs < beatMs) await nextBeat(source.context);
 			yield ":\n\n";
 			continue;
 		}
+
 		index = now;
 		const elements = source.delta ? keyed(reply) : undefined;
 		if (known === undefined || elements === undefined) {
@@ -122,12 +135,13 @@ async function* eventsOf(first: Reply, seen: string, source: Source): AsyncGener
 			yield* whole.pieces;
 			continue;
 		}
+
 		yield difference(index, known, elements);
 		known = elements;
 	}
 }
 
-/** Returns the event for a change. It may not affect this answer, but the client still needs the new ID. */
+/** Returns the event for a change. Even if the change does not affect this response, the client needs the new ID. */
 function difference(index: string, before: Elements, after: Elements): string {
 	return frame("delta", index, deltaJson(before, after) ?? '{"Added":{},"Changed":{},"Removed":[]}');
 }
@@ -139,15 +153,18 @@ function nextBeat({ clock }: Context): Promise<void> {
 async function snapshot(
 	reply: Reply,
 	index: string,
-	{ delta, context, parts }: Source,
+	{ delta, context, deps }: Source,
 ): Promise<{ readonly elements: Elements | undefined; readonly pieces: readonly (Uint8Array | string)[] }> {
 	const elements = delta ? keyed(reply) : undefined;
 	if (elements !== undefined) return { elements, pieces: [frame("snapshot", index, snapshotJson(elements))] };
-	const data = await wholeBody(reply, context, parts);
+	const data = await wholeBody(reply, context, deps);
 	return { elements: undefined, pieces: [eventStart("snapshot", index), ...data, eventEnd] };
 }
 
-/** Returns the body on one line, because the data of an event must be. Its encoding is shared with the answers of long polls. */
+/**
+ * Returns the body as a single line, as event data requires. The encoded bytes are shared with the responses to long
+ * polls.
+ */
 async function wholeBody(
 	{ body }: Reply,
 	{ clock }: Context,
@@ -158,7 +175,7 @@ async function wholeBody(
 			return [encodeJson(body.value)];
 		case "json-pieces":
 			return piecesOf((await encodePieces(body.pieces, { pretty: false, gzip: false }, encoded, clock)).content);
-		// `empty` means that a key does not exist. Answers with an index never have the other kinds.
+		// `empty` means that a key does not exist. Responses with an index never have the other kinds of body.
 		case "empty":
 		case "text":
 		case "bytes":
@@ -167,7 +184,10 @@ async function wholeBody(
 	}
 }
 
-/** Returns the answer's elements by key: none for a key or prefix that does not exist, and undefined if the elements have no keys. */
+/**
+ * Returns the elements of a reply by key. The result is empty for a key or prefix that does not exist, and undefined if
+ * the elements have no keys.
+ */
 function keyed({ body }: Reply): Elements | undefined {
 	if (body.kind === "empty") return noElements;
 	return body.kind === "json-pieces" ? elementsOf(body.pieces) : undefined;
@@ -177,7 +197,10 @@ function indexOf({ headers }: Reply): string | undefined {
 	return headers["X-Consul-Index"];
 }
 
-/** Asks the question as a long poll that waits for a change after `index`. With an empty `index`, it asks for the current state. */
+/**
+ * Runs the request as a long poll that waits for a change after `index`. With an empty `index`, it returns the current
+ * state.
+ */
 async function ask(request: ApiRequest, context: Context, operation: Operation, index: string): Promise<Reply> {
 	const reply = await operation.handle(new LongPoll(request, { index, wait: `${roundMs}ms` }), context);
 	if (index !== "" && reply.status !== 200 && reply.status !== 404) {
@@ -205,42 +228,55 @@ class LongPoll implements ApiRequest {
 	get item() {
 		return this.#request.item;
 	}
+
 	get url() {
 		return this.#request.url;
 	}
+
 	get headers() {
 		return this.#request.headers;
 	}
+
 	get body() {
 		return this.#request.body;
 	}
+
 	get bodyStream() {
 		return this.#request.bodyStream;
 	}
+
 	get token() {
 		return this.#request.token;
 	}
+
 	get ownToken() {
 		return this.#request.ownToken;
 	}
+
 	get caller() {
 		return this.#request.caller;
 	}
+
 	checkAgain(): Promise<void> {
 		return this.#request.checkAgain();
 	}
+
 	get authorizer() {
 		return this.#request.authorizer;
 	}
+
 	get readLimits() {
 		return this.#request.readLimits;
 	}
+
 	signal(): EndSignal {
 		return this.#request.signal();
 	}
+
 	clientAddress(): string {
 		return this.#request.clientAddress();
 	}
+
 	connectionAddress(): string {
 		return this.#request.connectionAddress();
 	}

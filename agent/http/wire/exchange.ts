@@ -5,48 +5,57 @@ import { type EncodedBody, piecesOf } from "./encode-body.ts";
 import { isLarge, writePaced } from "./paced-write.ts";
 import { hasBody, type ReadBody, readBody } from "./read-body.ts";
 
-/** One request and the way to answer it, for both ways to receive requests: through node:http and on quick connections. */
+/**
+ * A request and the means to respond to it, regardless of whether it arrived through node:http or on a quick
+ * connection.
+ */
 export interface Exchange {
 	readonly method: string;
 	/** Path and query exactly as received. */
 	readonly url: string;
 	readonly headers: IncomingHttpHeaders;
-	/** The address of the connection's other end; empty for a Unix socket. */
+	/** The remote address of the connection; empty for a Unix socket. */
 	readonly remoteAddress: string;
-	/** The port of the connection's other end; 0 for a Unix socket. */
+	/** The remote port of the connection; 0 for a Unix socket. */
 	readonly remotePort: number;
-	/** Whether the client has disconnected, so that it can no longer get an answer. */
+	/** Whether the client has disconnected and can no longer receive a response. */
 	readonly isGone: boolean;
-	/** Collects what the answer depends on, if it may be repeated for other requests. */
+	/** Collects the state that the response depends on. Set only if the response may be replayed for other requests. */
 	readonly notes?: WatchSet | undefined;
-	/** Forbids repeating the answer, because it also depends on something else. */
+	/** Prevents the response from being replayed, because it also depends on something that `notes` does not track. */
 	repeatNot?(): void;
 	/**
-	 * Reads a body of at most `sizeMax` bytes (see `readBody`). Returns it without a promise if it has already arrived, and undefined if the
-	 * request has none.
+	 * Reads a body of at most `sizeMax` bytes (see `readBody`). Returns it synchronously if it has already arrived, and
+	 * undefined if the request has no body.
 	 */
 	body(sizeMax: number): ReadBody | Promise<ReadBody> | undefined;
 	/** The body as it arrives. */
 	readonly bodyStream: AsyncIterable<Uint8Array>;
-	/** Calls `listener` if the connection closes before the answer was sent. There is only one listener; undefined removes it. */
+	/**
+	 * Calls `listener` if the connection closes before the response has been sent. There is only one listener; pass
+	 * undefined to remove it.
+	 */
 	onGone(listener: (() => void) | undefined): void;
 	/**
-	 * Sends the whole answer. `headers` alternates names and values, and includes `Content-Length`. Does nothing if the client has
-	 * disconnected.
+	 * Sends a complete response. `headers` alternates names and values, and includes `Content-Length`. Does nothing if
+	 * the client has disconnected.
 	 */
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void;
-	/** Sends an answer while it is being made. It asks for the next piece only after the client has accepted the earlier ones. */
+	/**
+	 * Streams a response as it is generated. The next piece is requested only after the client has accepted the earlier
+	 * ones.
+	 */
 	stream(status: number, headers: readonly string[], pieces: AsyncIterable<Uint8Array | string>): Promise<void>;
 }
 
-/** Time without traffic after which TCP checks whether the client of a stream still exists. */
+/** Idle time after which TCP keep-alive checks whether the client of a stream is still there. */
 export const keepAliveMs = 60_000;
 
 /** An exchange through node:http. */
 export class NodeExchange implements Exchange {
 	readonly #request: IncomingMessage;
 	readonly #response: ServerResponse;
-	/** Kept here, because Node removes it from the request when a connection ends early. */
+	/** Stored separately, because Node removes the socket from the request when a connection closes early. */
 	readonly #socket: Socket;
 	#onGone: (() => void) | undefined;
 
@@ -97,6 +106,7 @@ export class NodeExchange implements Exchange {
 	answer(status: number, headers: readonly string[], body: EncodedBody | undefined): void {
 		const response = this.#response;
 		if (response.destroyed) return;
+
 		response.writeHead(status, headers as string[]);
 		if (body === undefined) response.end();
 		else if (typeof body.content === "string") response.end(body.content, body.isAscii ? "latin1" : "utf8");
@@ -111,13 +121,17 @@ export class NodeExchange implements Exchange {
 	async stream(status: number, headers: readonly string[], pieces: AsyncIterable<Uint8Array | string>): Promise<void> {
 		const response = this.#response;
 		if (response.destroyed) return;
+
 		response.writeHead(status, headers as string[]);
 		response.flushHeaders();
-		// A stream without events is not idle, but a client that does not read is. TCP detects clients that have disappeared.
+
+		// The idle timeout applies only while the client is not reading, not while the stream has no events. TCP keep-alive
+		// detects clients that have disappeared.
 		const socket = this.#socket;
 		const { timeout = 0 } = socket;
 		socket.setTimeout(0);
 		socket.setKeepAlive(true, keepAliveMs);
+
 		for await (const piece of pieces) {
 			if (response.destroyed) return;
 			if (response.write(piece)) continue;
@@ -125,6 +139,7 @@ export class NodeExchange implements Exchange {
 			await drained(response);
 			socket.setTimeout(0);
 		}
+
 		socket.setTimeout(timeout);
 		response.end();
 	}
@@ -137,6 +152,7 @@ function drained(response: ServerResponse): Promise<void> {
 			response.off("close", done);
 			resolve();
 		};
+
 		response.on("drain", done);
 		response.on("close", done);
 	});

@@ -5,14 +5,15 @@ import { nodeClock } from "../../../lib/node/index.ts";
 import { textInSteps } from "../handler/body.ts";
 import { holdingBytes } from "./read-body.ts";
 
-/** Handlers parse bodies up to this size without a pause, which takes a few milliseconds. */
+/** Handlers parse bodies up to this size without yielding, which takes a few milliseconds. */
 export const smallBodyBytesMax = 64 * 1024;
 
 const parsing = new InOrder();
 
 /**
- * Converts a body to text and parses it, both in slices. Bodies take turns, because a parsed one needs many times the memory of its text. Fails like
- * `parse`, with `TEXT_ENCODING`, and with `BODIES_TOO_LARGE` if too many are waiting.
+ * Decodes a body to text and parses it, both in time slices. Only one body is parsed at a time, because parsing needs
+ * many times the memory of the text. Fails with the errors of `parse`, with `TEXT_ENCODING`, or with `BODIES_TOO_LARGE`
+ * if too many bodies are waiting.
  */
 export function parseInTurn<Result>(body: Uint8Array, parse: (text: string) => Steps<Result>): Promise<Result> {
 	function* steps(): Steps<Result> {
@@ -20,5 +21,6 @@ export function parseInTurn<Result>(body: Uint8Array, parse: (text: string) => S
 		yield;
 		return yield* parse(text);
 	}
+
 	return holdingBytes(body.length, () => parsing.run(() => inSlices(steps(), nodeClock)));
 }

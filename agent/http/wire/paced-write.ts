@@ -3,16 +3,19 @@ import { Fifo } from "../../util/fair-queue/index.ts";
 import { afterOthers } from "./after-others.ts";
 import { type EncodedBody, piecesOf } from "./encode-body.ts";
 
-/** Answers up to this size are written in one piece. */
+/** Responses up to this size are written in one piece. */
 const smallBytesMax = 512 * 1024;
-/** Amount of data that is written before other tasks get a turn. The system copies it within about a millisecond. */
+/** Amount of data that is written before other tasks get a turn. The kernel copies this much in about a millisecond. */
 const bytesPerTurn = 2 * 1024 * 1024;
-/** Size of a piece. The system continues to copy it whenever its client has read something, so it must be small if there are many clients. */
+/**
+ * Size of one piece. The kernel copies more of a piece whenever its client reads, so pieces must be small when there
+ * are many clients.
+ */
 const pieceBytes = 512 * 1024;
-/** Maximum size of all large answers that are being sent. An answer for several clients counts once. */
+/** Maximum total size of the large responses that are being sent. A response that several clients share counts once. */
 const sendingBytesMax = 512 * 1024 * 1024;
 
-/** A large answer that is being sent. */
+/** A large response that is being sent. */
 interface Sending {
 	readonly to: Writable;
 	readonly connection: Writable;
@@ -23,12 +26,12 @@ interface Sending {
 	/** Called when the connection closes. */
 	readonly onClose: () => void;
 	isReleased: boolean;
-	/** The part that is being written, and the number of its bytes that were written. */
+	/** The index of the part that is being written, and how many of its bytes have been written. */
 	part: number;
 	offset: number;
 }
 
-/** The number of clients to which each answer is being sent, by its first part. */
+/** The number of clients that each response is being sent to, keyed by the first part of the response. */
 const clientCounts = new Map<unknown, number>();
 let sendingBytes = 0;
 const ready = new Fifo<Sending>();
@@ -39,17 +42,23 @@ export function isLarge({ byteLength }: EncodedBody): boolean {
 	return byteLength > smallBytesMax;
 }
 
-/** Returns whether there is enough memory to send another answer. A single one may have any size. */
+/**
+ * Returns whether there is enough memory to send another response. If no other large response is being sent, any size
+ * is allowed.
+ */
 export function hasRoomFor(body: EncodedBody): boolean {
 	const isAllowed = !isLarge(body) || sendingBytes === 0 || sendingBytes + body.byteLength <= sendingBytesMax;
 	return isAllowed || clientCounts.has(keyOf(body));
 }
 
 /**
- * Writes a large answer in pieces, and gives other tasks and other answers a turn in between. Otherwise the system would copy megabytes for each
- * client at a time, and a hundred clients with large answers would block the event loop. Calls `onEnd` when everything was written, but not if the
- * connection has failed. `head` is sent together with the first piece. `connection` is the socket below `to`: node:http does not always call back
- * for data that it can no longer send.
+ * Writes a large response in pieces, and gives other tasks and other responses a turn in between. Otherwise, the kernel
+ * would copy megabytes at a time for each client, and a hundred clients with large responses would block the event
+ * loop.
+ *
+ * Calls `onEnd` when everything has been written, but not if the connection fails. `head` is sent together with the
+ * first piece. `connection` is the socket underneath `to`. It is needed because node:http does not always call back for
+ * data that it can no longer send.
  */
 export function writePaced(
 	to: Writable,
@@ -60,6 +69,7 @@ export function writePaced(
 	const count = clientCounts.get(keyOf(body)) ?? 0;
 	clientCounts.set(keyOf(body), count + 1);
 	if (count === 0) sendingBytes += body.byteLength;
+
 	const sending: Sending = {
 		to,
 		connection,
@@ -72,6 +82,7 @@ export function writePaced(
 		isReleased: false,
 		onClose: () => release(sending),
 	};
+
 	connection.once("close", sending.onClose);
 	proceed(sending);
 }
@@ -81,11 +92,13 @@ function release(sending: Sending): void {
 	sending.isReleased = true;
 	const { body, connection, onClose } = sending;
 	connection.off("close", onClose);
+
 	const count = clientCounts.get(keyOf(body)) ?? 1;
 	if (count > 1) {
 		clientCounts.set(keyOf(body), count - 1);
 		return;
 	}
+
 	clientCounts.delete(keyOf(body));
 	sendingBytes -= body.byteLength;
 }
@@ -107,6 +120,7 @@ function writeSome(): void {
 		if (sending === undefined) break;
 		writeNext(sending);
 	}
+
 	isScheduled = ready.length > 0;
 	if (isScheduled) afterOthers(writeSome);
 }
@@ -117,6 +131,7 @@ function writeNext(sending: Sending): void {
 		release(sending);
 		return;
 	}
+
 	const isFirst = sending.part === 0 && sending.offset === 0;
 	const pieces: Uint8Array[] = [];
 	for (let left = pieceBytes; left > 0; ) {
@@ -125,13 +140,15 @@ function writeNext(sending: Sending): void {
 		pieces.push(piece);
 		left -= piece.length;
 	}
+
 	const last = pieces.pop();
 	if (last === undefined) {
 		release(sending);
 		onEnd();
 		return;
 	}
-	// The system gets everything in one call.
+
+	// Cork the stream, so that everything is written in one system call.
 	to.cork();
 	if (isFirst && head !== "") to.write(head, "latin1");
 	for (const piece of pieces) to.write(piece);
@@ -145,8 +162,10 @@ function writeNext(sending: Sending): void {
 function takePiece(sending: Sending, sizeMax: number): Uint8Array | undefined {
 	const part = sending.parts[sending.part];
 	if (part === undefined) return undefined;
+
 	const bytes = typeof part === "string" ? Buffer.from(part) : part;
 	const piece = bytes.subarray(sending.offset, sending.offset + sizeMax);
+
 	sending.offset += piece.length;
 	if (sending.offset >= bytes.length) {
 		sending.part++;

@@ -1,10 +1,13 @@
 import type { IncomingMessage } from "node:http";
 import { DiscoError } from "../../../lib/errors.ts";
 
-/** A body up to this many times its limit is still read to its end, so that the client gets the answer and the connection stays open. */
+/**
+ * A body up to this many times its limit is still read to the end, so that the client receives the response and the
+ * connection stays open.
+ */
 const slackFactor = 2;
 const nothing = new Uint8Array();
-/** Maximum size of all bodies that are being read. Thousands of clients can send one of half a megabyte each. */
+/** Maximum total size of the bodies that are being read. Thousands of clients could each send half a megabyte. */
 const readingBytesMax = 256 * 1024 * 1024;
 let readingBytes = 0;
 
@@ -20,12 +23,14 @@ export function hasBody({ headers }: IncomingMessage): boolean {
 }
 
 /**
- * Reads a body of at most `sizeMax` bytes. A longer one is discarded, and not even read to its end if it is more than twice as long. Fails
- * with `HTTP_CLIENT_GONE` if the connection breaks, and with `BODIES_TOO_LARGE` while too many others are being read.
+ * Reads a body of at most `sizeMax` bytes. A longer body is discarded, and if it is more than twice as long, it is not
+ * even read to the end. Fails with `HTTP_CLIENT_GONE` if the connection breaks, or with `BODIES_TOO_LARGE` while too
+ * much data is being read from other clients.
  */
 export function readBody(request: IncomingMessage, sizeMax: number): Promise<ReadBody> {
 	const declared = Number(request.headers["content-length"] ?? 0);
 	if (declared > sizeMax * slackFactor) return Promise.resolve({ bytes: nothing, size: declared });
+
 	return new Promise((resolve, reject) => {
 		let chunks: Buffer[] = [];
 		let size = 0;
@@ -35,6 +40,7 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 			heldBytes = 0;
 		};
 		request.on("close", release);
+
 		request.on("data", (chunk: Buffer) => {
 			size += chunk.length;
 			if (size <= sizeMax && readingBytes + chunk.length <= readingBytesMax) {
@@ -48,18 +54,21 @@ export function readBody(request: IncomingMessage, sizeMax: number): Promise<Rea
 			}
 			if (size > sizeMax * slackFactor) resolve({ bytes: nothing, size });
 		});
+
 		request.on("end", () => {
 			release();
 			const [first = nothing] = chunks;
 			resolve({ bytes: size > sizeMax ? nothing : chunks.length <= 1 ? first : Buffer.concat(chunks), size });
 		});
+
 		request.on("error", (error) => reject(new DiscoError("HTTP_CLIENT_GONE", error.message, { cause: error })));
 	});
 }
 
-/** Counts a complete body like one that is being read, until `use` has ended. Fails with `BODIES_TOO_LARGE`. */
+/** Counts a fully read body against the memory limit until `use` has finished. Fails with `BODIES_TOO_LARGE`. */
 export async function holdingBytes<Result>(sizeBytes: number, use: () => Promise<Result>): Promise<Result> {
 	if (readingBytes + sizeBytes > readingBytesMax) throw bodiesTooLarge();
+
 	readingBytes += sizeBytes;
 	try {
 		return await use();

@@ -3,12 +3,13 @@ import { withoutEnd } from "../../../lib/text/index.ts";
 import type { JsonPieces, Reply } from "../handler/reply.ts";
 import type { ApiRequest } from "../handler/route.ts";
 
-/** Number of answers that are cached. They share most of their elements. */
+/** Number of responses that are cached. They share most of their elements. */
 const answersMax = 64;
 
 /**
- * The latest answers with `?brief`, by question and index. Pages read such a list compressed, and then open its stream. If the list has changed
- * in between, the stream can begin with the difference instead of sending everything again.
+ * The latest responses to `?brief` requests, by query and index. A page first reads such a list in compressed form, and
+ * then opens its stream. If the list has changed in between, the stream can start with the difference instead of
+ * sending everything again.
  */
 export interface RecentResponses {
 	note(request: ApiRequest, reply: Reply): void;
@@ -26,7 +27,7 @@ export function createRecentResponses(): RecentResponses {
 	};
 }
 
-/** Returns the same key for a request and for that of its stream. */
+/** Returns a cache key that is the same for a request and for the request that opens its stream. */
 function keyOf({ url, token }: ApiRequest, index: string): string {
 	const general = url.replace(/(?<=[?&])(?:stream|delta|index=[^&]*|wait=[^&]*)(?=&|$)/g, "");
 	const question = withoutEnd(general, /&/);

@@ -11,30 +11,33 @@ import {
 import type { Exchange } from "./exchange.ts";
 import { hasRoomFor } from "./paced-write.ts";
 
-/** How to encode the answer for this client. */
+/** How to encode the response for this client. */
 interface SendOptions {
 	readonly pretty: boolean;
 	/** Whether the client accepts gzip. */
 	readonly gzip: boolean;
 	readonly encoded: EncodedResponses;
 	readonly clock: Clock;
-	/** The headers of every answer of this server: name, value, name, value and so on. */
+	/** The headers that this server adds to every response, as a flat list of names and values. */
 	readonly headers: readonly string[];
 }
 
-/** Turns a reply into bytes and sends it. The names of headers are spelt as in Consul's documentation, because scripts search for them. */
+/**
+ * Encodes a reply and sends it. Header names are spelled as in Consul's documentation, because scripts search for them.
+ */
 export function send(exchange: Exchange, reply: Reply, options: SendOptions): Promise<void> | void {
 	const { body } = reply;
 	if (body.kind === "stream") {
 		const headers = [...headersOf(reply, options.headers), "Content-Type", body.contentType];
 		return exchange.stream(reply.status, headers, body.pieces);
 	}
+
 	const encoding = bodyOf(reply, options);
 	if (encoding instanceof Promise) return encoding.then((encoded) => write(exchange, reply, encoded, options.headers));
 	write(exchange, reply, encoding, options.headers);
 }
 
-/** Sends a reply that does not come from a route. It has only its own headers. */
+/** Sends a reply that does not come from a route, without the common headers. */
 export function sendBare(exchange: Exchange, reply: Reply): void {
 	const { body } = reply;
 	if (body.kind === "text") write(exchange, reply, encodedText(body.text, textType), []);
@@ -49,6 +52,7 @@ function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, 
 		write(exchange, empty(503, { "Retry-After": "1" }), encodedText(noRoomText, textType), common);
 		return;
 	}
+
 	const headers = headersOf(reply, common);
 	if (body === undefined) headers.push("Content-Length", "0");
 	else {
@@ -56,15 +60,17 @@ function write(exchange: Exchange, reply: Reply, body: EncodedBody | undefined, 
 		if (body.isCompressed && !headers.includes("Content-Encoding")) headers.push("Content-Encoding", "gzip");
 		headers.push("Content-Length", String(body.byteLength));
 	}
+
 	exchange.answer(reply.status, headers, body);
 }
 
-/** Returns all headers of an answer. Those of the reply replace common ones with the same name. */
+/** Returns all headers of a response. The reply's headers replace common headers with the same name. */
 function headersOf(reply: Reply, common: readonly string[]): string[] {
 	const headers = [...common];
 	for (const name in reply.headers) {
 		const value = reply.headers[name];
 		if (value === undefined) continue;
+
 		const known = headers.indexOf(name);
 		if (known < 0) headers.push(name, value);
 		else headers[known + 1] = value;
@@ -95,7 +101,7 @@ function encodedBytes(body: Reply["body"] & { readonly kind: "bytes" }): Encoded
 	return { ...encoded, isCompressed: isCompressed === true, isAscii: false };
 }
 
-/** Returns whether an `Accept-Encoding` header accepts a coding (RFC 9110 section 12.5.3; `q=0` refuses it). */
+/** Returns whether an `Accept-Encoding` header accepts a coding (RFC 9110 section 12.5.3; `q=0` excludes it). */
 export function accepts(wanted: "gzip" | "br", header: string | undefined): boolean {
 	if (header === undefined) return false;
 	return header.split(",").some((part) => {

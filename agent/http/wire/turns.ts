@@ -1,7 +1,7 @@
-/** Number of answers to woken long polls that are sent before other tasks get a turn. One answer takes up to a fifth of a millisecond. */
+/** Number of woken long polls that may respond before other tasks get a turn. One response takes up to 0.2 ms. */
 const answersPerTurn = 48;
 
-/** Lets callers that were woken together continue a few at a time. */
+/** Lets callers that were woken at the same time continue a few at a time. */
 export interface Turns {
 	/** Resolves when it is the caller's turn. */
 	next(): Promise<void>;
@@ -14,8 +14,10 @@ export function createTurns(): Turns {
 	function run(): void {
 		const now = waiting.slice(0, answersPerTurn);
 		waiting = waiting.slice(answersPerTurn);
+
 		// The callers continue after this function has returned, and before the next immediate.
 		for (const go of now) go();
+
 		scheduled = waiting.length > 0;
 		if (scheduled) setImmediate(run);
 	}

@@ -201,7 +201,7 @@ it("only failed logins are limited for each address, whatever a proxy's header s
 	await expect.poll(() => after).toHaveBeenCalledWith(1_000, expect.anything());
 	for (let count = 0; count < 15; count++) expect((await login("valid", "10.0.0.1"))[0]).toBe(200);
 	clock.advance(1_000);
-	expect(await refused).toEqual([429, expect.stringContaining("10 logins from 127.0.0.1 have failed")]);
+	expect(await refused).toEqual([429, expect.stringContaining("10 logins from 127.0.0.1 failed")]);
 });
 
 it("/v1/internal/acl/authorize asks about the caller's own permissions", async () => {

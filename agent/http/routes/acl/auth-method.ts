@@ -61,6 +61,7 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 	if (item !== "" && name !== "" && name !== item) {
 		throw badRequest("AuthMethod Name in URL and payload do not match");
 	}
+
 	return json(authMethodJson.shape(await acl.setAuthMethod({ ...fields, name: item || name }, writeOptions(request))));
 }
 

@@ -8,27 +8,31 @@ import { aclOf } from "./family.ts";
 
 const questionsMax = 64;
 
-/** Consul's user interface always asks about them, too. Nobody may use them, because disco has no service mesh. */
+/** Consul's web UI always asks about these resources too. They are always denied, because disco has no service mesh. */
 const meshResources: readonly string[] = ["intention", "mesh", "peering"];
 
 const questionsBody = listOf(objectOf({ Resource: text, Access: text, Segment: text }, { ignoreUnknown: true }));
 
-/** `/v1/internal/acl/authorize`: says whether the caller's token has some permissions. Consul's user interface asks it. */
+/**
+ * `/v1/internal/acl/authorize` reports whether the caller's token has the given permissions. Consul's web UI uses it.
+ */
 export const aclAuthorizeRoutes: readonly Route[] = [
 	{
 		path: "/v1/internal/acl/authorize",
-		about: { POST: { summary: "Ask whether the caller's token has some permissions" } },
+		about: { POST: { summary: "Check whether the caller's token has the given permissions" } },
 		methods: { POST: { permission: "filtered", handle: authorize, body: questionsBody } },
 	},
 ];
 
 function authorize(request: ApiRequest, context: Context): Reply {
-	// Fails if access control is off.
+	// Throws if ACLs are disabled.
 	aclOf(context);
+
 	const questions = decodeBodyOr("Failed to decode request body", jsonBody(request), questionsBody);
 	if (questions.length > questionsMax) {
 		throw badRequest(`Refusing to process more than ${questionsMax} authorizations at once`);
 	}
+
 	return json(
 		questions.map(({ Resource: resource = "", Access: access = "", Segment: segment = "" }) => ({
 			Resource: resource,
@@ -42,6 +46,7 @@ function authorize(request: ApiRequest, context: Context): Reply {
 function permissionOf(resource: string, access: string): Permission {
 	const known = [...namedResources, ...wholeResources].find((each) => each === resource);
 	if (known === undefined) throw badRequest(`Invalid ACL resource requested: ${JSON.stringify(resource)}`);
+
 	const accesses: readonly Access[] = known === "key" ? ["read", "list", "write"] : ["read", "write"];
 	const wanted = accesses.find((each) => each === access);
 	if (wanted === undefined) throw badRequest(`Invalid access level for ${resource} resource: ${access}`);

@@ -8,7 +8,7 @@ import { decodePercent, parseQueryString } from "../../handler/query-string.ts";
 import type { ApiRequest, Context, Method, Operation, Route } from "../../handler/route.ts";
 import { type Asked, PermissionRecorder } from "./recorder.ts";
 
-/** Limits how often a request is repeated to find all permissions that it lacks. */
+/** Limits how often a request is rerun to find all the permissions that it lacks. */
 const refusalsMax = 20;
 
 export interface ExplainedRequest {
@@ -21,21 +21,22 @@ export interface ExplainedRequest {
 export interface DryRunResult {
 	/** The permissions without which the request fails. */
 	readonly refused: readonly Need[];
-	/** All other questions. What was denied among them is only left out of the answer. */
+	/** All other permission checks. A denial among these only filters entries out of the response. */
 	readonly asked: readonly Asked[];
-	/** The error that the request ends with for another reason; undefined if it succeeds. */
+	/** The error if the request fails for a reason other than permissions; undefined if it succeeds. */
 	readonly otherError: string | undefined;
 }
 
 /**
- * How much the caller may learn. A dry run reads data that the token may not, so its result could show which names exist. `own` is a token without
- * `acl:read`, which learns the number of hidden entries. `anonymous` learns only what the real request would answer.
+ * How much a dry run may reveal to the caller. A dry run reads data that the token may not read, so its result could
+ * show which names exist. `own` is for a token without `acl:read`, which sees only the number of hidden entries.
+ * `anonymous` sees only what the real request would return.
  */
 export type Sight = "all" | "own" | "anonymous";
 
 /**
- * Runs a request with the given rights to see which permissions it needs. The route's own handler runs, so that the result cannot differ from
- * a real request, but nothing is written.
+ * Runs a request with the given permissions to find out which ones it needs. The route's real handler runs, so the
+ * result cannot differ from that of a real request, but nothing is written.
  */
 export async function runDry(
 	given: ExplainedRequest,
@@ -55,16 +56,18 @@ export async function runDry(
 	const recorder = new PermissionRecorder(caller.permissions, { records: sight !== "anonymous" });
 	const endpoints = dryRun(context.endpoints, recorder);
 	const { operation, path, item, search } = operationOf(given, routes);
-	// A client agent has no endpoints that only read. It explains requests that use none.
+	// A client agent has no read-only endpoints, so it explains only requests that use no endpoints.
 	assert(endpoints !== undefined || !usesEndpoints(operation), "requests that use endpoints are explained by a server");
+
 	const isTransaction = path === "/v1/txn";
 	if (isTransaction && sight === "anonymous")
 		throw badRequest(
-			"explaining a transaction needs a token; without one, explain a permission such as key:write NAME",
+			"explaining a transaction requires a token; without one, explain a permission such as key:write NAME",
 		);
+
 	const query = parseQueryString(search);
-	if (query === undefined) throw badRequest(`the query of ${given.url} is invalid`);
-	const asked: ApiRequest = {
+	if (query === undefined) throw badRequest(`the query string of ${given.url} is invalid`);
+	const dryRequest: ApiRequest = {
 		item,
 		query,
 		url: given.url,
@@ -81,7 +84,8 @@ export async function runDry(
 		readLimits: request.readLimits,
 		signal: () => request.signal(),
 	};
-	const quiet: Context = {
+
+	const dryContext: Context = {
 		...context,
 		endpoints: endpoints === undefined ? context.endpoints : openToAll(endpoints),
 		local: readingOnly(context.local),
@@ -89,11 +93,14 @@ export async function runDry(
 		consumers: undefined,
 		reload: refuse,
 	};
-	const attempt = () => run(operation, asked, quiet);
+
+	const attempt = () => run(operation, dryRequest, dryContext);
 	if (sight === "anonymous") return once(recorder, attempt);
 	const result = await repeat(recorder, attempt, isTransaction);
 	if (sight === "all" || result.refused.length === 0) return result;
-	// The real request names its first refusal. Everything after it, and the entries that a transaction leaves out, comes from hidden data.
+
+	// The real request would reveal only its first denial. Later denials, and the entries that a transaction omits, come
+	// from hidden data, so report only names that the caller already knows.
 	const question = [context.config.nodeName, path, decodePercent(search) ?? "", given.body].join("\n");
 	const isKnown = (name: string) => question.includes(name) || question.includes(JSON.stringify(name));
 	return {
@@ -107,21 +114,21 @@ export async function runDry(
 	};
 }
 
-/** Runs the request as a real one, which ends at its first refusal. */
+/** Runs the request once. Like a real request, it stops at the first denial. */
 async function once(recorder: PermissionRecorder, attempt: () => Promise<void>): Promise<DryRunResult> {
 	try {
 		await attempt();
 		return { refused: [], asked: [], otherError: undefined };
 	} catch (error) {
 		const need = errorCode(error) === "PERMISSION_DENIED" ? recorder.grantLast() : undefined;
-		if (need === undefined) return { refused: [], asked: [], otherError: otherError(error) };
+		if (need === undefined) return { refused: [], asked: [], otherError: describeOtherError(error) };
 		return { refused: [need], asked: [], otherError: undefined };
 	}
 }
 
 /**
- * Runs the request until it is no longer refused. `answersDenials` is set for transactions, which do not fail with an error, but answer what they
- * may not do.
+ * Reruns the request, granting one more permission each time, until it is no longer denied. `reportsDenials` is set for
+ * transactions, which list their denied operations in the response instead of throwing an error.
  */
 async function repeat(
 	recorder: PermissionRecorder,
@@ -135,6 +142,7 @@ async function repeat(
 			() => undefined,
 			(thrown: unknown) => thrown,
 		);
+
 		const need =
 			errorCode(error) === "PERMISSION_DENIED" && refused.length < refusalsMax ? recorder.grantLast() : undefined;
 		if (need === undefined) {
@@ -143,8 +151,9 @@ async function repeat(
 				? asked.flatMap(({ permission, hidden }) => [...hidden].map((name) => ({ permission, name })))
 				: [];
 			const others = denied.length === 0 ? asked : asked.map((each) => ({ ...each, hidden: new Set<string>() }));
-			return { refused: [...refused, ...denied], asked: others, otherError: otherError(error) };
+			return { refused: [...refused, ...denied], asked: others, otherError: describeOtherError(error) };
 		}
+
 		refused.push(need);
 	}
 }
@@ -155,21 +164,22 @@ async function run(operation: Operation, request: ApiRequest, context: Context):
 		const name = permission.of(request, context);
 		if (name !== undefined) authorize(request, permission, name);
 	}
-	// The other operations need nothing else, and some of them would change this agent.
+
+	// Other operations need no additional permissions, and some of them would modify this agent.
 	if (permission === "guarded" || permission === "filtered") {
 		const { body } = await operation.handle(request, context);
 		if (body.kind === "stream") await body.pieces[Symbol.asyncIterator]().return?.();
 	}
 }
 
-function otherError(error: unknown): string | undefined {
+function describeOtherError(error: unknown): string | undefined {
 	if (error === undefined || errorCode(error) === "DRY_RUN") return undefined;
 	if (errorCode(error) === "ACL_EXPLAIN_TOO_LARGE") throw error;
 	const { reply } = failureReply(error);
 	return `${reply.status} ${reply.body.kind === "text" ? reply.body.text : ""}`.trimEnd();
 }
 
-/** Returns whether an agent needs the datacenter's state for a request. Fails with 400 for an unknown request. */
+/** Returns whether a request needs the datacenter's state. Fails with 400 if the request matches no route. */
 export function needsServer(given: ExplainedRequest, routes: readonly Route[]): boolean {
 	return usesEndpoints(operationOf(given, routes).operation);
 }
@@ -178,7 +188,7 @@ function usesEndpoints({ asks = [] }: Operation): boolean {
 	return asks.length > 0;
 }
 
-/** Finds the route of a request. Fails with 400 for an unknown one. */
+/** Finds the operation that handles a request. Fails with 400 if there is no such operation. */
 function operationOf(
 	{ method, url }: ExplainedRequest,
 	routes: readonly Route[],
@@ -187,13 +197,15 @@ function operationOf(
 	const path = decodePercent(rawPath) ?? "";
 	const fits = (route: Route) => route.path === path || (route.path.endsWith("/") && path.startsWith(route.path));
 	const [route] = routes.filter(fits).sort((a, b) => b.path.length - a.path.length);
-	if (route === undefined) throw badRequest(`no endpoint has the path ${JSON.stringify(rawPath)}`);
+	if (route === undefined) throw badRequest(`no endpoint matches the path ${JSON.stringify(rawPath)}`);
+
 	const operation = Object.hasOwn(route.methods, method) ? route.methods[method as Method] : undefined;
 	if (operation === undefined) {
 		throw badRequest(
-			`${route.path} has no method ${JSON.stringify(method)}; use ${Object.keys(route.methods).join(" or ")}`,
+			`${route.path} does not support the method ${JSON.stringify(method)}; use ${Object.keys(route.methods).join(" or ")}`,
 		);
 	}
+
 	return { operation, path, item: path.slice(route.path.length), search: rest.join("?") };
 }
 
@@ -201,7 +213,7 @@ async function refuse(): Promise<never> {
 	throw new DiscoError("DRY_RUN", "this is a dry run: nothing was changed");
 }
 
-/** Returns a view of the agent's services and checks whose methods change nothing. */
+/** Returns a read-only view of the agent's services and checks. */
 function readingOnly(local: LocalAgent): LocalAgent {
 	return {
 		nodeName: local.nodeName,

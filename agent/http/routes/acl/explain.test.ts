@@ -93,10 +93,10 @@ it("counts the entries that a list hides, and names them only for callers that m
 });
 
 it.each([
-	[{}, "400 nothing to explain: give Method and Path, or Permissions"],
-	[{ Permissions: [{ Permission: "zap" }] }, '400 "zap" is not a permission such as key:write'],
-	[{ Path: "/v1/zap" }, '400 no endpoint has the path "/v1/zap"'],
-	[{ Path: "/v1/kv/a", Method: "POST" }, '400 /v1/kv/ has no method "POST"; use GET or PUT or DELETE'],
+	[{}, "400 nothing to explain: specify Method and Path, or Permissions"],
+	[{ Permissions: [{ Permission: "zap" }] }, '400 "zap" is not a valid permission; expected one such as key:write'],
+	[{ Path: "/v1/zap" }, '400 no endpoint matches the path "/v1/zap"'],
+	[{ Path: "/v1/kv/a", Method: "POST" }, '400 /v1/kv/ does not support the method "POST"; use GET or PUT or DELETE'],
 ])("refuses %j", async (question, expected) => {
 	const { explain } = await start();
 	expect(await explain(question)).toBe(expected);
@@ -121,7 +121,7 @@ it("names a refusal without a token, and no keys that a transaction leaves out",
 		Needs: [{ Permission: "key:write", Name: "a" }],
 	});
 	const tree = { Method: "PUT", Path: "/v1/txn", Body: JSON.stringify([{ KV: { Verb: "get-tree", Key: "app/" } }]) };
-	expect(await explain(tree, "")).toContain("400 explaining a transaction needs a token");
+	expect(await explain(tree, "")).toContain("400 explaining a transaction requires a token");
 	expect(JSON.stringify(await explain(tree, web.secretId))).not.toContain('"Name":"app/secret"');
 	expect(JSON.stringify(await explain({ ...tree, AccessorID: web.accessorId }))).toContain('"Name":"app/secret"');
 });

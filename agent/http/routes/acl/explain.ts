@@ -39,16 +39,19 @@ const explainBody = objectOf({
 
 type Question = ReturnType<typeof explainBody>;
 
-/** Limits how many hidden names an answer contains. */
+/** Maximum number of hidden names in a response. */
 const hiddenNamesMax = 20;
 
-/** `/v1/acl/explain`, which exists only in disco: says which rules allow or deny a request. `routes` are those that it can explain. */
+/**
+ * `/v1/acl/explain` (disco only) reports which rules allow or deny a request. It can explain requests to any of
+ * `routes`.
+ */
 export function aclExplainRoutes(routes: readonly Route[]): readonly Route[] {
 	return [
 		{
 			path: "/v1/acl/explain",
-			about: { POST: { summary: "Say which rules allow or deny a request, without carrying it out" } },
-			methods: { POST: aclOperation("expandedToken", (...asked) => explain(routes, ...asked), explainBody) },
+			about: { POST: { summary: "Explain which rules allow or deny a request, without executing it" } },
+			methods: { POST: aclOperation("expandedToken", (...args) => explain(routes, ...args), explainBody) },
 		},
 	];
 }
@@ -61,28 +64,33 @@ async function explain(
 ): Promise<Reply> {
 	const datacenter = request.query.first("dc") ?? "";
 	if (datacenter !== "" && datacenter !== context.config.datacenter) {
-		throw badRequest(`this agent explains only requests to its own datacenter; ask one in ${datacenter}`);
+		throw badRequest(`this agent can only explain requests to its own datacenter; use an agent in ${datacenter}`);
 	}
+
 	const question = decodeBodyOr("Failed to decode request body", jsonBody(request), explainBody);
 	const isRequest = (question.Path ?? "") !== "";
 	const askServer = isRequest ? explainAtServer(context.endpoints) : undefined;
 	if (askServer !== undefined && needsServer(requestOf(question), routes)) {
-		const asked = { node: context.config.nodeName, token: request.token, body: textOfBody(jsonBody(request)) };
-		return json(JSON.parse(await askServer(asked, request.signal())));
+		const forwarded = { node: context.config.nodeName, token: request.token, body: textOfBody(jsonBody(request)) };
+		return json(JSON.parse(await askServer(forwarded, request.signal())));
 	}
+
 	const accessorId = question.AccessorID || undefined;
 	const { value: expanded } = await acl.expandedToken(accessorId, readOptions(request));
 	if (expanded === undefined) throw aclNotFound();
+
 	const policies = await inSlices(policiesOf(expanded, context.config.datacenter), context.clock);
-	// A client agent decides about requests to itself with its own default policy.
-	const given = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
-	const defaultPolicy: DefaultPolicy = given === "allow" ? "allow" : "deny";
+	// A client agent authorizes requests to itself with its own default policy.
+	const configured = askServer === undefined ? expanded.defaultPolicy : context.config.defaultAclPolicy;
+	const defaultPolicy: DefaultPolicy = configured === "allow" ? "allow" : "deny";
 	const permissions = await inSlices(compileInSteps(policies, defaultPolicy), context.clock);
 	const caller = { accessorId: expanded.token.accessorId, permissions };
-	// Callers that may read tokens can see everything that a token cannot.
+
+	// Callers that may read tokens are also allowed to see the names that are hidden from a token.
 	const showsNames = accessorId !== undefined || permissions.allows({ resource: "acl", access: "read" }, "");
 	const isAnonymous = expanded.token.accessorId === anonymousToken.accessorId;
 	const sight = showsNames ? "all" : isAnonymous ? "anonymous" : "own";
+
 	const result = isRequest
 		? await runDry(requestOf(question), routes, { request, context, caller, sight })
 		: { refused: needsOf(question), asked: [], otherError: undefined };
@@ -100,15 +108,16 @@ function requestOf({ Method: method = "GET", Path: url = "", Body: body = "" }: 
 }
 
 function needsOf({ Permissions: given = [] }: Question): readonly Need[] {
-	if (given.length === 0) throw badRequest("nothing to explain: give Method and Path, or Permissions");
+	if (given.length === 0) throw badRequest("nothing to explain: specify Method and Path, or Permissions");
 	return given.map(({ Permission: word = "", Name: name = "" }) => {
 		const permission = permissionNames.get(word);
-		if (permission === undefined) throw badRequest(`${JSON.stringify(word)} is not a permission such as key:write`);
+		if (permission === undefined)
+			throw badRequest(`${JSON.stringify(word)} is not a valid permission; expected one such as key:write`);
 		return { permission, name: hasName(permission) ? name : "" };
 	});
 }
 
-/** Returns the policies that are valid in this datacenter, with names that a person recognises. */
+/** Parses the policies that apply in this datacenter, and gives them human-readable names. */
 function* policiesOf({ policies }: AclExpandedToken, datacenter: string): Steps<readonly Policy[]> {
 	const valid = policies.filter(({ datacenters }) => datacenters.length === 0 || datacenters.includes(datacenter));
 	const parsed: Policy[] = [];
@@ -122,7 +131,10 @@ function shownName({ name, description }: AclPolicyRecord): string {
 		: `policy ${name}`;
 }
 
-/** Returns the permissions that the request had and that concern one name. Those for several names belong to a list. */
+/**
+ * Returns the granted permissions that were checked for a single name. Permissions that were checked for several names
+ * are reported as lists.
+ */
 function decidingNeeds({ asked }: DryRunResult): readonly Need[] {
 	return asked
 		.filter((each) => !isList(each))

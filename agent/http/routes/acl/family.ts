@@ -3,13 +3,13 @@ import { type AclEndpoints, isAclOff } from "../../../endpoints/index.ts";
 import { badRequest } from "../../handler/failures.ts";
 import type { ApiRequest, Context, Operation } from "../../handler/route.ts";
 
-/** Returns the endpoints of access control. Fails with `ACL_OFF` (401) while it is off. */
+/** Returns the ACL endpoints. Fails with `ACL_OFF` (401) if ACLs are disabled. */
 export function aclOf({ endpoints }: Context): AclEndpoints {
 	if (endpoints.acl === undefined || isAclOff(endpoints)) throw new DiscoError("ACL_OFF", "ACL support disabled");
 	return endpoints.acl;
 }
 
-/** Makes an operation that calls these methods, which check the token. */
+/** Creates an operation whose handler calls the given ACL methods. The methods check the token themselves. */
 export function aclOperation(
 	methods: keyof AclEndpoints | readonly (keyof AclEndpoints)[],
 	handle: (request: ApiRequest, context: Context, acl: AclEndpoints) => ReturnType<Operation["handle"]>,
@@ -23,7 +23,7 @@ export function aclOperation(
 	};
 }
 
-/** Returns the last part of the path. Fails with 400 if it is missing; `what` names it. */
+/** Returns the last part of the path. Fails with 400 if it is missing; `what` describes it in the error message. */
 export function requiredItem({ item }: ApiRequest, what: string): string {
 	if (item === "") throw badRequest(`Missing ${what}`);
 	return item;

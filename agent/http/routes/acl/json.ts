@@ -12,7 +12,10 @@ export function shownToken(token: AclToken): Struct {
 	return tokenJson.shape(tokenMessage(token));
 }
 
-/** Returns a token with everything that decides about its rights. `agent` is the name of the agent that answers. */
+/**
+ * Returns a token together with everything that determines its permissions. `agent` is the name of the responding
+ * agent.
+ */
 export function expandedTokenJson(expanded: AclExpandedToken, agent: string): Struct {
 	const { token, policies, roles } = expanded;
 	return {

@@ -11,31 +11,31 @@ import { replicationJson, shownToken } from "./json.ts";
 const bootstrapBody = objectOf({ BootstrapSecret: text });
 const loginBody = objectOf({ AuthMethod: text, BearerToken: text, Meta: mapOf(text) });
 
-/** The endpoints for which callers need no permission: the first token, logins, and the state of replication. */
+/** The endpoints that require no permission: bootstrap, login, logout and replication status. */
 export const aclLoginRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/bootstrap",
-		about: { PUT: { summary: "Create the first token, which may do everything; works once" } },
+		about: { PUT: { summary: "Create the initial management token, which has all permissions; works only once" } },
 		methods: { PUT: aclOperation("bootstrap", bootstrap, bootstrapBody) },
 	},
 	{
 		path: "/v1/acl/login",
-		about: { POST: { summary: "Exchange a credential of another system for a token", query: ["dc"] } },
+		about: { POST: { summary: "Exchange a credential from another system for a token", query: ["dc"] } },
 		methods: { POST: aclOperation("login", login, loginBody) },
 	},
 	{
 		path: "/v1/acl/logout",
-		about: { POST: { summary: "Delete the caller's token, which a login must have created", query: ["dc"] } },
+		about: { POST: { summary: "Delete the caller's token, which must have been created by a login", query: ["dc"] } },
 		methods: { POST: aclOperation("logout", logout) },
 	},
 	{
 		path: "/v1/acl/replication",
-		about: { GET: { summary: "Read the state of replication from the primary datacenter", query: ["dc"] } },
+		about: { GET: { summary: "Read the status of replication from the primary datacenter", query: ["dc"] } },
 		methods: { GET: aclOperation("replication", replication) },
 	},
 ];
 
-/** Creates the first token. `ID` has its secret under the name that it had before Consul 1.4. */
+/** Creates the first token. `ID` repeats the secret under the field name that Consul used before 1.4. */
 async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<Reply> {
 	const body = jsonBody(request);
 	const fields = isBlank(body) ? {} : decodeBodyOr("Request decode failed", body, bootstrapBody);
@@ -43,9 +43,15 @@ async function bootstrap(request: ApiRequest, _: Context, acl: AclEndpoints): Pr
 	return json({ ID: token.secretId, ...shownToken(token) });
 }
 
-/** Failed logins of a client within a second. Valid ones have no limit, because Nomad logs in for each task, always from one address. */
+/**
+ * Maximum number of failed logins per client and second. Successful logins are not limited, because Nomad logs in for
+ * every task, always from the same address.
+ */
 const failuresPerSecondMax = 10;
-/** Further failures are answered after this time, which slows the client down, because its connections are limited. */
+/**
+ * Delay before responding to failures over the limit. This slows the client down, because its number of connections is
+ * limited.
+ */
 const failurePauseMs = 1_000;
 
 async function login(request: ApiRequest, { logins, clock }: Context, acl: AclEndpoints): Promise<Reply> {
@@ -56,14 +62,16 @@ async function login(request: ApiRequest, { logins, clock }: Context, acl: AclEn
 		bearerToken: fields.BearerToken ?? "",
 		meta: fields.Meta ?? {},
 	};
+
 	try {
 		return json(shownToken(await acl.login(credential, writeOptions(request))));
 	} catch (error) {
 		// The client is not to blame if the servers are unavailable.
 		const isTemporary = error instanceof DiscoError && (error.retryable || error.code === "NO_LEADER");
 		if (isTemporary || logins.allows(address, failuresPerSecondMax)) throw error;
+
 		await new Promise<void>((resolve) => clock.after(failurePauseMs, resolve));
-		const text = `more than ${failuresPerSecondMax} logins from ${address} have failed within a second: ${errorMessage(error)}`;
+		const text = `more than ${failuresPerSecondMax} logins from ${address} failed within one second: ${errorMessage(error)}`;
 		throw new DiscoError("LOGINS_TOO_MANY", text, { retryable: true });
 	}
 }

@@ -1,27 +1,27 @@
 import { DiscoError } from "../../../../lib/errors.ts";
 import type { Authorizer, Need, Permission } from "../../../security/policy/index.ts";
 
-/** Limits the names that are remembered for one permission. A request may ask about a million keys. */
+/** Maximum number of names recorded per permission. A single request may check a million keys. */
 const namesMax = 10_000;
 
-/** Everything that a request asked about one permission. */
+/** The names for which a request checked one permission, split into allowed (`shown`) and denied (`hidden`). */
 export interface Asked {
 	readonly permission: Need["permission"];
 	readonly shown: ReadonlySet<string>;
 	readonly hidden: ReadonlySet<string>;
 }
 
-/** Answers like the rights of a token, and remembers the questions. */
+/** An authorizer that delegates to a token's permissions and records every check. */
 export class PermissionRecorder implements Authorizer {
 	readonly #permissions: Authorizer;
 	readonly #asked = new Map<string, { permission: Need["permission"]; shown: Set<string>; hidden: Set<string> }>();
-	/** Questions that were refused before. They are answered with yes, so that the request goes on to its next permission. */
+	/** Checks that were denied in an earlier run. They now pass, so that the request continues to its next check. */
 	readonly #granted = new Set<string>();
 	#last: Need | undefined;
 
 	readonly #records: boolean;
 
-	/** Without `records`, only the last question is remembered. */
+	/** If `records` is false, only the last check is remembered. */
 	constructor(permissions: Authorizer, { records } = { records: true }) {
 		this.#permissions = permissions;
 		this.#records = records;
@@ -35,7 +35,7 @@ export class PermissionRecorder implements Authorizer {
 		return this.#answer({ permission: "tree", name: prefix }, () => this.#permissions.allowsTree(prefix));
 	}
 
-	/** Returns the last question, which is the reason if the request was refused, and answers it with yes from now on. */
+	/** Returns the last check, which is the cause if the request was denied, and lets that check pass from now on. */
 	grantLast(): Need | undefined {
 		const need = this.#last;
 		if (need === undefined || this.#granted.has(keyOf(need))) return undefined;
@@ -43,12 +43,12 @@ export class PermissionRecorder implements Authorizer {
 		return need;
 	}
 
-	/** Returns the questions of the last run, without those that `grantLast` returned. */
+	/** Returns the checks of the last run, except those that `grantLast` returned. */
 	asked(): readonly Asked[] {
 		return [...this.#asked.values()];
 	}
 
-	/** Forgets the questions before the request runs again. */
+	/** Clears the recorded checks before the request runs again. */
 	restart(): void {
 		this.#asked.clear();
 		this.#last = undefined;
@@ -57,17 +57,20 @@ export class PermissionRecorder implements Authorizer {
 	#answer(need: Need, ask: () => boolean): boolean {
 		this.#last = need;
 		if (this.#granted.has(keyOf(need))) return true;
+
 		const isAllowed = ask();
 		if (!this.#records) return isAllowed;
+
 		const key = JSON.stringify(need.permission);
 		const asked = this.#asked.get(key) ?? { permission: need.permission, shown: new Set(), hidden: new Set() };
 		this.#asked.set(key, asked);
 		if (asked.shown.size + asked.hidden.size >= namesMax) {
 			throw new DiscoError(
 				"ACL_EXPLAIN_TOO_LARGE",
-				`the request needs permission for more than ${namesMax} names; explain one of them, as in key:read NAME`,
+				`the request needs permission for more than ${namesMax} names; explain just one of them, for example key:read NAME`,
 			);
 		}
+
 		(isAllowed ? asked.shown : asked.hidden).add(need.name);
 		return isAllowed;
 	}

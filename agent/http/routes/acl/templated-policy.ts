@@ -6,7 +6,7 @@ import { empty, json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Operation, Route } from "../../handler/route.ts";
 import { aclOf } from "./family.ts";
 
-/** JSON schema of the variables of templates that need a name. */
+/** JSON schema for the variables of templates that require a name. */
 const nameSchema = JSON.stringify(
 	{ type: "object", properties: { name: { type: "string", minLength: 1 } }, required: ["name"] },
 	undefined,
@@ -15,7 +15,7 @@ const nameSchema = JSON.stringify(
 
 const variablesBody = objectOf({ Name: text }, { ignoreUnknown: true });
 
-/** `/v1/acl/templated-policies` and `/v1/acl/templated-policy/...`, which Consul has since 1.17. */
+/** `/v1/acl/templated-policies` and `/v1/acl/templated-policy/...`, which were added in Consul 1.17. */
 export const aclTemplatedPolicyRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/templated-policies",
@@ -30,7 +30,10 @@ export const aclTemplatedPolicyRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/templated-policy/preview/",
 		about: {
-			POST: { summary: "Read the policy that a templated policy makes for some variables", item: "templated_policy" },
+			POST: {
+				summary: "Preview the policy that a templated policy generates for the given variables",
+				item: "templated_policy",
+			},
 		},
 		methods: { POST: { ...operation(preview), body: variablesBody } },
 	},
@@ -40,7 +43,7 @@ function operation(handle: (request: ApiRequest) => Reply): Operation {
 	return {
 		permission: { resource: "acl", access: "read", of: () => "" },
 		handle: (request, context: Context) => {
-			// Fails if access control is off.
+			// Throws if ACLs are disabled.
 			aclOf(context);
 			return handle(request);
 		},
@@ -56,14 +59,17 @@ function read({ item }: ApiRequest): Reply {
 	return template === undefined ? empty(404) : json(templateJson(template));
 }
 
-/** Returns the policy that a template makes for the given variables. */
+/** Returns the policy that a template generates for the given variables. */
 function preview(request: ApiRequest): Reply {
 	const template = templateOf(request.item);
 	if (template === undefined) throw badRequest(`templated policy ${JSON.stringify(request.item)} does not exist`);
+
 	const body = jsonBody(request);
 	const variables = isBlank(body) ? {} : decodeBodyOr("Failed to decode request body", body, variablesBody);
 	const name = variables.Name ?? "";
-	if (template.needsName && name === "") throw badRequest(`templated policy ${template.name} needs the variable Name`);
+	if (template.needsName && name === "")
+		throw badRequest(`templated policy ${template.name} requires the variable Name`);
+
 	const policy = {
 		name: `preview of ${template.name}`,
 		description: template.about,

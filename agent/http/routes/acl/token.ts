@@ -38,7 +38,7 @@ export const aclTokenRoutes: readonly Route[] = [
 		about: {
 			GET: { summary: "Read a token", item: "accessor_id", query: ["blocking", "expanded"] },
 			PUT: {
-				summary: "Replace a token; /clone creates another one with the same rights",
+				summary: "Replace a token; /clone creates a new token with the same permissions",
 				item: "accessor_id",
 				query: ["dc"],
 			},
@@ -74,6 +74,7 @@ function filterOf(query: Query): AclTokenFilter {
 	const role = given("role");
 	const authMethod = given("authmethod");
 	const serviceName = given("servicename");
+
 	return {
 		policy,
 		role,
@@ -84,11 +85,13 @@ function filterOf(query: Query): AclTokenFilter {
 
 async function read(request: ApiRequest, { config }: Context, acl: AclEndpoints): Promise<Reply> {
 	const id = requiredItem(request, "token ID");
+
 	if (request.query.has("expanded")) {
 		const response = await hashingPolicies(acl).expandedToken(id, readOptions(request));
 		if (response.value === undefined) throw aclNotFound();
 		return json(expandedTokenJson(response.value, config.nodeName), indexHeaders(response));
 	}
+
 	const response = await acl.token(id, readOptions(request));
 	if (response.value === undefined) throw aclNotFound();
 	return json(shownToken(response.value), indexHeaders(response));
@@ -108,6 +111,7 @@ async function set(request: ApiRequest, _: Context, acl: AclEndpoints): Promise<
 	if (id !== "" && accessorId !== "" && accessorId !== id) {
 		throw badRequest("Token Accessor ID in URL and payload do not match");
 	}
+
 	const isNew = id === "";
 	if (rules !== "") throw new DiscoError("ACL_INVALID", "Rules cannot be specified for this token");
 	const token = requestedToken({ ...fields, accessorId: isNew ? accessorId : id });

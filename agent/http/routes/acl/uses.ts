@@ -4,13 +4,16 @@ import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { aclOperation } from "./family.ts";
 
-/** `/v1/acl/uses`, which exists only in disco: what tokens do although no rule allows it, while the default policy is `allow`. */
+/**
+ * `/v1/acl/uses` (disco only) lists the permissions that tokens use only because the default policy is `allow`, with no
+ * rule granting them.
+ */
 export const aclUsesRoutes: readonly Route[] = [
 	{
 		path: "/v1/acl/uses",
 		about: {
 			GET: {
-				summary: "List what tokens do although no rule allows it, while the default policy is allow",
+				summary: "List the permissions that tokens use only because the default policy is allow",
 				query: ["modes"],
 			},
 		},

@@ -15,7 +15,7 @@ import { readableBy } from "./readable-entries.ts";
 
 const ownNode = (_request: ApiRequest, { config }: Context) => config.nodeName;
 
-/** The permission for facts that `disco status` needs. The machine's own token may read them without it. */
+/** The permission required for the information that `disco status` reads. The machine's own token is exempt. */
 export const readsOwnAgent = {
 	resource: "agent",
 	access: "read",
@@ -23,7 +23,10 @@ export const readsOwnAgent = {
 		config.isMachineToken?.(ownToken) === true ? undefined : config.nodeName,
 } as const;
 
-/** The endpoints `/v1/agent/...` about the agent itself. They are never forwarded, and their answers have no index. */
+/**
+ * The `/v1/agent/...` endpoints that describe or control the agent itself. They are never forwarded, and their
+ * responses have no index.
+ */
 export const agentRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/self",
@@ -42,22 +45,22 @@ export const agentRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/agent/services",
-		about: { GET: { summary: "List the services of the agent by ID", query: ["filter"] } },
+		about: { GET: { summary: "List the agent's services by ID", query: ["filter"] } },
 		methods: { GET: { permission: "filtered", handle: services } },
 	},
 	{
 		path: "/v1/agent/checks",
-		about: { GET: { summary: "List the checks of the agent by ID", query: ["filter"] } },
+		about: { GET: { summary: "List the agent's checks by ID", query: ["filter"] } },
 		methods: { GET: { permission: "filtered", handle: checks } },
 	},
 	{
 		path: "/v1/agent/maintenance",
-		about: { PUT: { summary: "Switch maintenance of the node on or off", query: ["enable", "reason"] } },
+		about: { PUT: { summary: "Enable or disable maintenance mode for the node", query: ["enable", "reason"] } },
 		methods: { PUT: { permission: "filtered", handle: maintenance } },
 	},
 	{
 		path: "/v1/agent/reload",
-		about: { PUT: { summary: "Read the configuration again" } },
+		about: { PUT: { summary: "Reload the configuration" } },
 		methods: {
 			PUT: {
 				permission: { resource: "agent", access: "write", of: ownNode },
@@ -70,7 +73,7 @@ export const agentRoutes: readonly Route[] = [
 	},
 ];
 
-/** `/v1/agent/version` of newer Consul versions. It shows the same version as `/v1/agent/self`. */
+/** `/v1/agent/version`, which newer Consul versions provide. It reports the same version as `/v1/agent/self`. */
 export const agentVersionRoute: Route = {
 	path: "/v1/agent/version",
 	about: { GET: { summary: "Read the agent's version" } },
@@ -86,7 +89,9 @@ function version(): Reply {
 	});
 }
 
-/** `/v1/agent/leave`: answers when the other members know that this agent has left. The agent stops by itself soon after. */
+/**
+ * `/v1/agent/leave` responds once the other members know that this agent has left. The agent exits shortly afterwards.
+ */
 export function agentLeaveRoute(leave: HttpServerOptions["leave"]): Route {
 	return {
 		path: "/v1/agent/leave",
@@ -110,15 +115,20 @@ async function members(request: ApiRequest, { local, config, pool: gossip }: Con
 	if (segment !== "" && segment !== "_all") {
 		throw new DiscoError("SEGMENTS_UNSUPPORTED", "Network segments are not supported");
 	}
+
 	// Only servers are in the WAN pool.
 	if (wan && local.members()[0]?.tags["role"] !== "consul") return json(null);
 	const pool = wan ? (gossip?.wan?.members() ?? loneWanMembers(local, config.datacenter)) : local.members();
+
 	const matching = await applyFilter(filterOf(request, "member"), pool, memberJson);
 	const { entries, headers } = readableBy(request, matching, ({ name }) => ({ resource: "node", name }));
 	return json(entries.map(memberJson), headers);
 }
 
-/** Returns the servers as the WAN pool would show them, for an agent that is not in it. Their port is different there. */
+/**
+ * Returns the servers as the WAN pool would list them, with their WAN ports. Used by a server that is not in the WAN
+ * pool.
+ */
 function loneWanMembers(local: LocalAgent, datacenter: string): AgentMemberRecord[] {
 	return local.members().flatMap((member) => {
 		const port = member.tags["wan_join_port"];
@@ -157,6 +167,7 @@ async function services(request: ApiRequest, { local, config }: Context): Promis
 	const all = [...local.services()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, service]: readonly [string, LocalService]) =>
 		agentServiceJson.shape({ content: service.content, datacenter: config.datacenter });
+
 	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { content }]) => ({
 		resource: "service",
 		name: content.service,
@@ -169,6 +180,7 @@ async function checks(request: ApiRequest, { local, config }: Context): Promise<
 	const all = [...local.checks()].sort(([a], [b]) => compareUtf8(a, b));
 	const shape = ([, { current }]: readonly [string, LocalCheck]) =>
 		checkJson.shape(newRecord({ ...current, node: config.nodeName }));
+
 	const { entries, headers } = readableBy(request, await applyFilter(filter, all, shape), ([, { current }]) =>
 		current.serviceName === ""
 			? { resource: "node", name: config.nodeName }
@@ -177,6 +189,7 @@ async function checks(request: ApiRequest, { local, config }: Context): Promise<
 	return memberReply(entries, shape, headers);
 }
 
+/** Returns a JSON object that has one member for each entry, keyed by its ID. */
 function memberReply<Value>(
 	entries: readonly (readonly [string, Value])[],
 	shape: (entry: readonly [string, Value]) => Encodable,

@@ -6,11 +6,14 @@ import { readsOwnAgent } from "./agent.ts";
 const criticalDaysDefault = 7;
 const warningDaysDefault = 30;
 
-/** `/v1/agent/metrics/certificates` of newer Consul versions: shows how long the agent's certificates are still valid. */
+/**
+ * `/v1/agent/metrics/certificates`, which newer Consul versions provide, reports how long the agent's certificates
+ * remain valid.
+ */
 export const agentCertificatesRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/metrics/certificates",
-		about: { GET: { summary: "Read how long the agent's certificates are valid" } },
+		about: { GET: { summary: "Read how long the agent's certificates remain valid" } },
 		methods: {
 			GET: {
 				permission: readsOwnAgent,
@@ -23,18 +26,22 @@ export const agentCertificatesRoutes: readonly Route[] = [
 function certificates(_request: ApiRequest, { config, clock, ownCertificates }: Context): Reply {
 	const { criticalDays = criticalDaysDefault, warningDays = warningDaysDefault } = config.certificateDays ?? {};
 	const { rpc, https } = ownCertificates();
-	// Both interfaces usually have the same certificate, which then has the name that Consul uses.
+
+	// RPC and HTTPS usually share one certificate, which is then listed once, under the name that Consul uses.
 	const named = [
 		{ id: "agent-tls", name: "Agent TLS Certificate", type: "agent", subtype: "server", pem: rpc ?? https },
 		{ id: "agent-https", name: "HTTPS Certificate", type: "agent", subtype: "https", pem: rpc && https },
 	];
 	const distinct = rpc === https ? named.slice(0, 1) : named;
+
 	const shown = distinct.flatMap(({ pem, ...names }) => {
 		if (pem === undefined) return [];
+
 		const { subject, issuer, validTo } = new X509Certificate(pem);
 		const seconds = Math.trunc((Date.parse(validTo) - clock.nowMs()) / 1000);
 		const days = Math.trunc(seconds / 86_400);
 		const severity = days < criticalDays ? critical : days < warningDays ? warning : info;
+
 		return [
 			{
 				...names,
@@ -47,6 +54,7 @@ function certificates(_request: ApiRequest, { config, clock, ownCertificates }: 
 			},
 		];
 	});
+
 	return json({
 		certificates: shown,
 		summary: {
@@ -71,7 +79,7 @@ const critical = { severity: "CRITICAL", severity_score: 90, color: "red" };
 const warning = { severity: "WARNING", severity_score: 50, color: "yellow" };
 const info = { severity: "INFO", severity_score: 10, color: "green" };
 
-/** Joins the parts of a name, which Node separates with line breaks. */
+/** Joins the components of a distinguished name, which Node separates with line breaks. */
 function oneLine(name: string | undefined): string {
 	return (name ?? "").replaceAll("\n", ",");
 }

@@ -53,10 +53,11 @@ export const agentCheckRoutes: readonly Route[] = [
 async function register(request: ApiRequest, context: Context): Promise<Reply> {
 	const fields = decodeBody(jsonBody(request), checkFields);
 	const name = fields.Name ?? "";
-	if (name === "") throw badRequest('Missing check name; give "Name"');
+	if (name === "") throw badRequest('Missing check name; specify "Name"');
 	if (fields.Status !== undefined && fields.Status !== "" && parseStatus(fields.Status) === undefined) {
-		throw badRequest(`Bad check status ${JSON.stringify(fields.Status)}; it is passing, warning or critical`);
+		throw badRequest(`Bad check status ${JSON.stringify(fields.Status)}; expected passing, warning or critical`);
 	}
+
 	const { compat, scriptChecks } = context.config;
 	const rules: RegistrationRules = { source: "api", lenient: !compat, scriptChecks };
 	const plan = standaloneCheck(fields, rules);
@@ -65,10 +66,12 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 	if (serviceId !== "" && service === undefined) {
 		throw new DiscoError("CHECK_SERVICE_UNKNOWN", `ServiceID ${JSON.stringify(serviceId)} does not exist`);
 	}
+
 	refuseScripts(plan, rules);
 	authorizeWrite(request, context, service?.service ?? "");
 	const replaced = context.local.checks().get(plan.content.checkId);
 	if (replaced !== undefined) authorizeWrite(request, context, replaced.registered.content.serviceName);
+
 	await context.local.registerCheck(plan, { token: fields.Token || request.ownToken });
 	return empty();
 }
@@ -82,6 +85,7 @@ function authorizeWrite(request: ApiRequest, { config }: Context, serviceName: s
 async function deregister(request: ApiRequest, context: Context): Promise<Reply> {
 	const check = context.local.checks().get(request.item);
 	if (check === undefined) return unknownCheck(request.item);
+
 	authorizeWrite(request, context, check.registered.content.serviceName);
 	await context.local.deregisterCheck(request.item);
 	return empty();
@@ -98,7 +102,7 @@ async function update(request: ApiRequest, context: Context): Promise<Reply> {
 	const fields = decodeBody(jsonBody(request), updateBody);
 	const status = parseStatus(fields.Status ?? "");
 	if (status === undefined) {
-		throw badRequest(`Invalid check status: '${fields.Status ?? ""}'; it is passing, warning or critical`);
+		throw badRequest(`Invalid check status: '${fields.Status ?? ""}'; expected passing, warning or critical`);
 	}
 	return setStatus(request, context, status, fields.Output ?? "");
 }
@@ -106,6 +110,7 @@ async function update(request: ApiRequest, context: Context): Promise<Reply> {
 async function setStatus(request: ApiRequest, context: Context, status: CheckStatus, output: string): Promise<Reply> {
 	const check = context.local.checks().get(request.item);
 	if (check === undefined) return unknownCheck(request.item);
+
 	authorizeWrite(request, context, check.registered.content.serviceName);
 	await context.local.updateTtlCheck(request.item, status, output);
 	return empty();

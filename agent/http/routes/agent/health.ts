@@ -8,7 +8,7 @@ import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { bareCheckJson } from "../../handler/shapes.ts";
 
-/** `/v1/agent/health/service/...`: the status code tells load balancers whether a local service is healthy. */
+/** `/v1/agent/health/service/...` tells load balancers, through the status code, whether a local service is healthy. */
 export const agentHealthRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/health/service/id/",
@@ -25,7 +25,7 @@ export const agentHealthRoutes: readonly Route[] = [
 		path: "/v1/agent/health/service/name/",
 		about: {
 			GET: {
-				summary: "Read the health of the agent's instances of a service; the status is that of the worst one",
+				summary: "Read the health of the agent's instances of a service; the worst instance determines the status",
 				item: "service",
 				query: ["format"],
 			},
@@ -47,6 +47,7 @@ function byId(request: ApiRequest, context: Context): Reply {
 		const reason = `ServiceId ${request.item} not found`;
 		return response(request, 404, reason, reason, { AggregatedStatus: "critical", Service: null, Checks: null });
 	}
+
 	authorize(request, { resource: "service", access: "read" }, service.content.service);
 	const checks = checksOf(service, context);
 	const aggregated = aggregate(checks);
@@ -56,11 +57,13 @@ function byId(request: ApiRequest, context: Context): Reply {
 function byName(request: ApiRequest, context: Context): Reply {
 	if (request.item === "") throw new DiscoError("SERVICE_NAME_MISSING", "Missing service Name");
 	authorize(request, { resource: "service", access: "read" }, request.item);
+
 	const services = [...context.local.services().values()].filter(({ content }) => content.service === request.item);
 	if (services.length === 0) {
 		const reason = `ServiceName ${request.item} Not Found`;
 		return response(request, 404, reason, reason, []);
 	}
+
 	const entries = services.map((service) => ({ service, checks: checksOf(service, context) }));
 	const worst = worstOf(entries.map(({ checks }) => aggregate(checks)));
 	const shown = entries.map(({ service, checks }) => entryJson(service, checks, context));
@@ -85,7 +88,7 @@ function worstOf(all: readonly Aggregated[]): Aggregated {
 	);
 }
 
-/** Answers with text or JSON, as requested. Both name the reason in a header. */
+/** Returns the health as text or JSON, as the client requested. In both cases, a header contains the reason. */
 function response(request: ApiRequest, status: number, reason: string, text: string, body: Encodable): Reply {
 	const headers = { "X-Consul-Reason": reason };
 	const asked = request.query.first("format") === "text" || (request.headers.accept ?? "").includes("text/plain");
@@ -102,12 +105,12 @@ function entryJson(service: LocalService, checks: readonly LocalCheck[], { confi
 }
 
 /**
- * Returns a check in a shape that only this endpoint has: without a type, with null for absent tags, and with all fields of the definition
- * empty.
+ * Returns a check in the format that only this endpoint uses: no type, null for missing tags, and a definition whose
+ * fields are all empty.
  */
 function checkJson({ current }: LocalCheck, node: string): Encodable {
-	const shown = { ...current, node, type: "", exposedPort: 0, definition: emptyDefinition };
-	const { Interval: _interval, Timeout: _timeout, ...fields } = bareCheckJson(newRecord(shown));
+	const content = { ...current, node, type: "", exposedPort: 0, definition: emptyDefinition };
+	const { Interval: _interval, Timeout: _timeout, ...fields } = bareCheckJson(newRecord(content));
 	return fields;
 }
 

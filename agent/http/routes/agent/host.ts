@@ -2,11 +2,14 @@ import { arch, cpus, freemem, hostname, platform, release, totalmem, uptime } fr
 import { json, type Reply } from "../../handler/reply.ts";
 import type { Context, Route } from "../../handler/route.ts";
 
-/** `/v1/agent/host`: facts about the machine that support usually needs first. */
+/**
+ * `/v1/agent/host` reports basic information about the machine, which is usually the first thing needed for
+ * troubleshooting.
+ */
 export const agentHostRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/host",
-		about: { GET: { summary: "Read facts about the machine" } },
+		about: { GET: { summary: "Read information about the machine" } },
 		methods: {
 			GET: {
 				permission: { resource: "operator", access: "read", of: () => "" },
@@ -20,6 +23,7 @@ function host({ clock }: Context): Reply {
 	const total = totalmem();
 	const free = freemem();
 	const nowMs = clock.nowMs();
+
 	return json({
 		Memory: { total, available: free, used: total - free, usedPercent: ((total - free) / total) * 100, free },
 		CPU: cpus().map(({ model, speed }, cpu) => ({ cpu, modelName: model, mhz: speed, cores: 1 })),

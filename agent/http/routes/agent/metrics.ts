@@ -16,14 +16,16 @@ import type { MetricsOptions } from "../../handler/options.ts";
 import { json, plainText, type Reply } from "../../handler/reply.ts";
 import type { Route } from "../../handler/route.ts";
 
-/** `/v1/agent/metrics`: the metrics of the last ten seconds, or the totals in the format of Prometheus or OpenMetrics. */
+/**
+ * `/v1/agent/metrics` returns the metrics of the last ten seconds, or the totals in Prometheus or OpenMetrics format.
+ */
 export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
 	return [
 		{
 			path: "/v1/agent/metrics",
 			about: {
 				GET: {
-					summary: "Read the metrics of the last ten seconds, or all in the format of Prometheus or OpenMetrics",
+					summary: "Read the metrics of the last ten seconds, or the totals in Prometheus or OpenMetrics format",
 					query: ["format"],
 				},
 			},
@@ -34,8 +36,10 @@ export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
 						const format = request.query.first("format");
 						// Consul ignores all other formats.
 						if (format === "prometheus" || (format === "openmetrics" && !config.compat)) return asText(options, format);
-						// Prometheus gets its older format, as from Consul, because the names of counters are different in OpenMetrics.
-						return acceptsText(request.headers.accept ?? "") ? asText(options, "prometheus") : shown(options);
+
+						// As in Consul, content negotiation selects the older Prometheus format, because counters have different
+						// names in OpenMetrics.
+						return acceptsText(request.headers.accept ?? "") ? asText(options, "prometheus") : asJson(options);
 					},
 				},
 			},
@@ -43,7 +47,10 @@ export function agentMetricsRoutes(options: MetricsOptions): readonly Route[] {
 	];
 }
 
-/** Returns whether an `Accept` header asks for a format of Prometheus. Plain `text/plain` does not, because many HTTP clients send it. */
+/**
+ * Returns whether an `Accept` header requests a Prometheus format. A bare `text/plain` does not count, because many
+ * HTTP clients send it.
+ */
 function acceptsText(accept: string): boolean {
 	return /application\/openmetrics-text|text\/plain[^,]*;\s*version=/i.test(accept);
 }
@@ -52,6 +59,7 @@ function acceptsText(accept: string): boolean {
 function reportOf({ metrics, prefix, isShown }: MetricsOptions): MetricsReport {
 	const report = metrics.report();
 	if (isShown === undefined) return report;
+
 	const shown = <Metric extends { readonly name: string }>(all: readonly Metric[]) =>
 		all.filter(({ name }) => isShown(`${prefix}.${name}`));
 	return {
@@ -66,10 +74,12 @@ function reportOf({ metrics, prefix, isShown }: MetricsOptions): MetricsReport {
 function asText(options: MetricsOptions, format: TextFormat): Reply {
 	const { prefix, prometheus: isOn } = options;
 	if (!isOn) return plainText(415, "Prometheus is not enabled since its retention time is not positive");
+
 	const report = reportOf(options);
 	const unused = unusedFamilies(report, prefix).filter(({ path = "" }) => options.isShown?.(path) ?? true);
 	const families = [...familiesOfReport(report, prefix), ...unused, ...familiesOf(processMetrics, processReadings())];
 	const text = metricsText(families, format);
+
 	return {
 		status: 200,
 		headers: {},
@@ -81,10 +91,11 @@ function asText(options: MetricsOptions, format: TextFormat): Reply {
 	};
 }
 
-function shown(options: MetricsOptions): Reply {
+function asJson(options: MetricsOptions): Reply {
 	const { prefix, gaugeHost } = options;
 	const report = reportOf(options);
 	const gaugePrefix = gaugeHost === "" ? prefix : `${prefix}.${gaugeHost}`;
+
 	return json({
 		Timestamp: timestamp(report.intervalStartMs),
 		Gauges: report.gauges.map(({ name, labels, value }) => ({
@@ -106,6 +117,7 @@ function timestamp(ms: number): string {
 function aggregateJson(each: Aggregate, prefix: string, { intervalSeconds }: MetricsReport): Encodable {
 	const { count, sum, sumSquares } = each;
 	const variance = count < 2 ? 0 : (count * sumSquares - sum * sum) / (count * (count - 1));
+
 	return {
 		Name: `${prefix}.${each.name}`,
 		Count: count,

@@ -5,10 +5,10 @@ import { type Reply, stream } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { createQueue } from "./queue.ts";
 
-/** Maximum number of lines to keep for a client that reads slowly. Beyond it, the oldest ones are dropped. */
+/** Maximum number of lines buffered for a slow client. Above this limit, the oldest lines are dropped. */
 const linesMax = 512;
 
-/** `/v1/agent/monitor`: sends the agent's log as it is written. */
+/** `/v1/agent/monitor` streams the agent's log as it is written. */
 export const agentMonitorRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/monitor",
@@ -30,6 +30,7 @@ function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
 	const json = request.query.has("logjson");
 	const lines = createQueue<string>(linesMax, request.signal());
 	const end = logger.tap?.({ level, json }, (line) => lines.push(line));
+
 	return stream(
 		(async function* () {
 			try {
@@ -40,6 +41,7 @@ function monitor(request: ApiRequest, { logger, clock }: Context): Reply {
 						if (!(await isStillAllowed(request))) return;
 						checkedMs = nowMs;
 					}
+
 					yield line;
 				}
 			} finally {
@@ -63,6 +65,6 @@ async function isStillAllowed(request: ApiRequest): Promise<boolean> {
 function levelOf({ query }: ApiRequest): LogLevel {
 	const text = query.first("loglevel") ?? "";
 	const level = parseLogLevel(text === "" ? "info" : text);
-	if (level === undefined) throw badRequest(`Unknown log level: ${text}; it is trace, debug, info, warn or error`);
+	if (level === undefined) throw badRequest(`Unknown log level: ${text}; expected trace, debug, info, warn or error`);
 	return level;
 }

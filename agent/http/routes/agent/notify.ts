@@ -2,7 +2,10 @@ import type { HttpServerOptions } from "../../handler/options.ts";
 import { json } from "../../handler/reply.ts";
 import type { Route } from "../../handler/route.ts";
 
-/** `/v1/disco/notify/test`: the list is empty if the agent has no receivers. */
+/**
+ * `/v1/disco/notify/test` sends a sample notification and lists the results. The list is empty if the agent has no
+ * receivers.
+ */
 export function notifyRoute({ sendSample = async () => [] }: HttpServerOptions): Route {
 	return {
 		path: "/v1/disco/notify/test",

@@ -32,34 +32,32 @@ async function join({ item, query }: ApiRequest, { local, pool }: Context): Prom
 		await wanPool({ local, pool }, "Must be a server to join WAN cluster").join(item);
 		return empty();
 	}
-	// An agent that is asked to join itself is already in its pool.
-	if (
-		local
-			.members()
-			.slice(0, 1)
-			.some((member) => isAddressOf(item, member))
-	)
-		return empty();
+
+	// If the agent is asked to join itself, there is nothing to do.
+	const [self] = local.members();
+	if (self !== undefined && isAddressOf(item, self)) return empty();
+
 	if (pool === undefined)
 		throw new DiscoError("JOIN_FAILED", `1 error occurred: failed to join ${item}: this agent has no gossip port`);
 	await pool.join(item);
 	return empty();
 }
 
-/** Returns whether a text is the address of the member's gossip: `IP` or `IP:PORT` (`[IP]:PORT`). */
+/** Returns whether `text` is the member's gossip address: `IP`, `IP:PORT` or `[IP]:PORT`. */
 function isAddressOf(text: string, { address, port }: { readonly address: string; readonly port: number }): boolean {
 	const host = address.includes(":") ? `[${address}]` : address;
 	return text === address || text === `${host}:${port}`;
 }
 
 /**
- * Returns the WAN pool. Fails with Consul's text on an agent that is not a server, and with another one on a server without a WAN pool.
+ * Returns the WAN pool. Fails with `notServerMessage` (Consul's text) on a client agent, and with a different message
+ * on a server that has no WAN pool.
  */
 function wanPool({ local, pool }: { local: LocalAgent; pool: MemberPool | undefined }, noServer: string): WanPool {
 	const [self] = local.members();
 	if (self?.tags["role"] !== "consul") throw new DiscoError("WAN_POOL_MISSING", noServer);
 	if (pool?.wan !== undefined) return pool.wan;
-	throw new DiscoError("WAN_POOL_MISSING", "this server is not in the WAN pool, because ports.serf_wan is off");
+	throw new DiscoError("WAN_POOL_MISSING", "this server is not in the WAN pool, because ports.serf_wan is disabled");
 }
 
 async function forceLeave({ item, query }: ApiRequest, { local, pool }: Context): Promise<Reply> {
@@ -69,11 +67,13 @@ async function forceLeave({ item, query }: ApiRequest, { local, pool }: Context)
 		await wanPool({ local, pool }, text).forceLeave(item, { prune });
 		return empty();
 	}
+
 	const [self] = local.members();
 	const member = local.members().find(({ name }) => name === item);
 	if (member === undefined) throw new DiscoError("MEMBER_UNKNOWN", `agent: No node found with name '${item}'`);
 	if (member === self || pool === undefined)
 		throw new DiscoError("MEMBER_ALIVE", `agent: '${item}' is this agent itself, which is alive; use /v1/agent/leave`);
+
 	await pool.forceLeave(item, { prune });
 	return empty();
 }

@@ -1,31 +1,35 @@
 import type { EndSignal } from "../../../endpoints/index.ts";
 
-/** Items that its reader has not taken yet. */
+/** A bounded queue of items that its reader has not consumed yet. */
 export interface Queue<Item> {
-	/** Adds an item. If there are more than the maximum, the oldest one is dropped. */
+	/** Adds an item. If the queue is full, the oldest item is dropped. */
 	push(item: Item): void;
-	/** Returns the items in order as they arrive, until the signal is aborted. It supports only one reader. */
+	/** Yields the items in order as they arrive, until the signal is aborted. Only one reader is supported. */
 	items(): AsyncIterable<Item>;
 }
 
-/** Creates a queue for at most `max` waiting items. It ends when `signal` is aborted. */
+/** Creates a queue that holds at most `max` items. Reading stops when `signal` is aborted. */
 export function createQueue<Item>(max: number, signal: EndSignal): Queue<Item> {
 	let waiting: Item[] = [];
 	let wake: () => void = () => {};
+
 	return {
 		push(item) {
 			waiting.push(item);
 			if (waiting.length > max) waiting.shift();
 			wake();
 		},
+
 		async *items() {
 			const end = () => wake();
 			signal.addEventListener("abort", end);
+
 			try {
 				while (!signal.aborted) {
 					const ready = waiting;
 					waiting = [];
 					yield* ready;
+
 					if (waiting.length > 0 || signal.aborted) continue;
 					await new Promise<void>((resolve) => {
 						wake = resolve;

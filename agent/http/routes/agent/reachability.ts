@@ -6,14 +6,14 @@ import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { memberStatusNumbers } from "./agent.ts";
 
-/** Maximum time to wait for answers. Later ones would be useless. */
+/** Maximum time to wait for replies. Later replies would be useless. */
 const timeoutMsMax = 5 * 60_000;
 
-/** `/v1/agent/reachability`, which exists only in disco: sends a gossip message to every member and shows which ones answer. */
+/** `/v1/agent/reachability` (disco only) sends a gossip message to every member and reports which ones reply. */
 export const agentReachabilityRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/reachability",
-		about: { GET: { summary: "List the members that answer a gossip message", query: ["timeout", "wan"] } },
+		about: { GET: { summary: "List the members that reply to a gossip message", query: ["timeout", "wan"] } },
 		methods: { GET: { permission: { resource: "operator", access: "read", of: () => "" }, handle: reachability } },
 	},
 ];
@@ -22,11 +22,13 @@ async function reachability({ query }: ApiRequest, { pool }: Context): Promise<R
 	const text = query.first("timeout") ?? "";
 	const timeoutMs = text === "" ? undefined : tryParseDurationMs(text);
 	if (text !== "" && (timeoutMs === undefined || timeoutMs <= 0 || timeoutMs > timeoutMsMax))
-		throw badRequest(`Invalid value for timeout: ${JSON.stringify(text)}; write a duration such as 5s, at most 5m`);
+		throw badRequest(`Invalid value for timeout: ${JSON.stringify(text)}; expected a duration such as 5s, up to 5m`);
+
 	const isWan = query.has("wan") && query.first("wan") !== "";
 	const asked = isWan ? pool?.wan : pool;
 	if (asked === undefined)
 		throw new DiscoError("POOL_MISSING", isWan ? "this agent is not in the WAN pool" : "this agent has no gossip port");
+
 	const { members, unknown } = await asked.reachability(timeoutMs === undefined ? {} : { timeoutMs });
 	const sorted = [...members].sort((a, b) => compareUtf8(a.member.name, b.member.name));
 	return json({

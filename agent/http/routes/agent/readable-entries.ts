@@ -2,8 +2,9 @@ import { allowAll, type Resource } from "../../../security/policy/index.ts";
 import type { ApiRequest } from "../../handler/route.ts";
 
 /**
- * Leaves out the agent's own entries that the caller may not read; `protectedBy` says whose rule decides. The headers report this to callers
- * with a token. Apply `?filter=` before, so that nobody learns of hidden entries that do not match it.
+ * Filters out the agent's entries that the caller may not read. `protectedBy` returns the resource whose rules apply to
+ * an entry. If the caller has a token, the returned headers report that entries were removed. Apply `?filter=` first,
+ * so that the headers do not reveal hidden entries that do not match the filter.
  */
 export function readableBy<Entry>(
 	request: ApiRequest,
@@ -12,10 +13,12 @@ export function readableBy<Entry>(
 ): { readonly entries: readonly Entry[]; readonly headers: Readonly<Record<string, string>> } {
 	const { permissions } = request.caller;
 	if (permissions === allowAll) return { entries, headers: {} };
+
 	const readable = entries.filter((entry) => {
 		const { resource, name } = protectedBy(entry);
 		return permissions.allows({ resource, access: "read" }, name);
 	});
+
 	const isPartial = readable.length < entries.length && request.token !== "";
 	return { entries: readable, headers: isPartial ? { "X-Consul-Results-Filtered-By-Acls": "true" } : {} };
 }

@@ -36,20 +36,25 @@ export const agentServiceRoutes: readonly Route[] = [
 	{
 		path: "/v1/agent/service/maintenance/",
 		about: {
-			PUT: { summary: "Switch maintenance of a service on or off", item: "service_id", query: ["enable", "reason"] },
+			PUT: {
+				summary: "Enable or disable maintenance mode for a service",
+				item: "service_id",
+				query: ["enable", "reason"],
+			},
 		},
 		methods: { PUT: { permission: "filtered", handle: maintenance } },
 	},
 	{
 		path: "/v1/agent/services/register",
-		about: { PUT: { summary: "Register several services, all or none", query: ["replace-existing-checks"] } },
+		about: { PUT: { summary: "Register several services atomically", query: ["replace-existing-checks"] } },
 		methods: { PUT: { permission: "filtered", handle: registerAll, body: servicesBody } },
 	},
 	{
 		path: "/v1/agent/service/drain/",
 		about: {
 			PUT: {
-				summary: "Drain an instance: queries for passing instances no longer return it, and its connections can end",
+				summary:
+					"Drain an instance: queries for passing instances no longer return it, and its open connections can finish",
 				item: "service_id",
 				query: ["for"],
 			},
@@ -58,12 +63,12 @@ export const agentServiceRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/agent/service/",
-		about: { GET: { summary: "Read a service of the agent", item: "service_id", query: ["hash", "wait"] } },
+		about: { GET: { summary: "Read one of the agent's services", item: "service_id", query: ["hash", "wait"] } },
 		methods: { GET: { permission: { resource: "service", access: "read", of: serviceName }, handle: show } },
 	},
 ];
 
-/** Returns the name of the service with this ID, because rules are about names. */
+/** Returns the name of the service with the requested ID, because ACL rules refer to names. */
 function serviceName(request: ApiRequest, { local }: Context): string | undefined {
 	return local.services().get(request.item)?.content.service;
 }
@@ -75,10 +80,7 @@ async function register(request: ApiRequest, context: Context): Promise<Reply> {
 	return empty();
 }
 
-/**
- * Registers all services or none. It parses and authorizes all of them before it registers the first one, and then registers them
- * together.
- */
+/** Registers all of the services or none of them. Every service is parsed and authorized before any is registered. */
 async function registerAll(request: ApiRequest, context: Context): Promise<Reply> {
 	const registrations = await inSlices(parseServiceRegistrations(jsonBody(request), rulesOf(context)), context.clock);
 	for (const each of registrations) authorizeRegistration(request, context, each);
@@ -90,7 +92,7 @@ function rulesOf({ config }: Context): RegistrationRules {
 	return { source: "api", lenient: !config.compat, scriptChecks: config.scriptChecks };
 }
 
-/** Requires permission to write the new service, and the service that has its ID now. */
+/** Requires write permission for the new service, and for the existing service that it would replace. */
 function authorizeRegistration(request: ApiRequest, { local }: Context, { service }: ServiceRegistration): void {
 	authorize(request, { resource: "service", access: "write" }, service.service);
 	const present = local.services().get(service.id || service.service);
@@ -104,23 +106,25 @@ function registerOne(
 ): Promise<void> {
 	return local.registerService(service, checks, {
 		token: token || request.ownToken,
-		// Measured: this has an effect only without a value or as `true`.
+		// As observed in Consul, this parameter takes effect only if it has no value or is `true`.
 		replaceExistingChecks: ["", "true"].includes(request.query.first("replace-existing-checks") ?? "false"),
 	});
 }
 
 /**
- * Drains an instance: it sets maintenance with the end of the draining in the notes. Queries for passing instances no longer return the
- * instance, and a proxy that reads the notes lets its connections end. The draining ends when the instance is deregistered, or when the
- * maintenance is switched off.
+ * Drains an instance by enabling maintenance mode, with the drain deadline in the notes. Queries for passing instances
+ * no longer return the instance, and a proxy that reads the notes lets open connections finish. Draining stops when the
+ * instance is deregistered or maintenance mode is disabled.
  */
 async function drain(request: ApiRequest, context: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service ID");
 	const { local } = context;
 	const reason = drainReason(request, context);
+
 	const service = local.services().get(request.item);
 	if (service === undefined) return unknownService(request.item);
 	authorize(request, { resource: "service", access: "write" }, service.content.service);
+
 	await local.serviceMaintenance(request.item, true, reason, request.ownToken);
 	return empty();
 }
@@ -134,14 +138,16 @@ async function deregister(request: ApiRequest, { local }: Context): Promise<Repl
 async function maintenance(request: ApiRequest, { local }: Context): Promise<Reply> {
 	if (request.item === "") throw badRequest("Missing service ID");
 	const enable = enableOf(request);
+
 	const service = local.services().get(request.item);
 	if (service === undefined) return unknownService(request.item);
 	authorize(request, { resource: "service", access: "write" }, service.content.service);
+
 	await local.serviceMaintenance(request.item, enable, request.query.first("reason") ?? "", request.ownToken);
 	return empty();
 }
 
-/** Answers with Consul's text, because people often give the name instead of the ID. */
+/** Returns Consul's 404 text, which helps because users often pass the name instead of the ID. */
 function unknownService(id: string): Reply {
 	return plainText(
 		404,
@@ -149,13 +155,15 @@ function unknownService(id: string): Reply {
 	);
 }
 
-/** Returns a service. With `hash`, it waits until the content has another hash, but not longer than `wait`. */
+/** Returns a service. With `?hash`, blocks until the content hash differs from the given one, for at most `?wait`. */
 async function show(request: ApiRequest, context: Context): Promise<Reply> {
 	const seen = request.query.first("hash") ?? "";
 	const deadlineMs = context.clock.monotonicMs() + waitMsOf(request);
+
 	for (;;) {
 		const service = context.local.services().get(request.item);
 		if (service === undefined) return plainText(404, `unknown service ID: ${request.item}`);
+
 		const hash = contentHash(service, context.config.datacenter);
 		const leftMs = deadlineMs - context.clock.monotonicMs();
 		if (seen === "" || hash !== seen || leftMs <= 0 || request.signal().aborted) {
@@ -164,12 +172,13 @@ async function show(request: ApiRequest, context: Context): Promise<Reply> {
 				{ "X-Consul-Contenthash": hash },
 			);
 		}
+
 		await localChange(context, leftMs, request.signal());
 		await request.checkAgain();
 	}
 }
 
-/** Resolves when a registration at this agent has changed, when the time is over, or when the request was aborted. */
+/** Resolves when a registration on this agent changes, the time runs out, or the request is aborted. */
 function localChange({ local, clock }: Context, leftMs: number, signal: EndSignal): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {
@@ -178,6 +187,7 @@ function localChange({ local, clock }: Context, leftMs: number, signal: EndSigna
 			signal.removeEventListener("abort", done);
 			resolve();
 		};
+
 		const endListening = local.onChange(done);
 		const timer = clock.after(leftMs, done);
 		signal.addEventListener("abort", done, { once: true });

@@ -7,7 +7,7 @@ import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 
 const tokenBody = objectOf({ Token: text });
 
-/** The names in the path, with those that older versions used. */
+/** Maps the token names in the path, including the aliases of older versions, to the agent's tokens. */
 const tokenNames: Readonly<Record<string, AgentTokenName>> = {
 	default: "default",
 	acl_token: "default",
@@ -22,7 +22,7 @@ const tokenNames: Readonly<Record<string, AgentTokenName>> = {
 	dns: "dns",
 };
 
-/** Names that Consul 1.14, which `-compat` imitates, does not have. */
+/** Token names that do not exist in Consul 1.14, which `-compat` imitates. */
 const newerNames: ReadonlySet<string> = new Set(["config_file_service_registration", "dns"]);
 
 /** `/v1/agent/token/KIND`: sets the tokens that the agent itself uses. */
@@ -53,10 +53,12 @@ async function replaceToken(
 ): Promise<Reply> {
 	const { item } = request;
 	const { Token: secret = "" } = decodeBody(jsonBody(request), tokenBody);
+
 	const name = Object.hasOwn(tokenNames, item) ? tokenNames[item] : undefined;
 	if (name === undefined || (config.compat && newerNames.has(item))) {
 		return plainText(404, `Token ${JSON.stringify(item)} is unknown`);
 	}
+
 	await tokens.replace(name, secret);
 	logger.info("Updated agent's ACL token", { token: item });
 	return empty();

@@ -14,7 +14,7 @@ import { keysOnServers } from "../families.ts";
 
 const names = listOf(text);
 
-/** `/v1/disco/kv-...`: changes of several keys. All of them happen, at one index, or none. */
+/** `/v1/disco/kv-...` changes several keys atomically: either all changes are applied at one index, or none is. */
 export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 	const common = ["dc", "dry", "author", "note"] as const;
 	return [
@@ -22,7 +22,7 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 			path: "/v1/disco/kv-copy/",
 			about: {
 				PUT: {
-					summary: "Copy or move a key, or everything below a folder",
+					summary: "Copy or move a key, or everything under a prefix",
 					item: "key",
 					query: ["to", "recurse", "move", "overwrite", "key", ...common],
 				},
@@ -33,7 +33,7 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 			path: "/v1/disco/kv-import/",
 			about: {
 				PUT: {
-					summary: "Write keys as kv export and the API print them, with a prefix in front of their names",
+					summary: "Import keys in the format of kv export or the KV API, adding a prefix to their names",
 					item: "prefix",
 					query: ["overwrite", "key", ...common],
 					bodyType: "application/json",
@@ -43,12 +43,14 @@ export function discoKvChangeRoutes(valueBytesMax: number): readonly Route[] {
 		},
 		{
 			path: "/v1/disco/kv-delete",
-			about: { PUT: { summary: "Delete keys, and folders with everything below them", query: common } },
+			about: { PUT: { summary: "Delete keys, and prefixes with everything under them", query: common } },
 			methods: { PUT: { ...change(deleteOf), body: names } },
 		},
 		{
 			path: "/v1/disco/kv-undo",
-			about: { PUT: { summary: "Restore all keys that were written at an index", query: ["index", ...common] } },
+			about: {
+				PUT: { summary: "Undo the changes to all keys that were written at an index", query: ["index", ...common] },
+			},
 			methods: { PUT: change(undoOf) },
 		},
 	];
@@ -61,6 +63,7 @@ function change(changeOf: (request: ApiRequest, context: Context) => KvChange | 
 		async handle(request: ApiRequest, context: Context): Promise<Reply> {
 			const options = { ...keyWriteOptions(request, context), isDry: request.query.has("dry") };
 			const changed = await keysOnServers(context.endpoints, "change")(await changeOf(request, context), options);
+
 			const shape = {
 				Index: changed.index,
 				New: changed.created,
@@ -77,8 +80,9 @@ function copyOf(request: ApiRequest, context: Context): KvChange {
 	const { query } = request;
 	const from = keyName(request, context);
 	const to = query.first("to");
-	if (to === undefined) throw badRequest("Missing to=, the new key or prefix");
+	if (to === undefined) throw badRequest("Missing query parameter ?to= (the destination key or prefix)");
 	checkedKey(to, context);
+
 	const isPrefix = query.has("recurse") || from.endsWith("/");
 	if (from === "" && !isPrefix) throw badRequest("Missing key name");
 	return { kind: "copy", from, to, isPrefix, isMove: query.has("move"), overwrites: query.has("overwrite") };
@@ -91,11 +95,13 @@ async function importOf(request: ApiRequest, context: Context, valueBytesMax: nu
 		...entry,
 		key: checkedKey(prefix + entry.key, context),
 	}));
+
 	const large = entries.find(({ value }) => value.length > valueBytesMax);
 	if (large !== undefined) {
-		const why = `the value of key ${large.key} has ${large.value.length} bytes, and ${valueBytesMax} are possible`;
+		const why = `the value of key ${large.key} is ${large.value.length} bytes, but the limit is ${valueBytesMax}`;
 		throw new DiscoError("HTTP_TOO_LARGE", `${why}; nothing was written`);
 	}
+
 	return { kind: "import", entries, overwrites: request.query.has("overwrite") };
 }
 
@@ -105,6 +111,7 @@ function deleteOf(request: ApiRequest): KvChange {
 
 function undoOf({ query }: ApiRequest): KvChange {
 	const text = query.first("index") ?? "";
-	if (!/^\d{1,15}$/.test(text)) throw badRequest(`index is ${JSON.stringify(text)}; give the index of a change`);
+	if (!/^\d{1,15}$/.test(text))
+		throw badRequest(`Invalid value for index: ${JSON.stringify(text)}; expected the index of a change`);
 	return { kind: "undo", index: Number(text) };
 }

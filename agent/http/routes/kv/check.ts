@@ -5,17 +5,17 @@ import { badRequest } from "../../handler/failures.ts";
 import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 
-/** Maximum size of a text in bytes. */
+/** Maximum size of the text to check, in bytes. */
 const textBytesMax = 128 * 1024;
 
-/** `/v1/disco/kv-check`: finds mistakes in a value before it is written. */
+/** `/v1/disco/kv-check` checks a value for syntax errors before it is written. */
 export function discoKvCheckRoutes(valueBytesMax: number): readonly Route[] {
 	return [
 		{
 			path: "/v1/disco/kv-check",
 			about: {
 				PUT: {
-					summary: "Find mistakes in a JSON, YAML, HCL or TOML text; nothing is stored",
+					summary: "Check JSON, YAML, HCL or TOML text for syntax errors, without storing it",
 					query: ["as"],
 					bodyType: "application/octet-stream",
 				},
@@ -30,7 +30,10 @@ async function check({ query, body }: ApiRequest, { clock }: Context): Promise<R
 	const { findMistake, syntaxes } = await import("./syntax/index.ts");
 	const syntax = syntaxes.find((name) => name === query.first("as"));
 	if (syntax === undefined)
-		throw badRequest(`as is ${JSON.stringify(query.first("as") ?? "")}; give ${syntaxes.join(", ")}`);
+		throw badRequest(
+			`Invalid value for as: ${JSON.stringify(query.first("as") ?? "")}; expected one of ${syntaxes.join(", ")}`,
+		);
+
 	const mistake = await inSlices(findMistake(decodeText(body, "the body"), syntax), clock);
 	const errors = mistake === undefined ? [] : [{ Line: mistake.line, Column: mistake.column, Message: mistake.reason }];
 	return json({ Errors: errors } satisfies KvCheck);

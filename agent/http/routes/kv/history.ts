@@ -8,11 +8,13 @@ import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { keysOnServers } from "../families.ts";
 
-/** `/v1/kv-history/KEY`, which exists only in disco: returns the former values of a key, oldest first. */
+/** `/v1/kv-history/KEY` (disco only) returns the previous values of a key, oldest first. */
 export const kvHistoryRoutes: readonly Route[] = [
 	{
 		path: "/v1/kv-history/",
-		about: { GET: { summary: "List former values of a key, oldest first", item: "key", query: ["blocking", "key"] } },
+		about: {
+			GET: { summary: "List the previous values of a key, oldest first", item: "key", query: ["blocking", "key"] },
+		},
 		methods: {
 			GET: { permission: "guarded", asks: ["kv.history"], handle: history },
 		},

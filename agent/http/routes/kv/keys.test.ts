@@ -64,7 +64,7 @@ it("imports what the API and kv export print", async () => {
 });
 
 it.each<[number, string, unknown, RegExp]>([
-	[400, "/v1/disco/kv-copy/a", "", /Missing to=/],
+	[400, "/v1/disco/kv-copy/a", "", /Missing query parameter \?to=/],
 	[404, "/v1/disco/kv-copy/none?to=b", "", /key none does not exist/],
 	[400, "/v1/disco/kv-copy/a?to=%09", "", /control characters/],
 	[400, "/v1/disco/kv-import/", "hello", /not a list of keys/],

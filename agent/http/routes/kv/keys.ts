@@ -12,13 +12,13 @@ import { keysOnServers } from "../families.ts";
 const limitMax = 1_000;
 const searchCharactersMax = 200;
 
-/** `/v1/disco/keys/PREFIX`: one page of the names below a prefix. */
+/** `/v1/disco/keys/PREFIX` returns one page of the names under a prefix. */
 export const discoKeysRoutes: readonly Route[] = [
 	{
 		path: "/v1/disco/keys/",
 		about: {
 			GET: {
-				summary: "List the keys and folders directly below a prefix, or search all keys below it",
+				summary: "List the keys and sub-prefixes directly under a prefix, or search all keys under it",
 				item: "prefix",
 				query: ["blocking", "key", "search", "values", "after", "limit"],
 			},
@@ -31,8 +31,9 @@ async function page(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
 	const search = query.first("search") ?? "";
 	if (search.length > searchCharactersMax) {
-		throw badRequest(`search has ${search.length} characters; at most ${searchCharactersMax} are possible`);
+		throw badRequest(`search must be at most ${searchCharactersMax} characters long (got ${search.length})`);
 	}
+
 	const question = {
 		prefix: keyName(request, context),
 		search,
@@ -41,6 +42,7 @@ async function page(request: ApiRequest, context: Context): Promise<Reply> {
 		limit: limitOf(query.first("limit")),
 	};
 	const response = await keysOnServers(context.endpoints, "page")(question, readOptions(request));
+
 	const { entries, next, total } = response.value;
 	const shape = { Entries: entries.map(entryJson), Next: next ?? null, Total: total } satisfies KvPageJson;
 	return json(shape, indexHeaders(response));
@@ -49,12 +51,14 @@ async function page(request: ApiRequest, context: Context): Promise<Reply> {
 function limitOf(text: string | undefined): number {
 	if (text === undefined || text === "") return limitMax;
 	const limit = /^\d{1,9}$/.test(text) ? Number(text) : 0;
-	if (limit < 1) throw badRequest(`limit is ${JSON.stringify(text)}; give a number from 1 to ${limitMax}`);
+	if (limit < 1)
+		throw badRequest(`Invalid value for limit: ${JSON.stringify(text)}; expected a number from 1 to ${limitMax}`);
 	return Math.min(limit, limitMax);
 }
 
 function entryJson(entry: KvPageEntry) {
 	if ("count" in entry) return { Name: entry.name, Count: entry.count };
+
 	const { name, sizeBytes, flags, session, modifyIndex, line } = entry;
 	return {
 		Name: name,

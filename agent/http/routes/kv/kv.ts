@@ -11,10 +11,10 @@ import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { elementOfRecord } from "../../handler/shapes.ts";
 
-/** Maximum size of a value in bytes, unless configured. */
+/** Default for the maximum size of a value, in bytes. */
 export const kvValueBytesMaxDefault = 512 * 1024;
 
-/** `/v1/kv/KEY`. */
+/** `/v1/kv/KEY` reads, writes and deletes keys. */
 export function kvRoutes(valueBytesMax: number): readonly Route[] {
 	return [
 		{
@@ -26,7 +26,7 @@ export function kvRoutes(valueBytesMax: number): readonly Route[] {
 					query: ["blocking", "key", "raw", "recurse", "keys", "separator"],
 				},
 				PUT: {
-					summary: "Write a key; the answer is false if its condition failed",
+					summary: "Write a key; returns false if the condition is not met",
 					item: "key",
 					query: ["dc", "key", "flags", "cas", "acquire", "release", "author", "note"],
 					bodyType: "application/octet-stream",
@@ -52,7 +52,7 @@ const encodeRecord = elementOfRecord(keyJson);
 const keyOfRecord = (record: KvRecord) => record.key;
 const encodeKey = (name: string) => encodeJson(name);
 
-/** A value may be anything, so a browser must not treat it as a page. Consul sends the same two headers. */
+/** A value can contain anything, so browsers must not render it as a page. Consul sends the same two headers. */
 const rawHeaders = { "X-Content-Type-Options": "nosniff", "Content-Security-Policy": "sandbox" };
 
 function get(request: ApiRequest, context: Context): Promise<Reply> {
@@ -66,10 +66,12 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 	const read = readOptions(request);
 	const key = keyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
+
 	const response = await context.endpoints.kv.get(key, read);
 	const headers = indexHeaders(response);
 	const record = response.value;
 	if (record === undefined) return empty(404, headers);
+
 	if (request.query.has("raw")) {
 		return {
 			status: 200,
@@ -77,14 +79,16 @@ async function getOne(request: ApiRequest, context: Context): Promise<Reply> {
 			body: { kind: "bytes", bytes: record.value, contentType: "text/plain" },
 		};
 	}
-	// This answer is not shared, because for a single key, finding the encoded bytes costs as much as encoding them, and keeping them needs
-	// memory.
+
+	// This response is not shared between clients. For a single key, looking up the encoded bytes costs as much as
+	// encoding them again, and caching them uses memory.
 	return jsonList([record], encodeRecord, { headers, keyOf: keyOfRecord });
 }
 
 async function getList(request: ApiRequest, context: Context): Promise<Reply> {
 	const response = await context.endpoints.kv.list(keyName(request, context), readOptions(request));
 	const headers = indexHeaders(response);
+
 	const { value } = response;
 	if (value.length === 0) return empty(404, headers);
 	return jsonList(value, encodeRecord, { headers, keyOf: keyOfRecord, shared: { source: value, view: "kv" } });
@@ -94,6 +98,7 @@ async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
 	const prefix = keyName(request, context);
 	const separator = query.first("separator") || query.first("seperator") || "";
+
 	const response = await context.endpoints.kv.keys(prefix, separator, readOptions(request));
 	const headers = indexHeaders(response);
 	const { value } = response;
@@ -103,12 +108,15 @@ async function getKeys(request: ApiRequest, context: Context): Promise<Reply> {
 
 async function put(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
-	// Parameters of reads have no effect on a write, but invalid ones are refused (measured). The same applies to DELETE.
+	// Read parameters have no effect on a write, but Consul rejects invalid ones, so validate them. The same applies to
+	// DELETE.
 	readOptions(request);
 	refuseConflicts(request, ["acquire", "cas", "release"]);
+
 	const key = keyName(request, context);
 	if (key === "") throw badRequest("Missing key name");
 	const flags = query.has("flags") ? parseUint64(query.first("flags") ?? "", "flags") : 0n;
+
 	const written = await context.endpoints.kv.write(
 		putOperation(request, key, flags),
 		keyWriteOptions(request, context),
@@ -136,8 +144,10 @@ async function remove(request: ApiRequest, context: Context): Promise<Reply> {
 	const { query } = request;
 	readOptions(request);
 	refuseConflicts(request, ["cas", "recurse"]);
+
 	const key = keyName(request, context);
 	if (key === "" && !query.has("recurse")) throw badRequest("Missing key name");
+
 	return json(await context.endpoints.kv.write(removeOperation(request, key), keyWriteOptions(request, context)));
 }
 
@@ -149,10 +159,10 @@ function removeOperation({ query }: ApiRequest, key: string): KvWrite {
 	return { operation: "delete", key };
 }
 
-/** Refuses requests with more than one of these parameters. */
+/** Rejects a request that has more than one of these parameters. */
 function refuseConflicts({ query }: ApiRequest, names: readonly string[]): void {
 	const given = names.filter((name) => query.has(name));
 	if (given.length < 2) return;
 	const shown = given.map((name) => `${name}=${query.first(name) ?? ""}`).join("&");
-	throw badRequest(`Conflicting flags: ${shown}; give only one of ${names.join(", ")}`);
+	throw badRequest(`Conflicting flags: ${shown}; specify only one of ${names.join(", ")}`);
 }

@@ -30,13 +30,17 @@ import { badRequest } from "../../handler/failures.ts";
 const bytes: Decoder<Uint8Array> = withSchema({ type: "string", description: "base64" }, (value, field) => {
 	const given = text(value, field);
 	if (given.length % 4 === 0 && /^[A-Za-z0-9+/]*={0,2}$/.test(given)) return Buffer.from(given, "base64");
+
 	const encoded = given.replace(/[\r\n]/g, "");
-	const bad = encoded.search(/[^A-Za-z0-9+/=]/);
-	const at = bad >= 0 ? bad : /^[^=]*={0,2}$/.test(encoded) && encoded.length % 4 === 0 ? -1 : encoded.length;
-	if (at >= 0) {
-		throw new DiscoError("JSON_FIELD_INVALID", `illegal base64 data at input byte ${at} of ${field}; encode the value`);
-	}
-	return Buffer.from(encoded, "base64");
+	const illegalAt = encoded.search(/[^A-Za-z0-9+/=]/);
+	const isPaddingValid = illegalAt < 0 && /^[^=]*={0,2}$/.test(encoded) && encoded.length % 4 === 0;
+	if (isPaddingValid) return Buffer.from(encoded, "base64");
+
+	const at = illegalAt >= 0 ? illegalAt : encoded.length;
+	throw new DiscoError(
+		"JSON_FIELD_INVALID",
+		`illegal base64 data at input byte ${at} of ${field}; encode the value as base64`,
+	);
 });
 
 const kvShape = {
@@ -73,7 +77,10 @@ const operationObject = objectOf({
 	Check: objectOf({ Verb: text, Check: withIndex(checkInput) }),
 });
 
-/** Decodes a record that a client sends back: its fields, and the index for conditional operations. */
+/**
+ * Decodes a record that a client has read and sends back: its fields, plus its `ModifyIndex` for conditional
+ * operations.
+ */
 function withIndex<Fields>(decode: Decoder<Fields>): Decoder<{ readonly fields: Fields; readonly index: number }> {
 	return withSchema(schemaOf(decode), (value, field) => ({
 		fields: decode(value, field),
@@ -85,8 +92,8 @@ function withIndex<Fields>(decode: Decoder<Fields>): Decoder<{ readonly fields: 
 export const operationList = listOf(operationObject);
 
 /**
- * Parses the body of `PUT /v1/txn`. It checks only the form. If an operation lacks something, this is an error of that operation and not
- * of the request. Fails with 400 (`HTTP_BAD_REQUEST`).
+ * Parses the body of `PUT /v1/txn`, checking only its structure. A missing field fails that operation later, not the
+ * whole request. Fails with 400 (`HTTP_BAD_REQUEST`).
  */
 export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperation[] {
 	// `null` is a transaction without operations, as in Go.
@@ -96,16 +103,20 @@ export function parseTxn(body: JsonBody, datacenter: string): readonly TxnOperat
 		.filter((operation) => operation !== undefined);
 }
 
-/** Returns the operation, or undefined if it names none, as in Consul. */
+/**
+ * Converts the decoded fields to an operation. Returns undefined for an entry without one, which Consul also ignores.
+ */
 function operationOf(
 	{ KV: kv, Node: node, Service: service, Check: check }: ReturnType<typeof operationObject>,
 	datacenter: string,
 ): TxnOperation | undefined {
 	if (kv !== undefined) return kvOperation(kv);
+
 	if (node !== undefined) {
 		const { Node: fields = {}, Verb: verb = "" } = node;
 		return { kind: "node", verb, node: nodeContent(fields, datacenter), index: Number(fields.ModifyIndex ?? 0n) };
 	}
+
 	if (service !== undefined) {
 		const { fields, index } = service.Service ?? { fields: {}, index: 0 };
 		return {
@@ -116,11 +127,13 @@ function operationOf(
 			index,
 		};
 	}
+
 	if (check !== undefined) {
 		const { fields, index } = check.Check ?? { fields: { ...emptyCheck, node: "" }, index: 0 };
 		const { node, ...content } = fields;
 		return { kind: "check", verb: check.Verb ?? "", node, check: completeCheck(content), index };
 	}
+
 	return undefined;
 }
 

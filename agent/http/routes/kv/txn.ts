@@ -21,12 +21,12 @@ import { operationList, parseTxn } from "./txn-operations.ts";
 /** Maximum number of operations in one transaction (64 before Consul 1.13). */
 const operationsMax = 128;
 
-/** `/v1/txn`. The body may be at least as large as a KV value. */
+/** `/v1/txn`. Its body limit is at least as large as the limit for a KV value. */
 export function txnRoutes(bodyBytesMax: number): readonly Route[] {
 	return [
 		{
 			path: "/v1/txn",
-			about: { PUT: { summary: "Run up to 128 operations, all or none", query: ["modes"] } },
+			about: { PUT: { summary: "Run up to 128 operations atomically", query: ["modes"] } },
 			bodyBytesMax,
 			isQuick: true,
 			methods: { PUT: { permission: "guarded", asks: ["txn.run"], handle: run, body: operationList } },
@@ -39,22 +39,28 @@ async function run(request: ApiRequest, context: Context): Promise<Reply> {
 	if (operations.length > operationsMax) {
 		return plainText(
 			413,
-			`Transaction contains too many operations (${operations.length} > ${operationsMax}); make several of it`,
+			`Transaction contains too many operations (${operations.length} > ${operationsMax}); split it into several transactions`,
 		);
 	}
+
 	const outcome = await family(context.endpoints, "txn").run(operations, optionsOf(request, operations));
 	const headers = outcome.readOnly ? readHeaders(outcome) : {};
 	const meta = outcome.readOnly ? readBodyFields(outcome, "") : {};
-	// If the request was refused before anything was read, there is no index.
+	// If the request was rejected before anything was read, there is no index.
 	const index = outcome.readOnly && !outcome.knownLeader ? { Index: 0 } : {};
+
 	if (outcome.errors.length > 0) return json({ ...refusal(outcome.errors), ...meta, ...index }, headers, 409);
 	if (!outcome.readOnly) return jsonMembers([outcome.results], writtenMembers, { headers });
 	return json({ Results: outcome.results.map(resultJson), Errors: null, ...meta }, headers);
 }
 
-/** Encodes the members of the answer to a transaction that wrote. Compact keys need no shapes, which saves most of the time. */
+/**
+ * Encodes the members of the response to a write transaction. In compact output, keys are encoded directly instead of
+ * through intermediate objects, which saves most of the time.
+ */
 function writtenMembers(results: readonly TxnResult[], pretty: boolean): string {
 	if (pretty) return `"Results": ${encodeJson(results.map(resultJson), true, 1)},\n    "Errors": null`;
+
 	const texts = results.map((result) =>
 		result.kind === "kv" ? `{"KV":${keyJson.text(shownKey(result))}}` : encodeJson(resultJson(result)),
 	);
@@ -63,6 +69,7 @@ function writtenMembers(results: readonly TxnResult[], pretty: boolean): string 
 
 function shownKey({ record, withValue }: TxnResult & { readonly kind: "kv" }) {
 	if (withValue) return record;
+
 	// Spreading a frozen record is slow.
 	const { key, flags, lockIndex, session, createIndex, modifyIndex } = record;
 	const shown = { key, value: null, flags, lockIndex, createIndex, modifyIndex };
@@ -73,7 +80,10 @@ function refusal(errors: readonly TxnError[]): { readonly [field: string]: Encod
 	return { Results: null, Errors: errors.map(({ operation, what }) => ({ OpIndex: operation, What: what })) };
 }
 
-/** Returns the headers of a read, but without an index, because a transaction has no single thing to wait for. */
+/**
+ * Returns the headers of a read, except for the index, because a transaction has no single result that a client could
+ * block on.
+ */
 function readHeaders({ knownLeader, lastContactMs }: TxnResponse): Readonly<Record<string, string>> {
 	return {
 		"X-Consul-Knownleader": String(knownLeader),
@@ -94,14 +104,14 @@ function resultJson(result: TxnResult): Encodable {
 	}
 }
 
-/** Returns the options of the transaction. Consistency and its parameters have an effect only if nothing is written. */
+/** Returns the options for the transaction. The consistency parameters apply only to read-only transactions. */
 function optionsOf(request: ApiRequest, operations: readonly TxnOperation[]): ReadOptions {
 	return isReadOnlyTxn(operations) ? readOptions(request) : { ...unlimitedRead, ...writeOptions(request) };
 }
 
 const unlimitedRead = { consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 
-/** Returns a service with the fields of the service mesh, even if they are empty, because Go's clients compare them. */
+/** Returns a service including its service mesh fields, even if they are empty, because Go clients compare them. */
 function serviceResultJson(service: ServiceRecord): Encodable {
 	const { CreateIndex, ModifyIndex, ...fields } = bareServiceJson(service);
 	return {

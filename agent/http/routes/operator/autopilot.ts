@@ -10,13 +10,13 @@ import { json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { family } from "../families.ts";
 
-/** `/v1/operator/autopilot/...`: the health of the servers, and the settings for removing failed ones. */
+/** `/v1/operator/autopilot/...` reports the health of the servers and configures the removal of failed ones. */
 export const operatorAutopilotRoutes: readonly Route[] = [
 	{
 		path: "/v1/operator/autopilot/configuration",
 		about: {
-			GET: { summary: "Read the configuration of autopilot", query: ["modes"] },
-			PUT: { summary: "Change the configuration of autopilot", query: ["dc", "cas"] },
+			GET: { summary: "Read the autopilot configuration", query: ["modes"] },
+			PUT: { summary: "Change the autopilot configuration", query: ["dc", "cas"] },
 		},
 		methods: {
 			GET: { permission: "guarded", asks: ["operator.autopilotConfiguration"], handle: configuration },
@@ -30,12 +30,12 @@ export const operatorAutopilotRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/operator/autopilot/health",
-		about: { GET: { summary: "Read the health of the servers; 429 if one is unhealthy", query: ["modes"] } },
+		about: { GET: { summary: "Read the health of the servers; returns 429 if any is unhealthy", query: ["modes"] } },
 		methods: { GET: { permission: "guarded", asks: ["operator.autopilotHealth"], handle: health } },
 	},
 	{
 		path: "/v1/operator/autopilot/state",
-		about: { GET: { summary: "Read the state of autopilot", query: ["modes", "lost"] } },
+		about: { GET: { summary: "Read the autopilot state", query: ["modes", "lost"] } },
 		methods: { GET: { permission: "guarded", asks: ["operator.autopilotHealth"], handle: state } },
 	},
 ];
@@ -45,7 +45,7 @@ async function configuration(request: ApiRequest, { endpoints }: Context): Promi
 	return json(autopilotJson.shape(value));
 }
 
-/** Replaces the configuration. Fields that are left out become zero instead of keeping their value. */
+/** Replaces the configuration. Omitted fields are reset to zero instead of keeping their value. */
 async function setConfiguration(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const content = decodeBodyOr("Error parsing autopilot config", jsonBody(request), autopilotInput);
 	const index = casOf(request);
@@ -61,9 +61,10 @@ function casOf({ query }: ApiRequest): number | undefined {
 	}
 }
 
-/** Answers 429 if a server is unhealthy, so that a load balancer's check does not have to read JSON. */
+/** Returns 429 if a server is unhealthy, so that a load balancer's health check does not have to parse JSON. */
 async function health(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const found = await family(endpoints, "operator").autopilotHealth(readOptions(request));
+
 	const body = {
 		Healthy: found.healthy,
 		FailureTolerance: found.failureTolerance,
@@ -82,13 +83,15 @@ async function health(request: ApiRequest, { endpoints }: Context): Promise<Repl
 			StableSince: new Date(server.stableSinceMs).toISOString().replace(/\.\d+Z$/, "Z"),
 		})),
 	};
+
 	return json(body, {}, found.healthy ? 200 : 429);
 }
 
-/** Returns the state of autopilot. The tags in gossip show which servers are read replicas and never vote. */
+/** Returns the autopilot state. Gossip tags identify the read replicas, which never vote. */
 async function state(request: ApiRequest, { endpoints, local }: Context): Promise<Reply> {
 	const found = await family(endpoints, "operator").autopilotHealth(readOptions(request));
 	const leader = found.servers.find((server) => server.leader);
+
 	const replicaIds = new Set(
 		local
 			.members()
@@ -96,6 +99,7 @@ async function state(request: ApiRequest, { endpoints, local }: Context): Promis
 			.map(({ tags }) => tags["id"]),
 	);
 	const replicas = found.servers.filter(({ id }) => replicaIds.has(id)).map(({ id }) => id);
+
 	return json({
 		Healthy: found.healthy,
 		FailureTolerance: found.failureTolerance,

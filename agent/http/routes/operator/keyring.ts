@@ -7,19 +7,21 @@ import { parseBoolean } from "../../handler/parameters.ts";
 import { empty, json } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Operation, Route } from "../../handler/route.ts";
 
-/** Maximum number of members that relay a message about keys, as in Serf. */
+/** Maximum number of members that relay a keyring message, as in Serf. */
 const relayFactorMax = 5;
 
 const keyObject = objectOf({ Key: text }, { ignoreUnknown: true });
 
-/** `/v1/operator/keyring`: the gossip keys of every member of the pools. An agent without encryption has none. */
+/**
+ * `/v1/operator/keyring` manages the gossip keys of all members of the pools. An agent without encryption has no keys.
+ */
 export const operatorKeyringRoutes: readonly Route[] = [
 	{
 		path: "/v1/operator/keyring",
 		about: {
 			GET: { summary: "List the gossip keys", query: ["relay-factor", "local-only"] },
 			POST: { summary: "Install a gossip key", query: ["relay-factor"] },
-			PUT: { summary: "Make a gossip key the primary one", query: ["relay-factor"] },
+			PUT: { summary: "Make a gossip key the primary key", query: ["relay-factor"] },
 			DELETE: { summary: "Remove a gossip key", query: ["relay-factor"] },
 		},
 		methods: { GET: operation("GET"), POST: operation("POST"), PUT: operation("PUT"), DELETE: operation("DELETE") },
@@ -31,12 +33,12 @@ const operations = { GET: "list-keys", POST: "install-key", PUT: "use-key", DELE
 function operation(method: keyof typeof operations): Operation {
 	const access = method === "GET" ? "read" : "write";
 	return {
-		// An agent without encryption answers itself.
+		// An agent without encryption handles the request locally, so the permission is checked here.
 		permission: {
 			resource: "keyring",
 			access,
 			of: (request) => {
-				// Like Consul, report invalid parameters also to clients without the permission.
+				// Like Consul, report invalid parameters even to clients that lack the permission.
 				checkParameters(request);
 				return "";
 			},
@@ -46,12 +48,14 @@ function operation(method: keyof typeof operations): Operation {
 		handle: async (request, context) => {
 			const body = access === "write" ? decodeBody(jsonBody(request), keyObject) : {};
 			const relayFactor = checkParameters(request);
+
 			const { pool, endpoints } = context;
 			if (pool?.isEncrypted !== true)
 				throw notEncrypted(context, access === "read" ? "Keyring is empty" : "No keyring to modify");
 			const keyring = endpoints.operator?.keyring;
 			if (keyring === undefined)
-				throw new DiscoError("SERVERS_UNKNOWN", "no servers known; join the cluster with -retry-join");
+				throw new DiscoError("SERVERS_UNKNOWN", "no known servers; join the cluster with -retry-join");
+
 			const reports = await keyring(
 				{
 					operation: operations[method],
@@ -62,20 +66,21 @@ function operation(method: keyof typeof operations): Operation {
 				},
 				{ datacenter: "", token: request.token },
 			);
+
 			if (reports.some(({ error }) => error !== "")) throw keyringFailure(reports);
 			return access === "write" ? empty() : json(reports.map(poolJson));
 		},
 	};
 }
 
-/** Decodes a key. The error does not contain the key, because it is a secret. */
+/** Decodes a base64 key. The error omits the key, because it is secret. */
 function keyOf(text: string): Uint8Array {
 	const key = Buffer.from(text, "base64");
-	if (key.toString("base64") !== text) throw new DiscoError("KEYRING_KEY_INVALID", "the key is not base64");
+	if (key.toString("base64") !== text) throw new DiscoError("KEYRING_KEY_INVALID", "the key is not valid base64");
 	return key;
 }
 
-/** Returns the keys of a pool as the API shows them. */
+/** Returns the keys of a pool in the format of the API. */
 function poolJson({ isWan, datacenter, keys, primaryKeys, memberCount, messages }: KeyringPoolReport): Encodable {
 	return {
 		WAN: isWan,
@@ -94,11 +99,12 @@ function keyringFailure(reports: readonly KeyringPoolReport[]): DiscoError {
 		const which = isWan ? "WAN" : `${datacenter} (LAN)`;
 		return [`${which} error: ${error}`, ...Object.entries(messages).map(([name, text]) => `${name}: ${text}`)];
 	});
+
 	const count = `${lines.length} error${lines.length === 1 ? "" : "s"} occurred:`;
 	return new DiscoError("KEYRING_FAILED", [count, ...lines].join("\n\t* "));
 }
 
-/** Returns whether to ask only this agent. `checkParameters` has already refused invalid values. */
+/** Returns whether to query only this agent. `checkParameters` has already rejected invalid values. */
 function isLocalOnly({ query }: ApiRequest): boolean {
 	return parseBoolean(query.first("local-only") ?? "") === true;
 }
@@ -114,16 +120,18 @@ function checkParameters({ query }: ApiRequest): number {
 			throw badRequest(`Invalid relay-factor: Relay factor must be in range: [0, ${relayFactorMax}]`);
 		}
 	}
+
 	const localOnly = query.first("local-only") ?? "";
 	if (localOnly !== "" && parseBoolean(localOnly) === undefined) {
 		throw badRequest(
 			`Error parsing local-only: strconv.ParseBool: parsing ${JSON.stringify(localOnly)}: invalid syntax`,
 		);
 	}
+
 	return Number(relayFactor);
 }
 
-/** Returns the error of an agent without encryption. Both pools report it, as in Consul. */
+/** Returns the error for an agent without encryption. As in Consul, it is reported once for each pool. */
 function notEncrypted({ config }: Context, what: string): DiscoError {
 	const { nodeName, datacenter } = config;
 	return new DiscoError(

@@ -4,7 +4,7 @@ import { empty, json, type Reply } from "../../handler/reply.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { family } from "../families.ts";
 
-/** `/v1/operator/raft/...`: the servers that replicate the log. */
+/** `/v1/operator/raft/...` lists and manages the servers that replicate the Raft log. */
 export const operatorRaftRoutes: readonly Route[] = [
 	{
 		path: "/v1/operator/raft/configuration",
@@ -22,7 +22,7 @@ export const operatorRaftRoutes: readonly Route[] = [
 	},
 	{
 		path: "/v1/operator/raft/transfer-leader",
-		about: { POST: { summary: "Transfer the leadership to another server", query: ["dc", "id"] } },
+		about: { POST: { summary: "Transfer leadership to another server", query: ["dc", "id"] } },
 		methods: {
 			POST: { permission: "guarded", asks: ["operator.transferLeadership"], handle: transferLeader },
 		},
@@ -31,6 +31,7 @@ export const operatorRaftRoutes: readonly Route[] = [
 
 async function configuration(request: ApiRequest, { endpoints, config }: Context): Promise<Reply> {
 	const { servers, index } = await family(endpoints, "operator").raftConfiguration(readOptions(request));
+
 	return json({
 		Servers: servers.map(({ id, node, address, leader, voter, lastIndex = 0 }) => ({
 			ID: id,
@@ -52,11 +53,12 @@ async function removePeer(request: ApiRequest, { endpoints }: Context): Promise<
 		throw badRequest("Must specify either ?id with the server's ID or ?address with IP:port of peer to remove");
 	}
 	if (id !== "" && address !== "") throw badRequest("Must specify only one of ?id or ?address");
+
 	await family(endpoints, "operator").removePeer(id === "" ? { address } : { id }, writeOptions(request));
 	return empty();
 }
 
-/** Transfers the leadership to another server, as in newer Consul versions. */
+/** Transfers leadership to another server, as in newer Consul versions. */
 async function transferLeader(request: ApiRequest, { endpoints }: Context): Promise<Reply> {
 	const id = request.query.first("id") ?? "";
 	await family(endpoints, "operator").transferLeadership(id === "" ? undefined : id, writeOptions(request));

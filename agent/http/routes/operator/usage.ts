@@ -6,7 +6,7 @@ import { indexHeaders } from "../../handler/response-headers.ts";
 import type { ApiRequest, Context, Route } from "../../handler/route.ts";
 import { family } from "../families.ts";
 
-/** `/v1/operator/usage`: the number of services, instances and nodes. */
+/** `/v1/operator/usage` counts services, instances and nodes. */
 export const operatorUsageRoutes: readonly Route[] = [
 	{
 		path: "/v1/operator/usage",
@@ -15,12 +15,16 @@ export const operatorUsageRoutes: readonly Route[] = [
 	},
 ];
 
-/** Returns the usage of one datacenter, or of all with `global`. Datacenters that do not answer are left out and logged. */
+/**
+ * Returns the usage of one datacenter, or of all datacenters with `?global`. Datacenters that do not respond are logged
+ * and omitted.
+ */
 async function usage(request: ApiRequest, { endpoints, config, logger }: Context): Promise<Reply> {
 	const operator = family(endpoints, "operator");
 	const read = readOptions(request);
 	const here = read.datacenter || config.datacenter;
 	const own = await operator.usage(read);
+
 	const others = request.query.has("global") ? await endpoints.catalog.datacenters() : [];
 	const found = await Promise.all(
 		others
@@ -35,6 +39,7 @@ async function usage(request: ApiRequest, { endpoints, config, logger }: Context
 				}
 			}),
 	);
+
 	return json({ Usage: new Map([[here, usageJson(own.value)], ...found.flat()]) }, indexHeaders(own));
 }
 

@@ -30,30 +30,37 @@ const contentTypes: Readonly<Record<string, string>> = {
 const headers = { "X-Content-Type-Options": "nosniff", "Cache-Control": "no-cache" };
 
 /**
- * Serves a folder of the user's in place of disco's web UI (`ui_config.dir`): its files, and `index.html` for all other paths. The files are
- * read for each request, so that changes are visible immediately.
+ * Serves a custom directory (`ui_config.dir`) instead of disco's web UI. Paths that match no file get `index.html`. The
+ * files are read on every request, so changes are visible immediately.
  */
 export function uiDirRoutes(ui: UiOptions, options: HttpServerOptions): readonly Route[] {
 	const { dir, contentPath } = ui;
+
 	const handle = async ({ item }: ApiRequest): Promise<Reply> => {
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
+
 		try {
 			const file = await fileIn(dir, item);
 			if (file !== undefined && item !== "index.html") {
 				return stream(createReadStream(file), contentTypes[extname(file)] ?? "application/octet-stream", headers);
 			}
+
 			const html = renderPage(await readFile(join(dir, "index.html"), "utf8"), pageData(ui, options));
 			const bytes = new TextEncoder().encode(html);
 			return { status: 200, headers, body: { kind: "bytes", bytes, contentType: "text/html; charset=utf-8" } };
 		} catch (error) {
-			options.logger.warn("failed to read the folder of the web UI", { dir, error: errorMessage(error) });
-			return plainText(500, "The files in ui_config.dir cannot be read; the agent's log has the reason.\n");
+			options.logger.warn("failed to read the web UI directory", { dir, error: errorMessage(error) });
+			return plainText(500, "Failed to read the files in ui_config.dir; see the agent's log for details.\n");
 		}
 	};
+
 	return [{ path: contentPath, methods: { GET: { permission: "open", handle } } }];
 }
 
-/** Returns the path of a file in the folder, or undefined if it has no such file. Links that lead out of the folder do not count. */
+/**
+ * Returns the path of a file in the directory, or undefined if there is no such file. Symbolic links that lead out of
+ * the directory are ignored.
+ */
 async function fileIn(dir: string, item: string): Promise<string | undefined> {
 	if (item === "" || item.includes("\0")) return undefined;
 	try {
@@ -65,7 +72,7 @@ async function fileIn(dir: string, item: string): Promise<string | undefined> {
 	}
 }
 
-/** Returns the values that Consul gives to its page. */
+/** Returns the values that Consul passes to its page template. */
 function pageData({ contentPath, users, metrics }: UiOptions, { config, permissions }: HttpServerOptions): PageData {
 	return {
 		ACLsEnabled: permissions !== undefined,

@@ -1,6 +1,6 @@
 import { type Encodable, encodeJson } from "../../../../lib/json/index.ts";
 
-/** Values for the expressions in `index.html`. Names that are missing count as false. */
+/** Values for the expressions in `index.html`. Missing names count as false. */
 export type PageData = Readonly<Record<string, Encodable>>;
 
 type Piece =
@@ -12,15 +12,16 @@ type Piece =
 const expression = /\{\{-?\s*(.*?)\s*-?\}\}/;
 
 /**
- * Replaces the expressions that the `index.html` of Consul's UI has: `{{.Name}}`, `{{jsonEncode .}}`, `{{if .Name}}...{{end}}` and
- * `{{range .Name}}...{{.}}...{{end}}`. All others stay as they are, because they may be text of the page.
+ * Evaluates the template expressions that the `index.html` of Consul's UI uses: `{{.Name}}`, `{{jsonEncode .}}`,
+ * `{{if .Name}}...{{end}}` and `{{range .Name}}...{{.}}...{{end}}`. Other expressions are left unchanged, because they
+ * may be part of the page's text.
  */
 export function renderPage(html: string, data: PageData): string {
 	const parts = html.split(new RegExp(expression, "g"));
 	const originals = html.match(new RegExp(expression, "g")) ?? [];
 	let at = 0;
 
-	/** Reads pieces up to the next `{{end}}`, or to the end of the page. */
+	/** Parses pieces up to the next `{{end}}`, or to the end of the page. */
 	function piecesUntilEnd(): readonly Piece[] {
 		const pieces: Piece[] = [];
 		while (at < parts.length) {
@@ -28,6 +29,7 @@ export function renderPage(html: string, data: PageData): string {
 			const isText = at % 2 === 0;
 			const original = originals[(at - 1) / 2] ?? "";
 			at++;
+
 			if (isText) pieces.push({ kind: "text", text: part });
 			else if (part === "end") return pieces;
 			else pieces.push(pieceOf(part, original));
@@ -45,7 +47,7 @@ export function renderPage(html: string, data: PageData): string {
 	return textOf(piecesUntilEnd(), data, data);
 }
 
-/** `current` is the value of `{{.}}`. */
+/** Renders a list of pieces. `current` is the value of `{{.}}`. */
 function textOf(pieces: readonly Piece[], data: PageData, current: Encodable): string {
 	return pieces.map((piece) => pieceText(piece, data, current)).join("");
 }
@@ -53,6 +55,7 @@ function textOf(pieces: readonly Piece[], data: PageData, current: Encodable): s
 function pieceText(piece: Piece, data: PageData, current: Encodable): string {
 	if (piece.kind === "text") return piece.text;
 	if (piece.kind === "json") return encodeJson(current, true);
+
 	const value = piece.name === "" ? current : data[piece.name];
 	if (piece.kind === "value") return shown(value);
 	if (piece.kind === "if") return isTrue(value) ? textOf(piece.body, data, current) : "";

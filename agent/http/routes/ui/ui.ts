@@ -31,14 +31,14 @@ const pageHeaders = {
 	"Cache-Control": "no-cache",
 };
 
-/** The names of these files contain a hash of their content. */
+/** Headers for assets, which can be cached forever because their names contain a hash of their content. */
 const assetHeaders = {
 	"X-Content-Type-Options": "nosniff",
 	"Cache-Control": "public, max-age=31536000, immutable",
 	Vary: "Accept-Encoding",
 };
 
-/** The compressed forms of each file with the endings of their names, smallest first. */
+/** The content codings in which each file is precompressed, with their file extensions. The smallest comes first. */
 const codings = [
 	["br", "br"],
 	["gzip", "gz"],
@@ -49,39 +49,48 @@ interface UiFiles {
 	readonly assets: ReadonlyMap<string, Uint8Array>;
 }
 
-/** The web UI: its files below `assets/`. Every other path is a page, because the names of services may contain dots. */
+/**
+ * Serves the web UI. Its files are under `assets/`. Every other path gets the page, even if it looks like a file name,
+ * because service names may contain dots.
+ */
 export function uiRoutes(
 	{ dir, contentPath, isReadOnly, dashboards = {} }: UiOptions,
 	options: HttpServerOptions,
 ): readonly Route[] {
 	const restrictions = createRestrictions(options.config);
-	const readOnly = (address: string, visitor: string | undefined): string => {
+
+	const readOnlyReason = (address: string, visitor: string | undefined): string => {
 		if (isReadOnly) return "The agent's configuration makes this UI read-only (ui_config.read_only).";
 		if (restrictions.ofWrite(address, visitor) === undefined) return "";
-		return `The agent accepts no changes from ${visitor ?? address} (http_config.allow_write_http_from).`;
+		return `The agent does not accept changes from ${visitor ?? address} (http_config.allow_write_http_from).`;
 	};
+
 	let reading: Promise<UiFiles> | undefined;
 	const handle = async (request: ApiRequest): Promise<Reply> => {
 		const { item, url, headers } = request;
 		if (contentPath === "/" && item.startsWith("v1/")) return plainText(404, "Not a recognized HTTP API endpoint\n");
+
 		reading ??= readFiles(dir);
 		let files: UiFiles;
 		try {
 			files = await reading;
 		} catch (error) {
 			reading = undefined;
-			return plainText(500, `The files of the web UI cannot be read: ${errorMessage(error)}. Run npm run build.\n`);
+			return plainText(500, `Failed to read the files of the web UI: ${errorMessage(error)}. Run npm run build.\n`);
 		}
+
 		if (item.startsWith("assets/")) return asset(item.slice("assets/".length), files, headers["accept-encoding"]);
+
 		const written = JSON.stringify({
 			...settingsOf(contentPath, options),
 			dashboards,
-			readOnly: readOnly(request.connectionAddress(), visitorOf(headers)),
+			readOnly: readOnlyReason(request.connectionAddress(), visitorOf(headers)),
 		});
 		const html = files.page
 			.replace("{{base}}", baseOf(url))
 			.replaceAll("{{assets}}", `${contentPath.slice(1)}assets/`)
 			.replace("{{settings}}", () => escapeAttribute(written));
+
 		const bytes = new TextEncoder().encode(html);
 		return {
 			status: 200,
@@ -89,16 +98,20 @@ export function uiRoutes(
 			body: { kind: "bytes", bytes, contentType: "text/html; charset=utf-8" },
 		};
 	};
+
 	return [{ path: contentPath, methods: { GET: { permission: "open", handle } } }];
 }
 
-/** `/v1/disco/dev`: the data that `disco dev` adds to the web UI. */
+/** `/v1/disco/dev` returns the data that `disco dev` adds to the web UI. */
 export function devRoutes(devStatus: () => unknown): readonly Route[] {
 	const handle = () => json(devStatus() as Encodable);
 	return [{ path: "/v1/disco/dev", methods: { GET: { permission: "open", handle } } }];
 }
 
-/** Returns the settings for agent/ui/settings.ts. With access control, the page reveals neither the name of the node nor the version. */
+/**
+ * Returns the settings that agent/ui/settings.ts reads. If ACLs are enabled, the page reveals neither the node name nor
+ * the version.
+ */
 function settingsOf(contentPath: string, { config, permissions, devStatus }: HttpServerOptions): object {
 	const acls = permissions !== undefined;
 	const agent = acls ? { node: "", version: "" } : { node: config.nodeName, version };
@@ -107,8 +120,8 @@ function settingsOf(contentPath: string, { config, permissions, devStatus }: Htt
 }
 
 /**
- * Returns the relative URL of the agent's root, seen from a page. The browser resolves it with its own URL, so the UI also works behind a
- * reverse proxy that adds a prefix.
+ * Returns the URL of the agent's root, relative to a page. The browser resolves it against the page's own URL, so the
+ * UI also works behind a reverse proxy that adds a prefix.
  */
 function baseOf(url: string): string {
 	const [path = ""] = url.split("?", 1);
@@ -126,12 +139,14 @@ function asset(name: string, { assets }: UiFiles, acceptEncoding: string | undef
 	const contentType = contentTypes[extname(name)];
 	const bytes = assets.get(name);
 	if (contentType === undefined || bytes === undefined) return plainText(404, "The web UI has no such file.\n");
+
 	for (const [coding, ending] of codings) {
 		const compressed = accepts(coding, acceptEncoding) ? assets.get(`${name}.${ending}`) : undefined;
 		if (compressed === undefined) continue;
 		const headers = { ...assetHeaders, "Content-Encoding": coding };
 		return { status: 200, headers, body: { kind: "bytes", contentType, bytes: compressed, isCompressed: true } };
 	}
+
 	return { status: 200, headers: assetHeaders, body: { kind: "bytes", contentType, bytes } };
 }
 

@@ -9,13 +9,16 @@ export const syntaxes = ["json", "yaml", "hcl", "toml"] as const;
 export type Syntax = (typeof syntaxes)[number];
 
 export interface Mistake {
-	/** Counted from 1, like `column`, which counts characters. */
+	/** Lines and columns start at 1. `column` counts characters. */
 	readonly line: number;
 	readonly column: number;
 	readonly reason: string;
 }
 
-/** Returns the first mistake in a text, or undefined if it is valid. Only HCL is slow enough to need steps. */
+/**
+ * Returns the first syntax error in a text, or undefined if the text is valid. Only HCL is slow enough to be parsed in
+ * steps.
+ */
 export function* findMistake(text: string, syntax: Syntax): Steps<Mistake | undefined> {
 	switch (syntax) {
 		case "json": {
@@ -36,7 +39,7 @@ export function* findMistake(text: string, syntax: Syntax): Steps<Mistake | unde
 	}
 }
 
-/** The parser of HCL names the file, the line and the column at the beginning of its messages. */
+/** The HCL parser starts its messages with the file name, line and column. */
 const file = "text";
 const position = new RegExp(`^${file}:(\\d+):(\\d+): `);
 
@@ -53,11 +56,15 @@ function mistakeOf(text: string, error: unknown): Mistake {
 	if (error instanceof YamlError) return { ...placeOf(text, error.offset), reason: error.reason };
 	if (error instanceof TomlError) return tomlMistake(text, error);
 	if (!(error instanceof DiscoError)) throw error;
+
 	const [start = "", line = 1, column = 1] = position.exec(error.message) ?? [];
 	return { line: Number(line), column: Number(column), reason: error.message.slice(start.length) };
 }
 
-/** The package counts columns in UTF-16 units, and its message continues with an excerpt of the text. */
+/**
+ * Converts an error of the TOML package, which counts columns in UTF-16 units and appends an excerpt of the text to its
+ * message.
+ */
 function tomlMistake(text: string, { line, column, message }: TomlError): Mistake {
 	const before = (text.split("\n")[line - 1] ?? "").slice(0, column - 1);
 	const [reason = ""] = message.replace(/^Invalid TOML document: /, "").split("\n");
