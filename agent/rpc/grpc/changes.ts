@@ -4,8 +4,8 @@ import { deregistered, registered } from "./health-updates.ts";
 import { encodeBatch, encodeEvent } from "./messages.ts";
 
 /**
- * A part of a snapshot ends when it reaches this size: a few hundred instances, which are encoded within milliseconds. Clients accept
- * 4 MiB.
+ * A snapshot part is complete when it reaches this size. That is a few hundred instances, which take milliseconds to
+ * encode. Clients accept up to 4 MiB.
  */
 const partBytesMax = 64 * 1024;
 /** A change larger than this is sent as a new snapshot, because a snapshot can be sent in parts. */
@@ -13,7 +13,7 @@ const changeBytesMax = 128 * 1024;
 
 type Instances = readonly InstanceRecord[];
 
-/** A list of instances as events, which are encoded when they are first needed. */
+/** Encodes a list of instances as events. Each part is encoded when it is first needed. */
 class EncodedSnapshot {
 	readonly index: number;
 	readonly #list: Instances;
@@ -25,7 +25,7 @@ class EncodedSnapshot {
 		this.index = index;
 	}
 
-	/** Returns undefined after the last part. */
+	/** Returns the part with this number, or undefined after the last part. */
 	part(number: number): Uint8Array | undefined {
 		while (this.#parts.length <= number && this.#at < this.#list.length) {
 			const batch = new Batch(this.index);
@@ -39,6 +39,7 @@ class EncodedSnapshot {
 	}
 }
 
+/** Collects encoded events and combines them into one batch event. */
 class Batch {
 	readonly #index: number;
 	readonly #events: Uint8Array[] = [];
@@ -81,13 +82,15 @@ export class HealthEvents {
 	}
 
 	/**
-	 * Returns the event that leads from the first list to the second. It is undefined if they have the same content, and `large` if a
-	 * new snapshot is better, because an event cannot be sent in parts.
+	 * Returns the event that turns the first list into the second, or undefined if both have the same content. Returns
+	 * `large` if the caller should send a new snapshot instead, because an event cannot be split into parts.
 	 */
 	change(from: Instances, to: Instances, index: number): Uint8Array | "large" | undefined {
 		if (from === to) return undefined;
+
 		const known = this.#changes.get(from);
 		if (known?.to.deref() === to && known.index === index) return known.event;
+
 		const event = changeOf(from, to, index);
 		this.#changes.set(from, { to: new WeakRef(to), index, event });
 		return event;
@@ -97,6 +100,7 @@ export class HealthEvents {
 function changeOf(from: Instances, to: Instances, index: number): Uint8Array | "large" | undefined {
 	const before = new Map(from.map((instance) => [keyOf(instance), instance]));
 	const batch = new Batch(index);
+
 	for (const instance of to) {
 		const key = keyOf(instance);
 		const old = before.get(key);
@@ -105,10 +109,12 @@ function changeOf(from: Instances, to: Instances, index: number): Uint8Array | "
 		if (batch.bytes >= changeBytesMax) return "large";
 		batch.add(registered(instance));
 	}
+
 	for (const gone of before.values()) {
 		if (batch.bytes >= changeBytesMax) return "large";
 		batch.add(deregistered(gone));
 	}
+
 	return batch.bytes === 0 ? undefined : batch.finish();
 }
 
@@ -116,7 +122,10 @@ function keyOf({ node, service }: InstanceRecord): string {
 	return `${node.node.length} ${node.node}${service.id}`;
 }
 
-/** Compares two instances. Records of the state that did not change are the same objects, but records from another datacenter are not. */
+/**
+ * Compares two instances. Unchanged records from the local state are the same objects, but records from another
+ * datacenter must be compared by value.
+ */
 function isSame(one: InstanceRecord, other: InstanceRecord): boolean {
 	return (
 		isSameRecord(one.node, other.node) &&

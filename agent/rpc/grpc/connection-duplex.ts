@@ -2,8 +2,8 @@ import { Duplex } from "node:stream";
 import type { Connection } from "../../../lib/env/index.ts";
 
 /**
- * Returns a connection as the stream that Node's HTTP/2 needs. It closes when either side has ended its direction, because HTTP/2
- * cannot use a half-open connection.
+ * Wraps a connection in the duplex stream that Node's HTTP/2 needs. The stream closes as soon as either side stops
+ * sending, because HTTP/2 cannot use a half-open connection.
  */
 export function duplexOf(connection: Connection): Duplex {
 	const chunks = connection.incoming[Symbol.asyncIterator]();
@@ -13,6 +13,7 @@ export function duplexOf(connection: Connection): Duplex {
 			(error: Error) => done(error),
 		);
 	};
+
 	return new Duplex({
 		read() {
 			chunks.next().then(

@@ -7,20 +7,20 @@ import { duplexOf } from "./connection-duplex.ts";
 import { decodeSubscribeRequest, type SubscribeRequest } from "./messages.ts";
 import type { Subscriptions } from "./subscription.ts";
 
-/** Limits the subscriptions of one connection; further ones wait at the client. */
+/** Limits the subscriptions on one connection. Additional ones wait in the client. */
 const streamsMax = 16_384;
-/** Limits the size of a request, which has only the names of a service and a datacenter, and a token. */
+/** Limits the size of a request, which contains only a service name, a datacenter name and a token. */
 const requestBytesMax = 64 * 1024;
 /** Limits the memory that Node uses for the open streams and unsent data of one connection. */
 const sessionMegabytesMax = 256;
 /**
- * The pause between pings, and the time after which a peer that has not answered one is considered gone. Both are the same as for
- * yamux.
+ * The interval between pings, and how long a peer may take to reply before it is considered gone. Both values are the
+ * same as for yamux.
  */
 const pingEveryMs = 30_000;
 const pingTimeoutMs = 10_000;
 
-/** Connections that are still open this long after the server was closed are cut. */
+/** Connections that are still open this long after the server was closed are destroyed. */
 const drainMs = 1_000;
 
 const { status } = grpc;
@@ -34,14 +34,17 @@ const statuses: Readonly<Record<string, number>> = {
 	NO_LEADER: status.UNAVAILABLE,
 };
 
-/** Answers to requests about peered clusters: an empty list, which has only the index (field 2), and a peer that does not exist. */
+/**
+ * Replies to requests about peered clusters: an empty list, which contains only the index (field 2), and "no such
+ * peer".
+ */
 const noPeers = Uint8Array.of(0x10, 1);
 const noPeer = new Uint8Array();
 
 type Call = ServerWritableStream<SubscribeRequest, Uint8Array>;
 
 export interface GrpcServer {
-	/** Resolves when the connection has ended. Never throws. */
+	/** Resolves when the connection has closed. Never throws. */
 	serve(connection: Connection): Promise<void>;
 	/** Ends all subscriptions, because their views belong to the state before the restore. */
 	restored(): void;
@@ -59,6 +62,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 		"grpc.keepalive_timeout_ms": pingTimeoutMs,
 		"grpc.enable_channelz": 0,
 	});
+
 	server.addService(
 		{
 			Subscribe: {
@@ -73,6 +77,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 		},
 		{ Subscribe: (call: Call) => void subscribe(call) },
 	);
+
 	server.addService(
 		{ PeeringList: peering("PeeringList"), PeeringRead: peering("PeeringRead") },
 		{
@@ -80,16 +85,18 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 			PeeringRead: (_: unknown, reply: (error: null, reply: Uint8Array) => void) => reply(null, noPeer),
 		},
 	);
+
 	const connections = server.createConnectionInjector(grpc.ServerCredentials.createInsecure());
 	ignoreClosedStreams(server);
 
-	/** Never throws. */
+	/** Streams the events of one subscription to the client. Never throws. */
 	async function subscribe(call: Call): Promise<void> {
 		const end = new CallEnd();
 		open.set(call, end);
 		const gone = () => end.abort();
 		call.once("cancelled", gone);
 		call.once("close", gone);
+
 		try {
 			for await (const event of subscriptions.open(call.request, end)) {
 				await written(call, event, end);
@@ -99,6 +106,7 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 		} catch (error) {
 			fail(call, statuses[errorCode(error) ?? ""] ?? status.UNKNOWN, referenceText(error));
 		}
+
 		open.delete(call);
 	}
 
@@ -107,7 +115,10 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 		call.emit("error", Object.assign(new Error(details), { code, details }));
 	}
 
-	/** Ends all calls. Consul's clients then subscribe again, and requests that wait at them do not notice. */
+	/**
+	 * Aborts all calls. Consul's clients then subscribe again, without interrupting the blocking queries that they are
+	 * serving.
+	 */
 	function abortAll(details: string): void {
 		for (const [call, end] of [...open]) {
 			fail(call, status.ABORTED, details);
@@ -118,24 +129,25 @@ export function createGrpcServer(subscriptions: Subscriptions): GrpcServer {
 	return {
 		async serve(connection) {
 			const duplex = duplexOf(connection);
-			// Errors are reported to whoever reads or writes the stream.
+			// Errors reach the code that reads or writes the stream, so the event can be ignored.
 			duplex.on("error", () => undefined);
 			const closed = new Promise<void>((resolve) => void duplex.once("close", () => resolve()));
+
 			connections.injectConnection(duplex);
 			await closed;
 		},
-		restored: () => abortAll("the state was restored; begin anew"),
+		restored: () => abortAll("the state was restored; subscribe again"),
 		close() {
-			// Tells clients first that this server accepts no new calls, so that they subscribe again at another one.
+			// First tell clients that this server accepts no new calls, so that they resubscribe on another server.
 			connections.drain(drainMs);
-			abortAll("the server is shutting down; begin anew");
+			abortAll("the server is shutting down; subscribe again");
 		},
 	};
 }
 
 /**
- * Ignores calls whose stream was closed before the server has seen them. grpc-js would answer some of them, for example those of unknown
- * methods, which throws an exception that nothing can catch and would end the agent.
+ * Ignores calls whose stream was closed before the server saw them. grpc-js would reply to some of them, such as calls
+ * to unknown methods. That throws an exception that cannot be caught and would crash the agent.
  */
 function ignoreClosedStreams(server: grpc.Server): void {
 	const { http2Servers } = server as unknown as { readonly http2Servers: ReadonlyMap<Http2Server, unknown> };
@@ -167,7 +179,7 @@ function bufferOf(bytes: Uint8Array): Buffer {
 	return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Resolves when HTTP/2 has accepted the event or the call has ended. */
+/** Writes an event, and resolves when HTTP/2 has accepted it or the call has ended. */
 function written(call: Call, event: Uint8Array, end: CallEnd): Promise<void> {
 	return new Promise((resolve) => {
 		const done = () => {

@@ -3,17 +3,20 @@ import type { GuardedEndpoints } from "../../endpoints/index.ts";
 import type { GrpcServer } from "./grpc-server.ts";
 import { createSubscriptions } from "./subscription.ts";
 
-/** Answers gRPC on the server port, which Consul's clients use to subscribe to the health of services. */
+/** Serves gRPC on the server port. Consul's clients use it to subscribe to the health of services. */
 export interface GrpcService {
-	/** Serves a connection after its first byte, and resolves when it has ended. Never throws. */
+	/** Serves a connection whose first byte has been read, and resolves when it has closed. Never throws. */
 	serve(connection: Connection): Promise<void>;
-	/** Called when a snapshot has replaced the whole state: subscribers have to start again. */
+	/** Makes subscribers start over. Called when a snapshot has replaced the whole state. */
 	restored(): void;
-	/** Ends all open connections. Later ones are closed immediately. */
+	/** Closes all open connections. Connections that arrive later are closed immediately. */
 	close(): void;
 }
 
-/** Returns the gRPC service for a server. `endpoints` are its own, or those that also forward to other datacenters. */
+/**
+ * Returns the gRPC service of a server. `endpoints` may be the server's own, or endpoints that also forward to other
+ * datacenters.
+ */
 export function createGrpcService(endpoints: GuardedEndpoints): GrpcService {
 	let server: Promise<GrpcServer> | undefined;
 	let isClosed = false;

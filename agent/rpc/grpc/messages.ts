@@ -8,18 +8,23 @@ import {
 	weightsProtobuf,
 } from "../../structs/index.ts";
 
-/** The fields of a message, each as `name: "type number"`. `repeated` before the type makes a list, `map` a map with text as keys. */
+/**
+ * The fields of a message, each as `name: "type number"`. Put `repeated` before the type for a list, or `map` for a map
+ * with string keys.
+ */
 type Fields = Readonly<Record<string, string>>;
 
 /**
- * The messages of Consul's subscription service (1.14). Names, types and numbers are those of its descriptors. Fields for the mesh,
- * for partitions and for other topics are left out.
+ * The messages of Consul's subscription service (1.14). Names, types and numbers match Consul's descriptors. Fields for
+ * the service mesh, partitions and other topics are omitted.
  */
 const definitions: Readonly<Record<string, Fields>> = {
 	NamedSubject: { Key: "string 1", Namespace: "string 2", Partition: "string 3", PeerName: "string 4" },
 	SubscribeRequest: {
 		Topic: "uint32 1",
-		/** `Key`, `Namespace`, `Partition` and `PeerName` come from clients before 1.14, which do not know subjects. */
+		/**
+		 * `Key`, `Namespace`, `Partition` and `PeerName` are sent by clients before 1.14, which do not support subjects.
+		 */
 		Key: "string 2",
 		Token: "string 3",
 		Index: "uint64 4",
@@ -83,7 +88,7 @@ export const catalogOps = { register: 0, deregister: 1 } as const;
 /** A client's request for a subscription. */
 export interface SubscribeRequest {
 	readonly topic: number;
-	/** Undefined for everything in the topic. */
+	/** Undefined if the client subscribes to everything in the topic. */
 	readonly key: string | undefined;
 	readonly token: string;
 	/** The index of the subscriber's current view; 0 if it has none. */
@@ -107,7 +112,7 @@ export function decodeSubscribeRequest(encoded: Uint8Array): SubscribeRequest {
 	};
 }
 
-/** Encodes a request. Only tests need this, because they are clients of the service. */
+/** Encodes a request. Only tests need this, to act as clients of the service. */
 export function encodeSubscribeRequest(request: Partial<SubscribeRequest>): Uint8Array {
 	const { topic = topics.serviceHealth, key, token = "", index = 0, datacenter = "", peerName = "" } = request;
 	const Subject = key === undefined ? { WildcardSubject: true } : { NamedSubject: { Key: key, PeerName: peerName } };
@@ -115,7 +120,7 @@ export function encodeSubscribeRequest(request: Partial<SubscribeRequest>): Uint
 	return requestType.encode(fields).finish();
 }
 
-/** Encodes an event. The fields are those of the message; missing ones are zero. */
+/** Encodes an event from the fields of the `Event` message. Missing fields are zero. */
 export function encodeEvent(event: Readonly<Record<string, unknown>>): Uint8Array {
 	return eventType.encode(event).finish();
 }
@@ -125,7 +130,7 @@ export function encodeBatch(index: number, events: readonly Uint8Array[]): Uint8
 	return encodedBatchEventType.encode({ Index: index, EventBatch: { Events: events } }).finish();
 }
 
-/** Returns the event's fields as in JSON, without those that are zero. */
+/** Returns the event's fields as a plain object, without those that are zero. */
 export function decodeEvent(encoded: Uint8Array): Readonly<Record<string, unknown>> {
 	return eventType.toObject(eventType.decode(encoded), { longs: Number });
 }

@@ -5,18 +5,18 @@ import type { InstanceRecord } from "../../state/index.ts";
 import { HealthEvents } from "./changes.ts";
 import { configEntryTopics, encodeEvent, type SubscribeRequest, topics } from "./messages.ts";
 
-/** A wait for changes is restarted after this time. */
+/** The blocking query that waits for changes is restarted after this time. */
 const waitMs = 600_000;
 
 const none: readonly InstanceRecord[] = Object.freeze([]);
 
 export interface Subscriptions {
 	/**
-	 * Returns the encoded events of a subscription, one at a time. Changes that happen while a slow subscriber takes an event are
-	 * combined into one change, so that nothing piles up. Ends when `signal` is aborted.
+	 * Yields the encoded events of a subscription, one at a time. Changes that happen while a slow subscriber is
+	 * receiving an event are combined into one, so that nothing piles up. Ends when `signal` is aborted.
 	 *
-	 * Fails with `SUBSCRIPTION_INVALID`, with `SUBSCRIPTION_STALE` (the client has to subscribe again), and as
-	 * `HealthEndpoints.service` does.
+	 * Fails with `SUBSCRIPTION_INVALID`, with `SUBSCRIPTION_STALE` (the client must subscribe again), or with any error
+	 * of `HealthEndpoints.service`.
 	 */
 	open(request: SubscribeRequest, signal: EndSignal): AsyncGenerator<Uint8Array>;
 }
@@ -39,6 +39,7 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 			if (request.index === 0) yield encodeEvent({ Index: 1, EndOfSnapshot: true });
 			return ended(signal);
 		}
+
 		const key = requireKey(request);
 		const options = { datacenter: request.datacenter, token: request.token, consistency: "stale", signal } as const;
 		// Disco supports neither the mesh nor peers, so these lists are always empty.
@@ -47,20 +48,25 @@ export function createSubscriptions({ health }: { readonly health: Pick<HealthEn
 			const reply = await health.service(key, { ...options, ...wait });
 			return isEmpty ? { ...reply, value: none } : reply;
 		};
+
 		let last = await read({ minIndex: 0, maxWaitMs: waitMs });
 		if (request.index !== last.index) {
 			if (request.index > 0) yield encodeEvent({ Index: last.index, NewSnapshotToFollow: true });
 			yield* snapshot(last);
 		}
+
 		while (!signal.aborted) {
 			const next = await read({ minIndex: last.index, maxWaitMs: waitMs });
 			if (next.index < last.index)
-				throw new DiscoError("SUBSCRIPTION_STALE", "the state is an older one; begin anew", { retryable: true });
-			// A different list without a change in the state: the token has other rights now.
-			if (next.index === last.index && next.value !== last.value)
-				throw new DiscoError("SUBSCRIPTION_STALE", "the rights of the token have changed; begin anew", {
+				throw new DiscoError("SUBSCRIPTION_STALE", "the state has gone back to an older index; subscribe again", {
 					retryable: true,
 				});
+			// If the list differs although the state has not changed, then the token's permissions have changed.
+			if (next.index === last.index && next.value !== last.value)
+				throw new DiscoError("SUBSCRIPTION_STALE", "the token's permissions have changed; subscribe again", {
+					retryable: true,
+				});
+
 			const event = events.change(last.value, next.value, next.index);
 			last = next;
 			if (event === "large") {
@@ -93,8 +99,9 @@ function ended(signal: EndSignal): Promise<void> {
 function requireKey({ topic, key }: SubscribeRequest): string {
 	const known = Object.values<number>(topics).includes(topic);
 	if (known && key !== undefined && key !== "") return key;
+
 	const what = known
-		? "a subscription names its service"
-		: `topic ${topic} is not served: this server has no config entries`;
+		? "a subscription must specify a service"
+		: `topic ${topic} is not supported: this server has no config entries`;
 	throw new DiscoError("SUBSCRIPTION_INVALID", what);
 }

@@ -19,7 +19,8 @@ import {
 } from "../../structs/index.ts";
 import { queryMeta, queryOptions } from "./common.ts";
 
-// Names and order of the fields are Consul's. Fields that only newer versions of Consul have are omitted if they are empty.
+// Field names and their order match Consul's. Fields that only newer versions of Consul have are omitted if they are
+// empty.
 
 /** Requests */
 
@@ -37,6 +38,7 @@ export const tokenGetRequest = struct({
 	Datacenter: string,
 	...queryOptions,
 });
+
 export const tokenListRequest = struct({
 	IncludeLocal: bool,
 	IncludeGlobal: bool,
@@ -47,6 +49,7 @@ export const tokenListRequest = struct({
 	Datacenter: string,
 	...queryOptions,
 });
+
 export const tokenSetRequest = struct({ ACLToken: tokenMsgpack, Create: bool, Datacenter: string, Token: string });
 export const tokenDeleteRequest = struct({ TokenID: string, Datacenter: string, Token: string });
 export const tokenBatchRequest = struct({ AccessorIDs: list(string), Datacenter: string, ...queryOptions });
@@ -86,7 +89,7 @@ export const authorizeRequest = struct({
 });
 export const authorizeReply = list(struct({ ...authorization, Allow: bool }));
 
-/** Answers */
+/** Replies */
 
 export const tokenResponse = struct({
 	Token: nullable(tokenMsgpack),
@@ -120,7 +123,7 @@ export type WireTokenUses = Infer<typeof tokenUses>;
 export const reportUsesRequest = struct({ Datacenter: string, Uses: tokenUses, Token: string });
 export const usesResponse = struct({ Uses: tokenUses, ...queryMeta });
 
-/** `Question` and `Explanation` are the JSON that `POST /v1/acl/explain` receives and answers. */
+/** `Question` and `Explanation` are the JSON request and response bodies of `POST /v1/acl/explain`. */
 export const explainRequest = struct({ Node: string, Question: string, Token: string });
 export const explainResponse = struct({ Explanation: string });
 

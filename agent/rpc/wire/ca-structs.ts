@@ -1,7 +1,7 @@
 import { bool, bytes, i64, list, string, struct, u64Exact } from "../../../lib/msgpack/index.ts";
 import { queryMeta, raftIndex } from "./common.ts";
 
-/** The certificates that clients trust. Names and order of the fields are Consul's. */
+/** The certificates that clients trust. Field names and their order match Consul's. */
 const rootFields = {
 	ActiveRootID: string,
 	TrustDomain: string,
@@ -29,8 +29,9 @@ const rootFields = {
 };
 export const indexedRoots = struct(rootFields);
 
-/** A certificate signing request (PEM) for a service, or for a client agent of Consul. */
+/** A certificate signing request (PEM) for a service or for a Consul client agent. */
 export const signRequest = struct({ Datacenter: string, CSR: string, Token: string });
+
 const issuedCertificateFields = {
 	SerialNumber: string,
 	CertPEM: string,
@@ -45,7 +46,7 @@ const issuedCertificateFields = {
 };
 export const issuedCertificate = struct(issuedCertificateFields);
 
-/** The answer to a client agent of Consul that asks for its first certificate (`auto_encrypt`). */
+/** The reply to a Consul client agent that requests its first certificate (`auto_encrypt`). */
 export const autoEncryptReply = struct({
 	IssuedCert: struct(issuedCertificateFields),
 	ConnectCARoots: struct(rootFields),
@@ -54,7 +55,7 @@ export const autoEncryptReply = struct({
 	VerifyServerHostname: bool,
 });
 
-/** Disco's own messages. */
+/** The remaining messages exist only in disco. */
 export const signServiceRequest = struct({ Datacenter: string, Service: string, PublicKey: string, Token: string });
 export const signAgentRequest = struct({
 	Datacenter: string,

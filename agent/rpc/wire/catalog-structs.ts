@@ -57,6 +57,7 @@ export const registerRequest = struct({
 	...raftIndex,
 	Locality: localityMsgpack,
 });
+
 export const deregisterRequest = struct({
 	Datacenter: string,
 	Node: string,
@@ -73,6 +74,7 @@ export const dcSpecificRequest = struct({
 	PeerName: string,
 	...queryOptions,
 });
+
 export const serviceSpecificRequest = struct({
 	Datacenter: string,
 	PeerName: string,
@@ -88,9 +90,10 @@ export const serviceSpecificRequest = struct({
 	Ingress: bool,
 	MergeCentralConfig: bool,
 	...queryOptions,
-	/** Only disco knows this field. The caller applies `Filter` to the reply, so the server does not have to. */
+	/** Exists only in disco. If set, the caller applies `Filter` to the reply, so the server does not have to. */
 	CallerFilters: omitEmpty(bool),
 });
+
 export const nodeSpecificRequest = struct({
 	Datacenter: string,
 	Node: string,
@@ -98,6 +101,7 @@ export const nodeSpecificRequest = struct({
 	MergeCentralConfig: bool,
 	...queryOptions,
 });
+
 export const checksInStateRequest = struct({
 	Datacenter: string,
 	NodeMetaFilters: stringMap,
@@ -132,7 +136,10 @@ export const indexedNodeDump = struct({ ImportedDump: list(nodeInfo), Dump: list
 
 /** `Known` is the version of the list that the caller has. */
 export const summariesRequest = struct({ Datacenter: string, Known: string, ...queryOptions });
-/** What has changed since the version `Base`, or everything if that is empty. `Items` are summaries in JSON, `Removed` are names. */
+/**
+ * The changes since version `Base`, or the whole list if `Base` is empty. `Items` are summaries in JSON, and `Removed`
+ * are names.
+ */
 export const summariesResponse = struct({
 	Version: string,
 	Base: string,
@@ -151,7 +158,7 @@ export const serviceChangesResponse = struct({
 const healthCount = struct({ Name: string, Total: i64, Passing: i64, Warning: i64, Critical: i64 });
 export type WireHealthCount = Infer<typeof healthCount>;
 
-/** Consul's reply has no metadata. Its clients ignore ours. */
+/** Consul's reply has no query metadata, and its clients ignore the metadata that we add. */
 export const catalogOverview = struct({
 	Nodes: list(healthCount),
 	Services: list(healthCount),
@@ -160,5 +167,5 @@ export const catalogOverview = struct({
 });
 export type WireNodeInfo = Infer<typeof nodeInfo>;
 
-/** The services behind a gateway of the mesh. The list is always empty. */
+/** The services behind a service mesh gateway. The list is always empty. */
 export const indexedGatewayServices = struct({ Services: list(empty), ...queryMeta });

@@ -1,6 +1,9 @@
 import { bool, type Infer, i64, string, struct, u64, u64Clamped } from "../../../lib/msgpack/index.ts";
 
-/** The fields of every read; durations are in nanoseconds. Throughout `wire/`, names and order of the fields are Consul's. */
+/**
+ * The fields of every read request. Durations are in nanoseconds. Throughout `wire/`, field names and their order match
+ * Consul's.
+ */
 export const queryOptions = {
 	Token: string,
 	MinQueryIndex: u64Clamped,
@@ -8,7 +11,10 @@ export const queryOptions = {
 	AllowStale: bool,
 	RequireConsistent: bool,
 	UseCache: bool,
-	/** By default, DNS accepts data that is ten years old. That is more nanoseconds than a JavaScript number can hold exactly. */
+	/**
+	 * By default, DNS accepts data that is ten years old. That is more nanoseconds than a JavaScript number can hold
+	 * exactly.
+	 */
 	MaxStaleDuration: u64Clamped,
 	MaxAge: u64Clamped,
 	MustRevalidate: bool,
@@ -18,7 +24,7 @@ export const queryOptions = {
 };
 export type QueryOptions = Infer<ReturnType<typeof struct<typeof queryOptions>>>;
 
-/** Fields of every answer to a read. */
+/** The fields of every reply to a read. */
 export const queryMeta = {
 	Index: u64,
 	LastContact: i64,
@@ -30,7 +36,7 @@ export const queryMeta = {
 };
 export type QueryMeta = Infer<ReturnType<typeof struct<typeof queryMeta>>>;
 
-/** The node that an answer is for. Results are sorted by the distance to it. */
+/** The node on whose behalf a query is made. Results are sorted by distance from it. */
 export const querySource = struct({
 	Datacenter: string,
 	Segment: string,

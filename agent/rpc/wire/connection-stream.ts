@@ -2,7 +2,10 @@ import type { Connection } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 import type { ServedStream } from "./serve-rpc.ts";
 
-/** A whole connection as the stream on which calls arrive. It fetches one chunk at a time, and the next one when that has been taken. */
+/**
+ * Adapts a whole connection to a single stream of calls. It reads one chunk ahead, and fetches the next one only after
+ * that chunk has been taken.
+ */
 export class ConnectionStream implements ServedStream {
 	readonly #connection: Connection;
 	readonly #chunks: AsyncIterator<Uint8Array>;
@@ -42,7 +45,7 @@ export class ConnectionStream implements ServedStream {
 	async #fetch(): Promise<void> {
 		try {
 			const next = await this.#chunks.next();
-			if (next.done === true) this.#ending = lost("the peer ended the connection");
+			if (next.done === true) this.#ending = lost("the peer closed the connection");
 			else this.#chunk = next.value;
 		} catch (error) {
 			this.#ending = error instanceof DiscoError ? error : lost(errorMessage(error));

@@ -7,7 +7,7 @@ import type { ServedMethod } from "./rpc.ts";
 import { serveRpcStream } from "./serve-rpc.ts";
 import { ServedSessions } from "./served-sessions.ts";
 
-/** The first byte of a connection to the server port, which says what the connection is for, as in Consul (docs/internals/raft.md). */
+/** The first byte of a connection to the server port selects its protocol, as in Consul (docs/internals/raft.md). */
 export const firstBytes = {
 	rpc: 0,
 	raft: 1,
@@ -18,9 +18,9 @@ export const firstBytes = {
 	grpc: 8,
 } as const;
 
-/** The methods for client agents of Consul that have no certificate yet. */
+/** The methods that Consul's client agents may call before they have a certificate. */
 const methodsWithoutCertificate: ReadonlySet<string> = new Set(["AutoEncrypt.Sign", "AutoConfig.InitialConfiguration"]);
-/** Limits the requests of such an agent, and the time until its connection is closed. */
+/** Limits how many bytes such an agent may send, and how long its connection stays open. */
 const bytesWithoutCertificateMax = 64 * 1024;
 const msWithoutCertificateMax = 10_000;
 
@@ -33,21 +33,21 @@ export const nativeProtocols: Readonly<Record<string, number>> = {
 	"consul/rpc-grpc": firstBytes.grpc,
 };
 
-/** The errors that are reported to `onRefused`. */
+/** The codes of the errors that are reported to `onRefused`. */
 const refusals: ReadonlySet<string> = new Set(["TLS_FAILED", "TLS_REFUSED"]);
 
-/** A connection after the TLS handshake, if it uses TLS. */
+/** A connection that has been admitted. If it uses TLS, the handshake is complete. */
 export interface AdmittedConnection {
 	readonly connection: Connection;
-	/** The first byte that stands for the protocol that the peer has negotiated by native TLS. */
+	/** The first byte that corresponds to the protocol that the peer negotiated with native TLS. */
 	readonly firstByte?: number;
-	/** The reason why this peer's Raft calls are refused. */
+	/** If set, this peer's Raft calls are rejected for this reason. */
 	readonly raftRefusal?: string;
-	/** Set if the peer asks to join the cluster: a value that only the two sides of this connection know. */
+	/** A value known only to the two ends of this connection. It is set if the peer wants to join the cluster. */
 	readonly joinBinding?: Uint8Array;
-	/** Called when the connection has ended. */
+	/** Called when the connection has closed. */
 	readonly onEnd?: () => void;
-	/** Whether the peer is a client agent of Consul that asks for its first certificate. It may do nothing else. */
+	/** Whether the peer is a Consul client agent that requests its first certificate. Such a peer may do nothing else. */
 	readonly isWithoutCertificate?: boolean;
 }
 
@@ -56,35 +56,42 @@ export interface ServerPortOptions {
 	readonly clock: Clock;
 	readonly host: string;
 	readonly port: number;
-	/** Limits the time until the TLS handshake and the first byte are complete: 5 s unless given, 0 for no limit. */
+	/** Limits the time for the TLS handshake and the first byte. The default is 5 s; 0 means no limit. */
 	readonly handshakeTimeoutMs?: number;
-	/** Limits the connections from one address; further ones are closed immediately. 100 unless given, 0 for no limit. */
+	/**
+	 * Limits the connections from one address; additional ones are closed immediately. The default is 100; 0 means no
+	 * limit.
+	 */
 	readonly connectionsPerAddressMax?: number;
 	readonly methods: ReadonlyMap<string, ServedMethod>;
 	/** Decides when calls run. Without it, they run immediately. */
 	readonly queue?: FairQueue;
-	/** Handles connections for Raft, after the first byte. */
+	/** Handles Raft connections, after the first byte. */
 	readonly onRaft: (connection: Connection) => Promise<void>;
-	/** Handles connections that fetch or restore a snapshot, after the first byte. Without it they are closed. */
+	/** Handles connections that save or restore a snapshot, after the first byte. Without a handler, they are closed. */
 	readonly onSnapshot?: (connection: Connection) => Promise<void>;
-	/** Handles connections that use gRPC, after the first byte. Without it they are closed. */
+	/** Handles gRPC connections, after the first byte. Without a handler, they are closed. */
 	readonly onGrpc?: (connection: Connection) => Promise<void>;
-	/** Handles a connection of a new agent that asks to join. Without it, these connections are closed. */
+	/** Handles connections from new agents that want to join. Without a handler, they are closed. */
 	readonly onJoin?: (connection: Connection, binding: Uint8Array) => Promise<void>;
-	/** Decides whether a connection uses TLS. Fails if the connection is refused. Without it, TLS is not supported. */
+	/**
+	 * Decides whether a connection uses TLS, and throws to reject the connection. Without this function, TLS is not
+	 * supported.
+	 */
 	readonly admit?: (connection: Connection) => Promise<AdmittedConnection>;
-	/** Called when a connection is closed because its TLS is missing, not allowed or broken. */
+	/** Called when a connection is closed because TLS is required, is not allowed, or has failed. */
 	readonly onRefused?: (from: Address, error: DiscoError) => void;
 }
 
 /**
- * Listens on the one port for all connections between servers, and between clients and servers. Connections with an unknown first
- * byte are closed. `close` resolves when the writes in progress are answered.
+ * Listens on the single port that carries all connections between servers, and between clients and servers. Connections
+ * with an unknown first byte are closed. `close` resolves when the writes in progress have been replied to.
  */
 export async function listenOnServerPort(options: ServerPortOptions): Promise<Listener> {
 	const open = new Map<string, number>();
 	const sessions = new ServedSessions(options);
 	const { network, host, port, connectionsPerAddressMax = 100 } = options;
+
 	const onConnection = (connection: Connection): void => {
 		const from = connection.remote.host;
 		const count = (open.get(from) ?? 0) + 1;
@@ -92,6 +99,7 @@ export async function listenOnServerPort(options: ServerPortOptions): Promise<Li
 			void connection.close();
 			return;
 		}
+
 		open.set(from, count);
 		void serve(options, connection, sessions).finally(() => {
 			const left = (open.get(from) ?? 1) - 1;
@@ -99,6 +107,7 @@ export async function listenOnServerPort(options: ServerPortOptions): Promise<Li
 			else open.set(from, left);
 		});
 	};
+
 	const listener = await network.listen({ host, port }, onConnection, { halfOpen: true });
 	return {
 		...listener,
@@ -109,29 +118,34 @@ export async function listenOnServerPort(options: ServerPortOptions): Promise<Li
 	};
 }
 
-/** Resolves when the connection has ended. Never throws. */
+/** Admits a connection and serves it. Resolves when the connection has closed. Never throws. */
 async function serve(options: ServerPortOptions, accepted: Connection, sessions: ServedSessions): Promise<void> {
 	let connection = accepted;
 	let onEnd: AdmittedConnection["onEnd"];
 	const { clock, handshakeTimeoutMs = 5_000 } = options;
 	const timer = handshakeTimeoutMs > 0 ? clock.after(handshakeTimeoutMs, () => void connection.close()) : undefined;
+
 	try {
 		const admitted = (await options.admit?.(accepted)) ?? { connection: accepted };
 		({ connection, onEnd } = admitted);
+
 		if (admitted.joinBinding !== undefined) {
 			timer?.cancel();
 			await options.onJoin?.(connection, admitted.joinBinding);
 			await connection.close();
 			return;
 		}
+
 		if (admitted.isWithoutCertificate === true) {
 			timer?.cancel();
 			await serveWithoutCertificate(options, connection);
 			return;
 		}
+
 		const incoming = new Incoming(connection.incoming);
 		const first = admitted.firstByte ?? (await incoming.byte());
 		timer?.cancel();
+
 		const rest: Connection = {
 			remote: connection.remote,
 			incoming: incoming.rest(),
@@ -140,9 +154,10 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 		};
 		await reply({ ...options, sessions }, admitted, first, rest);
 	} catch (error) {
-		// With any other error, the peer left before it said what it wanted, which is not worth reporting.
+		// Any other error means that the peer disconnected before it selected a protocol, which is not worth reporting.
 		if (error instanceof DiscoError && refusals.has(error.code)) options.onRefused?.(accepted.remote, error);
 	}
+
 	timer?.cancel();
 	onEnd?.();
 	await connection.close();
@@ -151,6 +166,7 @@ async function serve(options: ServerPortOptions, accepted: Connection, sessions:
 async function serveWithoutCertificate({ clock, methods }: ServerPortOptions, connection: Connection): Promise<void> {
 	const allowed = new Map([...methods].filter(([name]) => methodsWithoutCertificate.has(name)));
 	const timer = clock.after(msWithoutCertificateMax, () => void connection.close());
+
 	const incoming = limited(connection.incoming, bytesWithoutCertificateMax);
 	await serveRpcStream(new ConnectionStream({ ...connection, incoming }), allowed);
 	timer.cancel();
@@ -178,5 +194,6 @@ async function reply(
 	else if (first === firstBytes.grpc) await onGrpc?.(rest);
 	else if (first === firstBytes.rpc) await serveRpcStream(new ConnectionStream(rest), methods, { queue });
 	else if (first === firstBytes.yamux) await sessions.serve(rest);
-	else if (first === firstBytes.tls) throw new DiscoError("TLS_REFUSED", "TLS is not spoken here, or within TLS");
+	else if (first === firstBytes.tls)
+		throw new DiscoError("TLS_REFUSED", "TLS is not enabled on this server, or the peer tried to start TLS within TLS");
 }

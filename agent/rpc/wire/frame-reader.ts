@@ -2,9 +2,11 @@ import { decodeFrame, type FrameHeader, frameHeaderBytes } from "./yamux-frame.t
 
 /** Handles the frames that a session receives. */
 export interface FrameHandler {
-	/** Returns how many bytes of a body follow the header. */
+	/** Returns the number of body bytes that follow the header. */
 	onHeader(header: FrameHeader): number;
-	/** Receives a part of the frame's body. It is a view, which is valid as long as its chunk. */
+	/**
+	 * Receives part of the frame's body. `part` is a view, which is valid only as long as the chunk that it came from.
+	 */
 	onBody(header: FrameHeader, part: Uint8Array): void;
 	/** Called when the whole frame has arrived. */
 	onEnd(header: FrameHeader): void;
@@ -13,7 +15,7 @@ export interface FrameHandler {
 /** Splits a stream's chunks into frames as they arrive, without copying. Parts of a body are passed on immediately. */
 export class FrameReader {
 	readonly #handler: FrameHandler;
-	/** A header of which only a part has arrived. */
+	/** Buffers a header that has only partly arrived. */
 	readonly #partial = new Uint8Array(frameHeaderBytes);
 	#partialBytes = 0;
 	/** The frame whose body is arriving, and the number of bytes that are still missing. */
@@ -24,18 +26,19 @@ export class FrameReader {
 		this.#handler = handler;
 	}
 
-	/** Fails with `YAMUX_INVALID`, and with any error of the handler. After an error, nothing may be pushed any more. */
+	/** Fails with `YAMUX_INVALID`, or with any error of the handler. Do not call it again after an error. */
 	push(chunk: Uint8Array): void {
 		for (let at = 0; at < chunk.length; )
 			at = this.#header === undefined ? this.#takeHeader(chunk, at) : this.#takeBody(this.#header, chunk, at);
 	}
 
-	/** Returns the position in the chunk up to which it has read. */
+	/** Reads header bytes from the chunk, and returns the offset after them. */
 	#takeHeader(chunk: Uint8Array, at: number): number {
 		if (this.#partialBytes === 0 && chunk.length - at >= frameHeaderBytes) {
 			this.#begin(decodeFrame(chunk, at));
 			return at + frameHeaderBytes;
 		}
+
 		const part = chunk.subarray(at, at + frameHeaderBytes - this.#partialBytes);
 		this.#partial.set(part, this.#partialBytes);
 		this.#partialBytes += part.length;
@@ -43,6 +46,7 @@ export class FrameReader {
 			this.#partialBytes = 0;
 			this.#begin(decodeFrame(this.#partial));
 		}
+
 		return at + part.length;
 	}
 
@@ -56,10 +60,12 @@ export class FrameReader {
 		const part = chunk.subarray(at, at + this.#leftBytes);
 		this.#leftBytes -= part.length;
 		this.#handler.onBody(header, part);
+
 		if (this.#leftBytes === 0) {
 			this.#header = undefined;
 			this.#handler.onEnd(header);
 		}
+
 		return at + part.length;
 	}
 }

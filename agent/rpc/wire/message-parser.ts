@@ -12,14 +12,15 @@ export type ReplyReader<Value> = Readable<Value> | { readEncoded(encoded: Uint8A
 const valuesMax = 524_288;
 const mapsMax = 65_536;
 const membersMax = 65_536;
-/** Messages with up to this number of values are read without pauses, which is faster. */
+/** Messages with up to this many values are read without yielding to the event loop, which is faster. */
 const smallValuesMax = 4096;
-/** Replies up to this size are read without pauses, which is faster. */
+/** Replies up to this size are read without yielding to the event loop, which is faster. */
 const smallBytesMax = 32 * 1024;
 
 /**
- * Returns a parser that reads a value only once, when all of it has arrived. Until then it only searches for the value's end, and
- * continues where the previous search stopped. It is meant for headers, because it does not pause. Error: `MESSAGE_TOO_LARGE`.
+ * Returns a parser that decodes a value once, when all of it has arrived. Until then, it only scans for the end of the
+ * value, resuming where the previous scan stopped. It is meant for headers, because it never yields to the event loop.
+ * Fails with `MESSAGE_TOO_LARGE`.
  */
 export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
 	const end = new ValueEnd();
@@ -31,7 +32,10 @@ export function messageParser<Value>(codec: Readable<Value>): Parse<Value> {
 	};
 }
 
-/** The argument of a call, the steps that read a long one, or the error `MESSAGE_TOO_LARGE` if it was passed over. */
+/**
+ * One of three results: the argument of a call, the steps that read a long argument, or a `MESSAGE_TOO_LARGE` error if
+ * the argument was skipped.
+ */
 export type ArgumentRead<Value> =
 	| { readonly argument: Value }
 	| { readonly steps: Steps<Value> }
@@ -44,6 +48,7 @@ export function argumentParser<Value>(codec: Readable<Value>): Parse<ArgumentRea
 		const endOffset = offset + end.find(buffer.subarray(offset));
 		const excess = excessOf(end);
 		if (excess !== undefined) return { value: { refusal: tooLarge(excess) }, endOffset };
+
 		const reader = new Reader(buffer, offset);
 		const value = end.count > smallValuesMax ? { steps: readInSteps(codec, reader) } : { argument: codec.read(reader) };
 		return { value, endOffset };
@@ -57,10 +62,13 @@ function excessOf(end: ValueEnd): string | undefined {
 }
 
 function tooLarge(excess: string): DiscoError {
-	return new DiscoError("MESSAGE_TOO_LARGE", `the message has more than ${excess}; send less at a time`);
+	return new DiscoError("MESSAGE_TOO_LARGE", `the message has more than ${excess}; send less data in each request`);
 }
 
-/** Works like `messageParser` for replies, which can be long lists. They are read in slices, and the value is then a promise. */
+/**
+ * Works like `messageParser` for replies, which can be long lists. A long reply is read in time slices, so its value is
+ * a promise.
+ */
 export function replyParser<Value>(reply: ReplyReader<Value>): Parse<Value | Promise<Value>> {
 	const end = new ValueEnd();
 	return (buffer, offset) => {

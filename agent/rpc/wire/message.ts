@@ -1,9 +1,9 @@
 import { Writer } from "../../../lib/msgpack/index.ts";
 
-/** The writer for all calls of `message`, which are never nested. */
+/** All calls of `encodeMessage` share this writer, which is safe because they are never nested. */
 const shared = new Writer(1024);
 
-/** Returns the bytes that `write` writes: a header and the value that follows it. Passes on any error of `write`. */
+/** Returns the bytes that `write` produces: a header and the value that follows it. Rethrows any error of `write`. */
 export function message(write: (writer: Writer) => void): Uint8Array {
 	try {
 		write(shared);

@@ -69,7 +69,7 @@ function method<Argument, Reply>(
 	return { name, argument, reply };
 }
 
-/** The RPC methods between agents. Names and fields are Consul's. */
+/** The RPC methods that agents call on each other. Names and fields match Consul's. */
 export const methods = {
 	ping: method("Status.Ping", empty, empty),
 	leader: method("Status.Leader", datacenterRequest, string),

@@ -1,4 +1,4 @@
-/** Counts the calls in progress that their callers cannot repeat safely, so that a server can finish them before it stops. */
+/** Counts the calls in progress that cannot be retried safely, so that a server can finish them before it stops. */
 export class OpenWrites {
 	#count = 0;
 	#onNone: (() => void)[] = [];

@@ -7,16 +7,16 @@ import { type CallOptions, RpcStream } from "./rpc-stream.ts";
 import { YamuxSession } from "./yamux.ts";
 
 const connectTimeoutMsDefault = 10_000;
-/** Limits the idle streams that are kept for later calls. */
+/** Limits the number of idle streams that are kept for later calls. */
 const idleStreamsMax = 32;
 /**
- * A replaced connection is closed after this time. Calls that still wait for an answer then fail with `CONNECTION_REPLACED`, and their callers repeat
- * them: only reads wait so long.
+ * A replaced connection is closed after this time. Calls that are still waiting for a reply then fail with
+ * `CONNECTION_REPLACED` and are retried by their callers. That is safe because only reads wait this long.
  */
 const replacedMs = 10_000;
 const pollMs = 50;
 
-/** Calls one server, over a yamux session that is opened when it is needed. Each call in progress uses a stream of its own. */
+/** Calls one server over a yamux session, which is opened on demand. Each call in progress has its own stream. */
 export class RpcClient {
 	readonly #network: Network;
 	readonly #clock: Clock;
@@ -26,7 +26,7 @@ export class RpcClient {
 	#open: YamuxSession | undefined;
 	#opening: Promise<YamuxSession> | undefined;
 	#idle: RpcStream[] = [];
-	/** The streams on which blocking queries wait. */
+	/** The streams that carry blocking queries. */
 	readonly #waiting = new Set<RpcStream>();
 	#closed = false;
 
@@ -34,7 +34,7 @@ export class RpcClient {
 		readonly network: Network;
 		readonly clock: Clock;
 		readonly to: Address;
-		/** Several clients can share their deadlines. */
+		/** Lets several clients share one set of deadlines. */
 		readonly deadlines?: Deadlines;
 		readonly connectTimeoutMs?: number;
 	}) {
@@ -45,7 +45,7 @@ export class RpcClient {
 		this.#to = options.to;
 	}
 
-	/** Fails as `RpcStream.call` and `Network.connect` do. */
+	/** Fails with the errors of `RpcStream.call` and `Network.connect`. */
 	async call<Argument, Reply>(
 		method: CalledMethod<Argument, Reply>,
 		argument: Argument,
@@ -54,6 +54,7 @@ export class RpcClient {
 		const session = this.#open?.isOpen === true ? this.#open : await this.#openSession();
 		const stream = this.#streamOf(session);
 		if (options.isWait === true) this.#waiting.add(stream);
+
 		try {
 			return await stream.call(method, argument, options);
 		} finally {
@@ -64,31 +65,39 @@ export class RpcClient {
 		}
 	}
 
-	/** Makes the blocking queries in progress fail with `NO_LEADER`, because this server no longer leads. */
+	/**
+	 * Fails the blocking queries in progress with `NO_LEADER`. Called when this client's server is no longer the leader.
+	 */
 	endWaits(): void {
 		if (this.#waiting.size === 0) return;
 		const error = new DiscoError("NO_LEADER", "another server has become the leader; try again", { retryable: true });
 		for (const stream of this.#waiting) stream.fail(error);
 	}
 
-	/** Makes the next calls use a new connection, and resolves when the old one is closed. Calls in progress have some time to end on it. */
+	/**
+	 * Switches later calls to a new connection, and resolves when the old one is closed. Calls in progress get a grace
+	 * period to finish on the old one.
+	 */
 	async replace(): Promise<void> {
-		// A connection that is being opened may have the old settings, too.
+		// A connection that is still being opened may also use the old settings.
 		await this.#opening?.catch(() => undefined);
 		const old = this.#open;
 		if (old === undefined) return;
+
 		this.#open = undefined;
 		for (const stream of this.#idle.splice(0)) void stream.close();
+
 		const untilMs = this.#clock.monotonicMs() + replacedMs;
 		while (old.streamCount > 0 && old.isOpen && this.#clock.monotonicMs() < untilMs) await pause(pollMs, this.#clock);
-		const why = "the connection was replaced, because this agent has another certificate";
+
+		const why = "the connection was replaced because this agent's certificate has changed";
 		await old.close(new DiscoError("CONNECTION_REPLACED", why, { retryable: true }));
 	}
 
 	async close(): Promise<void> {
 		this.#closed = true;
 		this.#idle = [];
-		// The call that needed the connection reports why it could not be opened.
+		// If opening fails, the call that needed the connection reports the error.
 		await this.#opening?.catch(() => undefined);
 		await this.#open?.close();
 	}
@@ -98,7 +107,7 @@ export class RpcClient {
 		return new RpcStream(session.open(), this.#deadlines);
 	}
 
-	/** Opens a session. Calls that arrive meanwhile wait for the same one. */
+	/** Opens a session. Calls that arrive in the meantime wait for the same session. */
 	#openSession(): Promise<YamuxSession> {
 		this.#opening ??= this.#connect().finally(() => {
 			this.#opening = undefined;
@@ -109,6 +118,7 @@ export class RpcClient {
 	async #connect(): Promise<YamuxSession> {
 		const connection: Connection = await this.#network.connect(this.#to, { timeoutMs: this.#connectTimeoutMs });
 		await connection.write(Uint8Array.of(firstBytes.yamux));
+
 		const session = new YamuxSession({ connection, clock: this.#clock, side: "client" });
 		this.#idle = [];
 		this.#open = session;

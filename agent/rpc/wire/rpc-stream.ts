@@ -9,18 +9,18 @@ import { messageParser, replyParser } from "./message-parser.ts";
 import { MessageReader, type MessageSource } from "./message-reader.ts";
 import { type CalledMethod, errorBody, requestHeader, responseHeader } from "./rpc.ts";
 
-/** Consul's servers put this in front of the error text, once for each of them that forwarded the call. */
+/** Each Consul server that forwards a call adds this prefix to the error text. */
 const hopPrefix = "rpc error making call: ";
 
 export interface CallOptions {
 	readonly timeoutMs: number;
-	/** If it is aborted, the call is given up and the server is notified. */
+	/** Aborting this signal cancels the call and notifies the server. */
 	readonly signal?: EndSignal | undefined;
-	/** Marks a blocking query that `RpcClient.endWaits` may end. */
+	/** Marks a blocking query that `RpcClient.endWaits` may interrupt. */
 	readonly isWait?: boolean;
 }
 
-/** The stream on which calls are made. `YamuxStream` is one. */
+/** A stream on which calls are made, such as `YamuxStream`. */
 export interface CallStream extends MessageSource {
 	write(bytes: Uint8Array): Promise<void>;
 	close(): Promise<void>;
@@ -37,13 +37,15 @@ interface Call {
 	readonly onAbort: () => void;
 	readonly parseHeader: Parse<Infer<typeof responseHeader>>;
 	/**
-	 * The parser for the rest of the answer, and the error text from the header (empty for a success). Undefined until the header has
-	 * arrived.
+	 * The parser for the rest of the reply, and the error text from the header (empty on success). Undefined until the
+	 * header has arrived.
 	 */
 	body: { readonly parse: Parse<unknown>; readonly error: string } | undefined;
 }
 
-/** Makes calls on one stream, one after the other. Data is read as it arrives, so that a call needs only one promise. */
+/**
+ * Makes calls on one stream, one after the other. Data is read as it arrives, so that a call needs only one promise.
+ */
 export class RpcStream implements Waiting {
 	readonly #stream: CallStream;
 	readonly #deadlines: Deadlines;
@@ -60,9 +62,11 @@ export class RpcStream implements Waiting {
 	}
 
 	/**
-	 * Fails with the server's error: a `DiscoError` with the code that the server sent or that its text implies, otherwise
-	 * `RPC_FAILED`. The stream can still be used then, unless the server does not know the method. It also fails with `CALL_TIMEOUT`,
-	 * `WAIT_ABORTED`, or the connection's error; then the stream cannot be used any more.
+	 * Fails with the server's error: a `DiscoError` with the code that the server sent or that its text implies,
+	 * otherwise `RPC_FAILED`. The stream remains usable after such an error, unless the method is unknown to the server.
+	 *
+	 * Also fails with `CALL_TIMEOUT`, `WAIT_ABORTED` or the connection's error, after which the stream is no longer
+	 * usable.
 	 */
 	call<Argument, Reply>(
 		method: CalledMethod<Argument, Reply>,
@@ -74,6 +78,7 @@ export class RpcStream implements Waiting {
 			requestHeader.write(writer, { ServiceMethod: method.name, Seq: seq });
 			method.argument.write(writer, argument);
 		});
+
 		return new Promise((resolve, reject) => {
 			const onAbort = () => this.#giveUp("caller");
 			this.#call = {
@@ -88,18 +93,20 @@ export class RpcStream implements Waiting {
 				parseHeader: messageParser(responseHeader),
 				body: undefined,
 			};
+
 			if (signal?.aborted === true) {
 				onAbort();
 				return;
 			}
+
 			signal?.addEventListener("abort", onAbort, { once: true });
 			this.#stream.write(question).catch((error: unknown) => this.fail(error));
 		});
 	}
 
-	/** Gives up the call because its time is over. */
+	/** Abandons the call because it has timed out. */
 	onDue(): void {
-		this.#giveUp("time");
+		this.#giveUp("timeout");
 	}
 
 	async close(): Promise<void> {
@@ -107,12 +114,12 @@ export class RpcStream implements Waiting {
 		await this.#stream.close();
 	}
 
-	/** Reads the part of the answer that has arrived. */
+	/** Reads as much of the reply as has arrived. */
 	#proceed(): void {
 		const call = this.#call;
 		try {
 			if (call !== undefined) this.#readReply(call);
-			// No call is in progress, and the stream has ended, so no further call is possible.
+			// The stream has ended while no call was in progress, so it cannot be used again.
 			else if (this.isUsable && this.#stream.ending !== undefined) void this.close();
 		} catch (error) {
 			this.fail(error);
@@ -124,19 +131,22 @@ export class RpcStream implements Waiting {
 			const header = this.#reader.read(call.parseHeader);
 			if (header === undefined) return;
 			const { Seq, Error: error } = header.value;
-			if (Seq !== call.seq) throw new DiscoError("RPC_INVALID", `answer ${Seq} to question ${call.seq}`);
+			if (Seq !== call.seq)
+				throw new DiscoError("RPC_INVALID", `received reply ${Seq}, but expected the reply to request ${call.seq}`);
 			call.body = { parse: error === "" ? replyParser(call.method.reply) : messageParser(errorBody), error };
 		}
+
 		const { parse, error } = call.body;
 		const read = this.#reader.read(parse);
 		if (read === undefined) return;
+
 		this.#finish(call);
 		if (error.startsWith("rpc: can't find")) this.isUsable = false;
 		if (error === "") call.resolve(read.value as never);
 		else call.reject(errorOf(error, read.value as Infer<typeof errorBody>));
 	}
 
-	/** Makes the call in progress fail with this error, and closes the stream. */
+	/** Fails the call in progress with this error, and closes the stream. */
 	fail(error: unknown): void {
 		const call = this.#call;
 		if (call !== undefined) this.#finish(call);
@@ -144,13 +154,14 @@ export class RpcStream implements Waiting {
 		call?.reject(error);
 	}
 
-	#giveUp(by: "time" | "caller"): void {
+	#giveUp(by: "timeout" | "caller"): void {
 		const call = this.#call;
 		if (call === undefined) return;
+
 		const error =
 			by === "caller"
-				? new DiscoError("WAIT_ABORTED", "the wait was ended", { retryable: true })
-				: new DiscoError("CALL_TIMEOUT", `${call.method.name} was not answered within ${call.timeoutMs} ms`, {
+				? new DiscoError("WAIT_ABORTED", "the wait was aborted", { retryable: true })
+				: new DiscoError("CALL_TIMEOUT", `${call.method.name} received no reply within ${call.timeoutMs} ms`, {
 						retryable: true,
 					});
 		this.fail(error);
@@ -163,7 +174,7 @@ export class RpcStream implements Waiting {
 	}
 }
 
-/** Maps texts of Consul's servers to our error codes. Disco's servers send the code itself. */
+/** Maps the error texts of Consul's servers to our error codes. Disco's servers send the code itself. */
 const codesByText: readonly (readonly [text: string, code: string])[] = [
 	["No cluster leader", "NO_LEADER"],
 	["Not ready to serve consistent reads", "NO_LEADER"],
@@ -177,6 +188,7 @@ const codesByText: readonly (readonly [text: string, code: string])[] = [
 	["Query not found", "QUERY_NOT_FOUND"],
 	["RPC rate limit exceeded", "SERVER_OVERLOADED"],
 ];
+
 const retryableCodes: ReadonlySet<string> = new Set([
 	"NO_LEADER",
 	"LOG_BUSY",
@@ -187,7 +199,7 @@ const retryableCodes: ReadonlySet<string> = new Set([
 
 /** Returns the error that a server sent. Disco's servers add their own code and message to Consul's text. */
 export function errorOf(text: string, body: { readonly Code: string; readonly Message: string }): DiscoError {
-	const told = text.replaceAll(hopPrefix, "");
-	const code = body.Code || (codesByText.find(([known]) => told.includes(known))?.[1] ?? "RPC_FAILED");
-	return new DiscoError(code, body.Message || told, { retryable: retryableCodes.has(code) });
+	const originalText = text.replaceAll(hopPrefix, "");
+	const code = body.Code || (codesByText.find(([known]) => originalText.includes(known))?.[1] ?? "RPC_FAILED");
+	return new DiscoError(code, body.Message || originalText, { retryable: retryableCodes.has(code) });
 }

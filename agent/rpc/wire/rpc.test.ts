@@ -185,7 +185,7 @@ describe("the server port", () => {
 		const huge = { name: methods.ping.name, argument: list(bool), reply: empty };
 		await expect(during(client.call(huge, Array(530_000).fill(true), { timeoutMs: 1_000 }))).rejects.toMatchObject({
 			code: "MESSAGE_TOO_LARGE",
-			message: "the message has more than 524288 values; send less at a time",
+			message: "the message has more than 524288 values; send less data in each request",
 		});
 		expect(await during(client.call(methods.ping, {}, { timeoutMs: 1_000 }))).toEqual({});
 	});

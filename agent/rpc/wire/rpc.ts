@@ -3,14 +3,15 @@ import type { CallEnd } from "../../endpoints/index.ts";
 import type { ReplyReader } from "./message-parser.ts";
 
 /**
- * The headers of Go's net/rpc with MessagePack, as Consul uses it. Request and answer are a header and a value each, and a stream
- * carries one call at a time.
+ * The headers of Go's net/rpc with MessagePack, as Consul uses it. A request or reply consists of a header and a value.
+ * A stream carries one call at a time.
  */
 export const requestHeader = struct({ ServiceMethod: string, Seq: u64 });
 export const responseHeader = struct({ ServiceMethod: string, Seq: u64, Error: string });
+
 /**
- * The value that follows the header of an error. Consul sends an empty struct and ignores the content of those that it receives.
- * Disco sends its own error code and message, because the header has Consul's text.
+ * The value that follows the header of an error reply. Consul sends an empty struct, and ignores the contents when it
+ * receives one. Disco sends its own error code and message here, because the header carries Consul's text.
  */
 export const errorBody = struct({ Code: omitEmpty(string), Message: omitEmpty(string) });
 
@@ -30,25 +31,26 @@ export interface CalledMethod<Argument, Reply> {
 
 /** The part of a call that the server's implementation needs. */
 export interface ServedCall {
-	/** Aborted when the caller has gone or has given up the call. */
+	/** Aborted when the caller has disconnected or canceled the call. */
 	readonly signal: CallEnd;
 }
 
-/** The argument of a call that is refused, whatever it contains. */
+/** Discards the argument of a call that will be rejected anyway. */
 export const ignoredArgument: Readable<undefined> = { read: () => undefined };
 
-/** Writes a reply. Long replies are already encoded, in parts. */
+/** A function that writes a reply, or the already encoded parts of a long reply. */
 export type EncodedReply = ((writer: Writer) => void) | readonly Uint8Array[];
 
-/** A method with its implementation. Errors of the implementation are sent to the caller. */
+/** A method with its implementation. Errors that the implementation throws are sent to the caller. */
 export interface ServedMethod<Argument = unknown> {
 	readonly name: string;
-	/** Set if the caller repeats the call when the connection is lost. */
+	/** Set if the caller retries the call when the connection is lost. */
 	readonly isRead?: true;
 	readonly argument: Readable<Argument>;
 	answer(argument: Argument, call: ServedCall): Promise<EncodedReply>;
 }
 
+/** Pairs a method with the handler that implements it. */
 export function served<Argument, Reply>(
 	method: Method<Argument, Reply>,
 	act: (argument: Argument, call: ServedCall) => Promise<Reply>,

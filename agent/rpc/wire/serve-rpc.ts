@@ -21,30 +21,31 @@ import {
 } from "./rpc.ts";
 import { isVitalCall } from "./vital-calls.ts";
 
-/** The stream on which calls arrive and answers are sent. */
+/** The stream on which calls arrive and replies are sent. */
 export interface ServedStream extends MessageSource {
 	write(bytes: Uint8Array): Promise<void>;
 	close(): Promise<void>;
-	/** The address of the agent that calls. */
+	/** The address of the calling agent. */
 	readonly remote?: Address;
-	/** Calls the listener once when the peer has ended its direction, or the connection has broken. */
+	/** Calls the listener once, when the peer has stopped sending or the connection has broken. */
 	onPeerEnd?(listener: () => void): void;
 }
 
 export interface ServeOptions {
-	/** Gets the writes that are being answered. */
+	/** Tracks the writes in progress. */
 	readonly writes?: OpenWrites;
 	/** Decides when calls run. Without it, they run immediately. */
 	readonly queue?: FairQueue | undefined;
 }
 
-/** Size of a call, as far as it counts for the queue. Large ones are values of keys. */
+/** The size that the queue assumes for every call. Only calls that carry KV values are large. */
 const callBytes = 16 * 1024;
 
 interface Header {
 	readonly ServiceMethod: string;
 	readonly Seq: number;
 }
+
 /** The implementation of the called method; undefined if no such method exists. */
 type Run = ((call: ServedCall) => Promise<EncodedReply>) | undefined;
 
@@ -55,8 +56,9 @@ interface Begun {
 }
 
 /**
- * Answers calls, one after the other, and resolves when the peer has ended the stream. After a call of an unknown method, the stream
- * is closed, as in Consul; after other errors it can still be used. Never throws: malformed input ends the stream.
+ * Handles calls one after the other, and resolves when the peer has closed the stream. A call to an unknown method
+ * closes the stream, as in Consul; after any other error, the stream remains usable. Never throws: malformed input
+ * closes the stream.
  */
 export function serveRpcStream(
 	stream: ServedStream,
@@ -81,13 +83,13 @@ class StreamServer implements QueuedRequest {
 	/** The header of a call whose argument has not arrived yet, and the parser for the argument. */
 	#begun: Begun | undefined;
 	readonly #queue: FairQueue | undefined;
-	/** The call that waits in the queue. */
-	#waiting: { readonly header: Header; readonly run: Run } | undefined;
+	/** The call that is waiting in the queue. */
+	#waiting: { readonly header: Header; readonly handler: Run } | undefined;
 	readonly client: string;
 	readonly sizeBytes = callBytes;
 	isVital = false;
 	ranMs = Number.NEGATIVE_INFINITY;
-	/** True while a call is being answered, and after the stream has ended. Nothing is read then. */
+	/** True while a call is being handled, and after the stream has ended. Nothing is read during that time. */
 	#isBusy = false;
 
 	constructor(
@@ -109,21 +111,23 @@ class StreamServer implements QueuedRequest {
 		stream.onPeerEnd?.(() => this.#call.signal.abort());
 	}
 
-	/** Reads the data that has arrived, and answers the call as soon as it is complete. */
+	/** Reads the data that has arrived, and handles the call as soon as it is complete. */
 	proceed(): void {
 		if (this.#isBusy) return;
 		try {
 			this.#begun ??= this.#readHeader();
 			if (this.#begun === undefined) return;
+
 			const begun = this.#begun;
 			const read = this.#reader.read(begun.parse)?.value;
 			if (read === undefined) return;
+
 			this.#begun = undefined;
 			this.#isBusy = true;
 			if ("steps" in read) void this.#admitLong(begun, read.steps);
 			else this.#admit(begun, read);
 		} catch {
-			// The peer is not sent an error; it only sees that the stream ends.
+			// No error is sent; the peer only sees the stream close.
 			this.#end();
 		}
 	}
@@ -132,16 +136,17 @@ class StreamServer implements QueuedRequest {
 		try {
 			this.#admit(begun, { argument: await inSlices(steps, nodeClock) });
 		} catch {
-			// A malformed argument ends the stream, as in `proceed`.
+			// A malformed argument closes the stream, as in `proceed`.
 			this.#end();
 		}
 	}
 
-	/** Answers a complete call, or lets it wait for its turn. */
+	/** Runs a complete call immediately, or queues it if the server is busy. */
 	#admit({ header, method }: Begun, read: Exclude<ArgumentRead<unknown>, { readonly steps: unknown }>): void {
 		const run: Run =
 			method && ((call) => ("refusal" in read ? Promise.reject(read.refusal) : method.answer(read.argument, call)));
-		this.#waiting = { header, run };
+		this.#waiting = { header, handler: run };
+
 		if (this.#isWrite(header)) this.#writes.begin();
 		if (this.#queue === undefined || this.#queue.isFree()) this.run();
 		else {
@@ -150,14 +155,14 @@ class StreamServer implements QueuedRequest {
 		}
 	}
 
-	/** Answers the call that has waited for its turn. */
+	/** Runs the waiting call. The queue calls this when it is the call's turn. */
 	run(): void {
 		const call = this.#waiting;
 		this.#waiting = undefined;
-		if (call !== undefined) void this.#answer(call.header, call.run);
+		if (call !== undefined) void this.#answer(call.header, call.handler);
 	}
 
-	/** Refuses the call that should have waited. */
+	/** Rejects the waiting call, because the server is overloaded. */
 	refuse(): void {
 		const call = this.#waiting;
 		this.#waiting = undefined;
@@ -185,6 +190,7 @@ class StreamServer implements QueuedRequest {
 		} finally {
 			if (this.#isWrite(header)) this.#writes.end();
 		}
+
 		if (run === undefined) return this.#end();
 		this.#isBusy = false;
 		this.proceed();
@@ -209,12 +215,12 @@ class StreamServer implements QueuedRequest {
 
 const refused: Run = () =>
 	Promise.reject(
-		new DiscoError("SERVER_OVERLOADED", "the server has more requests than it can answer; try again later", {
+		new DiscoError("SERVER_OVERLOADED", "the server is receiving more requests than it can handle; try again later", {
 			retryable: true,
 		}),
 	);
 
-/** Returns the parts of the answer. */
+/** Waits for the handler, and returns the encoded parts of its reply or error. */
 async function outcome(header: Header, running: Promise<EncodedReply>): Promise<readonly Uint8Array[]> {
 	let reply: EncodedReply;
 	try {
@@ -222,6 +228,7 @@ async function outcome(header: Header, running: Promise<EncodedReply>): Promise<
 	} catch (error) {
 		return [encodeError(header, referenceText(error), error)];
 	}
+
 	const first = message((writer) => {
 		responseHeader.write(writer, { ServiceMethod: header.ServiceMethod, Seq: header.Seq, Error: "" });
 		if (typeof reply === "function") reply(writer);
@@ -238,7 +245,7 @@ function encodeError(header: Header, text: string, error?: unknown): Uint8Array 
 	});
 }
 
-/** Returns Consul's text, because callers look for it. */
+/** Returns Consul's error text for an unknown method, because callers match on it. */
 function unknownMethod(name: string, methods: ReadonlyMap<string, ServedMethod>): string {
 	const service = `${name.split(".")[0]}.`;
 	const known = [...methods.keys()].some((each) => each.startsWith(service));

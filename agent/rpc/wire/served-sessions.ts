@@ -5,7 +5,7 @@ import type { ServedMethod } from "./rpc.ts";
 import { serveRpcStream } from "./serve-rpc.ts";
 import { YamuxSession } from "./yamux.ts";
 
-/** Limits the time for `finish`. */
+/** Limits how long `finish` waits. */
 const finishMsMax = 2_000;
 
 /** The yamux sessions that other agents have opened to a server port. */
@@ -30,7 +30,7 @@ export class ServedSessions {
 		this.#methods = methods;
 	}
 
-	/** Answers the calls on a connection, and resolves when it has ended. */
+	/** Serves the calls on a connection, and resolves when it has closed. */
 	serve(connection: Connection): Promise<void> {
 		return new Promise((resolve) => {
 			const session: YamuxSession = new YamuxSession({
@@ -48,8 +48,9 @@ export class ServedSessions {
 	}
 
 	/**
-	 * Makes the callers use other servers, and answers the writes that have arrived, because a caller cannot know whether an unanswered write
-	 * was executed. Reads may stay open: their callers repeat them elsewhere.
+	 * Makes callers switch to other servers, and finishes the writes that have already arrived, because a caller that
+	 * gets no reply cannot know whether its write was executed. Reads may stay open, because their callers retry them
+	 * elsewhere.
 	 */
 	async finish(): Promise<void> {
 		let stopWaiting: () => void = () => {};
@@ -57,6 +58,7 @@ export class ServedSessions {
 			stopWaiting = resolve;
 		});
 		const timer = this.#clock.after(finishMsMax, stopWaiting);
+
 		const retired = Promise.all([...this.#open].map((session) => session.retire()));
 		await Promise.race([retired.then(() => this.#writes.none()), late]);
 		timer.cancel();

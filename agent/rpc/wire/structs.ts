@@ -35,7 +35,7 @@ const stringMap = recordOf(string);
 const origin = { Author: omitEmpty(string), Note: omitEmpty(string) };
 export const kvsRequest = struct({ Datacenter: string, Op: string, DirEnt: keyMsgpack, Token: string, ...origin });
 export const keyRequest = struct({ Datacenter: string, Key: string, ...queryOptions });
-/** Consul misspells `Seperator`, too. */
+/** `Seperator` is misspelled in Consul too. */
 export const keyListRequest = struct({ Datacenter: string, Prefix: string, Seperator: string, ...queryOptions });
 export const indexedDirEntries = struct({ Entries: list(keyMsgpack), ...queryMeta });
 export const indexedKeyList = struct({ Keys: list(string), ...queryMeta });
@@ -79,6 +79,7 @@ export const coordinateUpdateRequest = struct({
 	Coord: coordinateMsgpack,
 	Token: string,
 });
+
 /** The network coordinates of each datacenter's servers. */
 export const datacenterCoordinates = list(
 	struct({ Datacenter: string, AreaID: string, Coordinates: coordinatesMsgpack }),
@@ -108,7 +109,8 @@ export const queryExecuteResponse = struct({
 	Failovers: i64,
 	...queryMeta,
 });
-/** Another datacenter's query, which asks for the matching instances in this one. */
+
+/** A query from another datacenter, which requests the matching instances in this one. */
 export const queryExecuteRemoteRequest = struct({
 	Datacenter: string,
 	Query: queryMsgpack,
@@ -162,6 +164,7 @@ export const raftConfiguration = struct({
 });
 export const removePeerRequest = struct({ Datacenter: string, Address: string, ID: string, Token: string });
 export const setAutopilotRequest = struct({ Datacenter: string, Config: autopilotMsgpack, CAS: bool, Token: string });
+
 export const autopilotHealth = struct({
 	Healthy: bool,
 	FailureTolerance: i64,
@@ -170,7 +173,7 @@ export const autopilotHealth = struct({
 			ID: string,
 			Name: string,
 			Address: string,
-			/** Index in `serfStatuses` (forward/operator.ts). */
+			/** Index in `serfStatuses` (forward/families/operator.ts). */
 			SerfStatus: i64,
 			Version: string,
 			Leader: bool,
@@ -182,7 +185,7 @@ export const autopilotHealth = struct({
 			StableSince: bytes,
 		}),
 	),
-	/** An addition of disco, which Consul and older versions skip. */
+	/** Exists only in disco. Consul and older versions of disco skip this field. */
 	LostServers: omitEmpty(
 		list(struct({ ID: string, Name: string, Address: string, RemovedMs: i64, Services: list(string), Instances: i64 })),
 	),
@@ -204,6 +207,7 @@ const autopilotServer = struct({
 	Stats: struct({ LastContact: i64, LastTerm: u64, LastIndex: u64 }),
 	Health: struct({ Healthy: bool, StableSince: bytes }),
 });
+
 export const autopilotState = struct({
 	Healthy: bool,
 	FailureTolerance: i64,
@@ -212,7 +216,7 @@ export const autopilotState = struct({
 	Voters: list(string),
 });
 
-/** The usage by datacenter. Only newer versions of Consul have this method. */
+/** Usage counts by datacenter. Only newer versions of Consul have this method. */
 export const usage = struct({
 	Usage: recordOf(
 		struct({
@@ -230,6 +234,7 @@ export const usage = struct({
 
 export const eventFireRequest = struct({ Datacenter: string, Name: string, Payload: bytes, ...queryOptions });
 export const eventFireResponse = struct(queryMeta);
+
 export const keyringRequest = struct({
 	Operation: string,
 	Key: string,
@@ -239,6 +244,7 @@ export const keyringRequest = struct({
 	LocalOnly: bool,
 	...queryOptions,
 });
+
 /** One response for each gossip pool. */
 export const keyringResponses = struct({
 	Responses: list(
@@ -269,11 +275,13 @@ const kvRevision = struct({
 	Note: omitEmpty(string),
 });
 export const kvHistory = struct({ Revisions: list(kvRevision), ...queryMeta });
+
 export const keepHistoryRequest = struct({
 	Datacenter: string,
 	Rules: list(struct({ Prefix: string, RevisionsMax: i64 })),
 	Token: string,
 });
+
 export const kvPageRequest = struct({
 	Datacenter: string,
 	Prefix: string,
@@ -283,6 +291,7 @@ export const kvPageRequest = struct({
 	Limit: i64,
 	...queryOptions,
 });
+
 const kvPageEntry = struct({
 	Name: string,
 	/** Folders have only a name and a count. */
@@ -298,7 +307,8 @@ const kvPageEntry = struct({
 export type WireKvPageEntry = Infer<typeof kvPageEntry>;
 /** `Next` is empty on the last page. */
 export const kvPage = struct({ Entries: list(kvPageEntry), Next: string, Total: i64, ...queryMeta });
-/** The fields that a kind of change does not have are zero. */
+
+/** Fields that do not apply to the kind of change are zero. */
 export const kvChangeRequest = struct({
 	Datacenter: string,
 	Kind: string,
@@ -315,6 +325,7 @@ export const kvChangeRequest = struct({
 	...origin,
 });
 export type WireKvChange = Infer<typeof kvChangeRequest>;
+
 export const kvChanged = struct({
 	Index: u64,
 	Created: list(string),
@@ -323,16 +334,23 @@ export const kvChanged = struct({
 	Deleted: list(string),
 	ResultsFilteredByACLs: bool,
 });
-/** An empty ID stands for the most suitable follower. */
-/** What a server reports about its log. `LastContact` is the time since it heard of the leader, as a duration in Go's syntax. */
+
+/**
+ * A server's report on its Raft log. `LastContact` is the time since it last heard from the leader, as a Go duration
+ * string.
+ */
 export const raftStats = struct({ LastContact: string, LastTerm: u64, LastIndex: u64 });
 
 /** The time of a server, in milliseconds since the Unix epoch. */
 export const clock = struct({ NowMs: u64 });
 
+/** Requests a leadership transfer. An empty ID selects the most suitable follower. */
 export const transferRequest = struct({ Datacenter: string, ID: string, Token: string });
 
-/** Snapshots. They are not sent by RPC: a connection carries a request, a reply, and the archive after one of them. */
+/**
+ * Snapshots do not use RPC. A connection carries one request and one reply. The archive follows the request (restore)
+ * or the reply (save).
+ */
 export const snapshotRequest = struct({ Datacenter: string, Token: string, AllowStale: bool, Op: i64 });
 export const snapshotOperations = { save: 0, restore: 1 } as const;
 export const snapshotReply = struct({

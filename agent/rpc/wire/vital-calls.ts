@@ -1,10 +1,11 @@
-/** Small calls on which sessions, the health of services, and the rights of a client agent's other calls depend. */
+/** Small calls that sessions, service health, and the authorization of a client agent's other calls depend on. */
 const vital =
 	/^(?:Session\.Renew|Catalog\.(?:Register|Deregister)|Status\.\w+|ACL\.(?:TokenRead|PolicyResolve|RoleResolve))$/;
 
 /**
- * Returns whether a busy server should not refuse a call. Like `agent/http/quick/refusals.ts`, it includes the requests with which Consul's
- * clients watch and release their locks, because they usually arrive through a client agent.
+ * Returns whether a call is so important that a busy server should not reject it. Like `agent/http/quick/refusals.ts`,
+ * this includes the requests that Consul's clients use to watch and release their locks, because those usually arrive
+ * through a client agent.
  */
 export function isVitalCall(method: string, argument: unknown): boolean {
 	if (vital.test(method)) return true;

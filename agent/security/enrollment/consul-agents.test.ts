@@ -61,7 +61,7 @@ it.each([
 	[[agentUri("k1", "dc2")], "localhost", 'for datacenter "dc2"'],
 	[[agentUri("k1"), agentUri("k2")], "localhost", "several URIs"],
 	[["https://example.com"], "localhost", "not a SPIFFE ID"],
-	[["spiffe://x.consul/other"], "localhost", "not that of an agent or service"],
+	[["spiffe://x.consul/other"], "localhost", "does not identify an agent or a service"],
 	[[agentUri("k1")], "server.dc1.consul", "reserved for servers"],
 	[[agentUri("k1")], "k1.Server.dc2.Consul.", "reserved for servers"],
 	[[agentUri("k1")], "s*.dc1.consul", "reserved for servers"],

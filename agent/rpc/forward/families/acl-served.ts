@@ -22,9 +22,13 @@ import { roleForAgents, tokenForAgents, usesOf, wireUses } from "./acl-convert.t
 
 const hidden = "<hidden>";
 
-/** Returns the methods with which agents find the rights of tokens, and with which clients change tokens, policies and roles. */
+/**
+ * Returns the ACL methods. Agents use them to look up a token's permissions, and clients use them to change tokens,
+ * policies and roles.
+ */
 export function aclServed(endpoints: Endpoints, { datacenter }: { readonly datacenter: string }): ServedMethod[] {
 	if (endpoints.acl === undefined) return [];
+
 	const acl = { ...endpoints.acl, ...hashingPolicies(endpoints.acl) };
 	return [
 		served(methods.aclBootstrap, async (argument) =>
@@ -74,21 +78,26 @@ function notFound(): DiscoError {
 
 function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 	const none = { ExpandedPolicies: null, ExpandedRoles: null, AgentACLDefaultPolicy: "", AgentACLDownPolicy: "" };
+
 	return [
 		served(methods.tokenRead, async (argument, call) => {
 			const { TokenID, TokenIDType, Expanded } = argument;
 			const isSecret = TokenIDType !== "accessor";
+
 			const options = readOptionsOf(argument, call);
 			const asked = isSecret ? { ...options, token: TokenID } : options;
 			const reply: Result<AclToken | AclExpandedToken | undefined> = Expanded
 				? await acl.expandedToken(isSecret ? undefined : TokenID, asked)
 				: await (isSecret ? acl.ownToken(asked) : acl.token(TokenID, asked));
+
 			const { value } = reply;
 			const expanded = value !== undefined && "token" in value ? value : undefined;
 			const token = value !== undefined && "token" in value ? value.token : value;
+			const toMessage = isSecret ? tokenForAgents : tokenMessage;
+
 			return {
 				...metaOf(reply),
-				Token: token === undefined ? null : (isSecret ? tokenForAgents : tokenMessage)(token),
+				Token: token === undefined ? null : toMessage(token),
 				Redacted: token?.secretId === hidden,
 				SourceDatacenter: datacenter,
 				...(expanded === undefined
@@ -149,9 +158,9 @@ function tokensServed(acl: AclEndpoints, datacenter: string): ServedMethod[] {
 	];
 }
 
-/** The methods with which an agent reads the policies and roles of the token that a request to it carries. */
+/** Returns the methods that an agent uses to read the policies and roles of the token in an incoming request. */
 function resolvesServed(acl: AclEndpoints): ServedMethod[] {
-	async function expanded(options: ReadOptions): Promise<Result<AclExpandedToken>> {
+	async function readExpandedToken(options: ReadOptions): Promise<Result<AclExpandedToken>> {
 		const reply = await acl.expandedToken(undefined, options);
 		if (reply.value === undefined) throw notFound();
 		return { ...reply, value: reply.value };
@@ -161,7 +170,7 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
 		servedRead(
 			methods.policyResolve,
 			async ({ PolicyIDs }, options) => {
-				const reply = await expanded(options);
+				const reply = await readExpandedToken(options);
 				return ownOnly({ ...reply, value: reply.value.policies }, PolicyIDs);
 			},
 			(policies) => ({ Policies: policies.map(policyMessage) }),
@@ -169,7 +178,7 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
 		servedRead(
 			methods.roleResolve,
 			async ({ RoleIDs }, options) => {
-				const reply = await expanded(options);
+				const reply = await readExpandedToken(options);
 				return ownOnly({ ...reply, value: reply.value.roles }, RoleIDs);
 			},
 			(roles) => ({ Roles: roles.map(roleForAgents) }),
@@ -178,8 +187,8 @@ function resolvesServed(acl: AclEndpoints): ServedMethod[] {
 }
 
 /**
- * Returns the wanted policies or roles of a token. Fails if the token does not have one of them any more; the agent then reads the token
- * again.
+ * Picks the requested policies or roles from those of a token. Fails if one of them is no longer linked to the token,
+ * which makes the agent read the token again.
  */
 function ownOnly<Item extends { readonly id: string }>(
 	reply: Result<readonly Item[]>,

@@ -1,12 +1,13 @@
 import type { AclEndpoints } from "../../../endpoints/index.ts";
 
 /**
- * Returns the leader's ACL endpoints as a follower uses them: they answer a change when this follower has it, too. The caller can then use a
- * new token here immediately. `untilStored` resolves when this server has the changes up to an index.
+ * Wraps the leader's ACL endpoints for use on a follower, so that a write returns only after this follower has stored
+ * it too. The caller can then use a new token here immediately. `untilStored` resolves when this server has stored all
+ * changes up to an index.
  */
 export function answerWhenStored(leader: AclEndpoints, untilStored: (index: number) => Promise<void>): AclEndpoints {
-	async function stored<Result extends { readonly modifyIndex: number }>(asked: Promise<Result>): Promise<Result> {
-		const result = await asked;
+	async function stored<Result extends { readonly modifyIndex: number }>(write: Promise<Result>): Promise<Result> {
+		const result = await write;
 		await untilStored(result.modifyIndex);
 		return result;
 	}

@@ -4,6 +4,7 @@ import { methods } from "../../wire/methods.ts";
 import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { type Caller, command, writeOptionsOf } from "../caller.ts";
 
+/** Returns endpoints that relay actions, such as enabling maintenance mode, to other agents through the servers. */
 export function agentsClient(caller: Caller): AgentsEndpoints {
 	return {
 		async act(node, action, options) {
@@ -11,7 +12,7 @@ export function agentsClient(caller: Caller): AgentsEndpoints {
 				await command(caller, methods.agentAct, { Node: node, ...actionFields(action) }, options);
 			} catch (error) {
 				if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
-				const text = `the servers run Consul or an older disco and cannot reach other agents; run on node "${node}": ${commandFor("disco", action)}`;
+				const text = `the servers run Consul or an older disco and cannot reach other agents; run this on node "${node}": ${commandFor("disco", action)}`;
 				throw new DiscoError("AGENT_FOREIGN", text, { cause: error });
 			}
 		},
@@ -63,6 +64,9 @@ function actionFields({ kind, serviceId, enable, reason }: AgentAction): ActionF
 
 function actionOf({ Kind, ServiceID, Enable, Reason }: ActionFields): AgentAction {
 	if (Kind !== "maintenance" && Kind !== "deregister")
-		throw new DiscoError("ACTION_UNKNOWN", `unknown action "${Kind}"; update this agent to the version of the others`);
+		throw new DiscoError(
+			"ACTION_UNKNOWN",
+			`unknown action "${Kind}"; update this agent to the same version as the other agents`,
+		);
 	return { kind: Kind, serviceId: ServiceID, enable: Enable, reason: Reason };
 }

@@ -7,9 +7,12 @@ import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from ".
 import { autoEncryptOff } from "./refused-methods.ts";
 import { signFor } from "./signing-requests.ts";
 
-/** The server's TLS settings for Consul's client agents, which get them together with their first certificate (`auto_encrypt`). */
+/**
+ * The TLS settings that a server sends to Consul's client agents together with their first certificate
+ * (`auto_encrypt`).
+ */
 export interface AutoEncryptSettings {
-	/** The authorities (PEM) that sign the certificates of servers. */
+	/** The CA certificates (PEM) that sign the servers' certificates. */
 	readonly authorities: readonly string[];
 	readonly verifyServerHostname: boolean;
 }
@@ -22,6 +25,8 @@ export function caClient(caller: Caller): CaEndpoints {
 				options,
 				take: ({ TrustDomain: trustDomain, Roots, ActiveRootID }) => {
 					if (Roots === null || Roots.length === 0) return undefined;
+
+					// The active root comes first.
 					const roots = Roots.toSorted((a, b) => Number(b.ID === ActiveRootID) - Number(a.ID === ActiveRootID));
 					return {
 						trustDomain,
@@ -48,32 +53,33 @@ export function caClient(caller: Caller): CaEndpoints {
 }
 
 export function caServed(
-	{ authority }: Endpoints,
+	{ authority: ca }: Endpoints,
 	{
 		datacenter,
 		autoEncrypt,
 	}: { readonly datacenter: string; readonly autoEncrypt?: () => AutoEncryptSettings | undefined },
 ): ServedMethod[] {
-	if (authority === undefined) return [];
+	if (ca === undefined) return [];
+
 	return [
-		servedRead(methods.roots, (_argument, options) => authority.roots(options), wireRoots),
+		servedRead(methods.roots, (_argument, options) => ca.roots(options), wireRoots),
 		served(methods.signService, async (argument) => {
 			const request = { service: argument.Service, publicKey: argument.PublicKey };
-			const { certificate, uri, index } = await authority.signService(request, writeOptionsOf(argument));
+			const { certificate, uri, index } = await ca.signService(request, writeOptionsOf(argument));
 			return { Certificate: certificate, URI: uri, Index: index };
 		}),
 		served(methods.signAgent, async (argument) => {
 			const { Node: node, PublicKey: publicKey, DNSNames, IPAddresses } = argument;
 			const request = { node, publicKey, dnsNames: DNSNames ?? [], ipAddresses: IPAddresses ?? [] };
-			const { certificate, uri, index } = await authority.signAgent(request, writeOptionsOf(argument));
+			const { certificate, uri, index } = await ca.signAgent(request, writeOptionsOf(argument));
 			return { Certificate: certificate, URI: uri, Index: index };
 		}),
-		served(methods.sign, (argument) => signFor(authority, { csr: argument.CSR, datacenter }, writeOptionsOf(argument))),
-		...(autoEncrypt === undefined ? [] : [autoEncryptServed(authority, datacenter, autoEncrypt)]),
+		served(methods.sign, (argument) => signFor(ca, { csr: argument.CSR, datacenter }, writeOptionsOf(argument))),
+		...(autoEncrypt === undefined ? [] : [autoEncryptServed(ca, datacenter, autoEncrypt)]),
 	];
 }
 
-/** Answers the first request of Consul's client agents, which have no certificate yet. */
+/** Returns the method that handles the first request of a Consul client agent, which has no certificate yet. */
 function autoEncryptServed(
 	ca: CaEndpoints,
 	datacenter: string,
@@ -82,9 +88,11 @@ function autoEncryptServed(
 	return served(methods.autoEncryptSign, async (argument) => {
 		const present = settings();
 		if (present === undefined) throw new DiscoError("NOT_SUPPORTED", autoEncryptOff);
+
 		const options = writeOptionsOf(argument);
 		const certificate = await signFor(ca, { csr: argument.CSR, datacenter }, options);
 		const roots = await ca.roots({ ...options, consistency: "default", minIndex: 0, maxWaitMs: 0 });
+
 		return {
 			IssuedCert: certificate,
 			ConnectCARoots: { ...metaOf(roots), ...wireRoots(roots.value) },
@@ -97,6 +105,7 @@ function autoEncryptServed(
 
 function wireRoots(given: CaRoots | undefined) {
 	if (given === undefined) return { ActiveRootID: "", TrustDomain: "", Roots: null };
+
 	const { trustDomain, roots } = given;
 	const shown = roots.map((root, place) => {
 		const { id, serialNumber, notBeforeMs, notAfterMs } = rootDetails(root.certificate);
@@ -120,6 +129,7 @@ function wireRoots(given: CaRoots | undefined) {
 			ModifyIndex: root.modifyIndex,
 		};
 	});
+
 	return { ActiveRootID: shown[0]?.ID ?? "", TrustDomain: trustDomain, Roots: shown };
 }
 

@@ -40,7 +40,7 @@ export function catalogClient(caller: Caller): CatalogEndpoints {
 				cacheKey: "",
 				fields: metaFilter(options),
 				options,
-				// Consul's servers send them in random order.
+				// Consul's servers send the services in random order.
 				take: ({ Services }) =>
 					(Services ?? [])
 						.map(([name, tags]): TaggedService => [name, tags ?? []])
@@ -71,13 +71,16 @@ export function catalogServed(
 	{ datacenter, filters }: { readonly datacenter: string; readonly filters?: ResultFilters },
 ): ServedMethod[] {
 	const { catalog, health } = endpoints;
-	const node = async (argument: { readonly Node: string; readonly Filter: string }, options: ReadOptions) => {
+
+	const readNode = async (argument: { readonly Node: string; readonly Filter: string }, options: ReadOptions) => {
 		const keep = argument.Filter === "" ? undefined : filters?.service(argument.Filter);
 		const reply = await catalog.node(argument.Node, options);
 		if (reply.value === undefined || keep === undefined) return reply;
+
 		const services = await inSlices(filterInSteps(reply.value.services, keep), nodeClock);
 		return { ...reply, value: { ...reply.value, services } };
 	};
+
 	return [
 		served(methods.register, async (argument) => {
 			await catalog.register(registrationOf(argument, datacenter), writeOptionsOf(argument));
@@ -101,9 +104,10 @@ export function catalogServed(
 			methods.services,
 			async ({ NodeMetaFilters, Filter: expression }, options) => {
 				const keep = expression === "" ? undefined : filters?.listedService(expression);
-				const asked = { ...options, ...metaOfFilter(NodeMetaFilters) };
-				const reply = await catalog.services(asked);
-				return keep === undefined ? reply : { ...reply, value: await servicesWith(catalog, reply.value, keep, asked) };
+				const listOptions = { ...options, ...metaOfFilter(NodeMetaFilters) };
+				const reply = await catalog.services(listOptions);
+				if (keep === undefined) return reply;
+				return { ...reply, value: await servicesWith(catalog, reply.value, keep, listOptions) };
 			},
 			(services) => ({ Services: services }),
 		),
@@ -125,10 +129,10 @@ export function catalogServed(
 			({ ServiceName }, options) => catalog.service(ServiceName, options),
 			() => ({ Services: null }),
 		),
-		servedRead(methods.nodeServiceList, node, (found) => ({
+		servedRead(methods.nodeServiceList, readNode, (found) => ({
 			NodeServices: { Node: found?.node ?? null, Services: found?.services ?? null },
 		})),
-		servedRead(methods.nodeServices, node, (found) => ({
+		servedRead(methods.nodeServices, readNode, (found) => ({
 			NodeServices:
 				found === undefined
 					? null
@@ -137,7 +141,9 @@ export function catalogServed(
 	];
 }
 
-/** Returns the services with at least one instance that passes the filter, and the tags of these instances. */
+/**
+ * Returns the services that have at least one instance that passes the filter, each with the tags of those instances.
+ */
 async function servicesWith(
 	catalog: CatalogEndpoints,
 	services: readonly TaggedService[],
@@ -153,6 +159,7 @@ async function servicesWith(
 		);
 		if (kept.length > 0) shown.push([name, [...new Set(kept.flatMap(({ service }) => service.tags ?? []))]]);
 	}
+
 	return shown;
 }
 

@@ -23,7 +23,7 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
 import { checkedJson, fieldsOf, recordOf } from "./checked-json.ts";
 
-/** Maximum number of traces in an answer. */
+/** Maximum number of traces in a reply. */
 const tracesMax = 1_000;
 
 const fileFields = fieldsOf(text, "Name", "Destination", "State", "ChangedAt");
@@ -31,12 +31,14 @@ const consumer = recordOf({
 	...fieldsOf(text, "Kind", "Client", "ClientID", "Host", "Address", "Node", "Service", "Request", "Since", "LastSeen"),
 	Files: listOf(recordOf(fileFields)),
 });
+
 const toolFile = recordOf({
 	...fileFields,
 	...fieldsOf(text, "Cause", "Error", "Diff"),
 	WaitsFor: listOf(text),
 	Uses: listOf(recordOf({ Kind: text, Name: text })),
 });
+
 const tool = recordOf(
 	{
 		...fieldsOf(text, "Name", "ID", "Host", "Version", "StartedAt", "Summary", "Node", "Address"),
@@ -53,11 +55,13 @@ const tool = recordOf(
 		),
 	},
 );
+
 const step = recordOf({
 	...fieldsOf(text, "Name", "Program", "Host", "Node", "Target"),
 	StartMs: number,
 	DurationMs: number,
 });
+
 const trace = recordOf(
 	{
 		...fieldsOf(text, "ID", "Time", "Kind", "Service", "Instance", "Node", "Check"),
@@ -67,10 +71,12 @@ const trace = recordOf(
 	},
 	{ Before: text, After: text },
 );
+
 const loggedRequest = recordOf({
 	...fieldsOf(text, "Time", "Node", "Client", "Method", "Host", "Path", "Route", "Service", "Instance", "Cause"),
 	...fieldsOf(number, "Status", "DurationMs"),
 });
+
 const requestLog = recordOf({
 	Requests: listOf(loggedRequest),
 	Cursor: text,
@@ -78,11 +84,13 @@ const requestLog = recordOf({
 	Balancers: listOf(recordOf({ Node: text, Logs: boolean, Bans: boolean, TrustedProxies: listOf(text) })),
 	Silent: listOf(text),
 });
+
 const trafficQuestion = recordOf({ Routes: listOf(text), Services: listOf(text), View: text }, { Probe: text });
 const trafficReport = recordOf({
 	Balancers: listOf(recordOf({ Node: text, Routes: listOf(routeTrafficBody) })),
 	Silent: listOf(text),
 });
+
 const question = recordOf(
 	{ Address: text, Route: text, Follow: boolean, ...fieldsOf(number, "ID", "After", "Limit") },
 	{ Traffic: trafficQuestion },
@@ -132,9 +140,10 @@ export function consumersClient(caller: Caller): ConsumerEndpoints {
 	};
 }
 
+/** Turns the error for an unknown RPC method into a readable one, and rethrows any other error. */
 function explainUnknown(error: unknown): never {
 	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
-	const text = "the servers run Consul or an older disco, which do not record the programs that use them";
+	const text = "the servers run Consul or an older disco, so they do not record which programs use them";
 	throw new DiscoError("CONSUMERS_UNKNOWN", text, { cause: error });
 }
 
@@ -168,7 +177,7 @@ export function consumersServed({ consumers }: Endpoints): ServedMethod[] {
 			methods.balancerTurn,
 			async ({ Node, Turn }, options) => {
 				if (Turn.length > turnBytesMax)
-					throw new DiscoError("JSON_INVALID", `a balancer's answer is limited to ${turnBytesMax} bytes`);
+					throw new DiscoError("JSON_INVALID", `a balancer's reply is limited to ${turnBytesMax} bytes`);
 				return consumers.balancerTurn(Node, turnOf(turnBody(parseFirstJson(Turn), "")), options);
 			},
 			(value) => ({ Question: value === null ? "" : JSON.stringify(value) }),

@@ -10,6 +10,7 @@ import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller
 export function coordinateClient(caller: Caller): CoordinateEndpoints {
 	const nodes: CoordinateEndpoints["nodes"] = (options) =>
 		ask(caller, methods.coordinates, { fields: {}, options, take: taken, cacheKey: "" });
+
 	return {
 		async update({ node, segment, coordinate }, options) {
 			await command(caller, methods.coordinateUpdate, { Node: node, Segment: segment, Coord: coordinate }, options);
@@ -27,11 +28,13 @@ export function coordinateClient(caller: Caller): CoordinateEndpoints {
 		},
 		async sortNear(near, list, nodeOf, token) {
 			const { value } = await nodes({ datacenter: "", token, consistency: "stale", minIndex: 0, maxWaitMs: 0 });
+
 			const byNode = new Map<string, CoordinateRecord[]>();
 			for (const record of value) {
 				const key = record.node.toLowerCase();
 				byNode.set(key, [...(byNode.get(key) ?? []), record]);
 			}
+
 			return sortNear(list, nodeOf, near, (node) => byNode.get(node.toLowerCase()) ?? []);
 		},
 	};
@@ -42,7 +45,8 @@ export function coordinateServed({ coordinate }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.coordinateUpdate, async (argument) => {
 			const { Node: node, Segment: segment, Coord: given } = argument;
-			if (given === null) throw new DiscoError("COORDINATE_INVALID", "invalid coordinate: there is none");
+			if (given === null)
+				throw new DiscoError("COORDINATE_INVALID", "invalid coordinate: the request contains no coordinate");
 			await coordinate.update({ node, segment, coordinate: given }, writeOptionsOf(argument));
 			return {};
 		}),

@@ -8,7 +8,8 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
 
 type Name = Exclude<keyof EnrollmentEndpoints, "follow">;
-/** Calls a method with the JSON text of its argument. */
+
+/** Decodes the JSON argument of a method and calls the method. */
 type Reply = (enrollment: EnrollmentEndpoints, argument: string, options: WriteOptions) => Promise<unknown>;
 
 const keyQuestion = objectOf({ node: text, reference: text });
@@ -65,10 +66,11 @@ export function enrollmentClient(caller: Caller): EnrollmentEndpoints {
 		const { Result } = await command(caller, methods.enrollment, fields, options);
 		return JSON.parse(Result);
 	}
+
 	return {
 		async createToken(input, options) {
 			const created = await call("createToken", options, input);
-			// An older leader creates a token for a client instead.
+			// An older leader does not know this kind, and creates a client token instead.
 			if (input.kind === "datacenter" && decodeJoinToken(created.token).kind !== input.kind)
 				throw new DiscoError(
 					"SERVERS_OUTDATED",
@@ -102,10 +104,12 @@ export function enrollmentServed({ enrollment }: Endpoints): ServedMethod[] {
 	if (enrollment === undefined) return [];
 	return [
 		served(methods.enrollment, async (argument) => {
-			const { Method: name, Argument: given } = argument;
-			const reply = Object.hasOwn(replies, name) ? replies[name as Name] : undefined;
-			if (reply === undefined) throw new DiscoError("METHOD_UNKNOWN", `this server does not know ${name}; update it`);
-			const result = await reply(enrollment, given, writeOptionsOf(argument));
+			const { Method: name, Argument: json } = argument;
+			const handler = Object.hasOwn(replies, name) ? replies[name as Name] : undefined;
+			if (handler === undefined)
+				throw new DiscoError("METHOD_UNKNOWN", `this server does not support the method ${name}; update the server`);
+
+			const result = await handler(enrollment, json, writeOptionsOf(argument));
 			return { Result: JSON.stringify(result ?? null) };
 		}),
 		servedRead(

@@ -2,17 +2,17 @@ import { methods } from "../../wire/methods.ts";
 import type { Caller } from "../caller.ts";
 import { command } from "../caller.ts";
 
-/** A user event on its way to the server that spreads it. */
+/** A user event, as it is sent to the server that broadcasts it. */
 export interface EncodedEvent {
-	/** Without prefix. */
+	/** The event's name, without the prefix. */
 	readonly name: string;
-	/** Encoded as gossip carries it. */
+	/** The payload, already encoded for gossip. */
 	readonly payload: Uint8Array;
 	/** The token of the request that fired the event. */
 	readonly token: string;
 }
 
-/** Asks a server of a datacenter to spread a user event there. */
+/** Asks a server in the given datacenter to broadcast a user event there. */
 export async function spreadEvent(
 	caller: Caller,
 	datacenter: string,

@@ -12,13 +12,14 @@ export async function askToExplain(
 ): Promise<string> {
 	const argument = { Node: node, Question: body, Token: token };
 	const kind = { isRead: true, waitMs: 0, signal, isForLeader: true };
+
 	try {
 		return (await caller.call(methods.explainAcl, argument, kind)).Explanation;
 	} catch (error) {
 		if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
 		throw new DiscoError(
 			"ACL_EXPLAIN_ELSEWHERE",
-			"the servers cannot explain requests, because they run Consul or an older disco; explain a permission such as key:write NAME",
+			"the servers cannot explain requests, because they run Consul or an older disco; ask about a permission instead, such as key:write NAME",
 			{ cause: error },
 		);
 	}

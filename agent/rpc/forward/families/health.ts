@@ -27,7 +27,7 @@ export function healthClient(caller: Caller): HealthEndpoints {
 				options,
 				*takeInSteps({ Nodes }) {
 					const all = yield* flatMapInSteps(Nodes ?? [], instanceRecord);
-					// Consul's servers leave this to the agent, too.
+					// Consul's servers also leave it to the agent to filter out instances that are not passing.
 					return options.passing === true ? all.filter(isPassing) : all;
 				},
 			}),
@@ -55,7 +55,10 @@ function checksOf({ HealthChecks }: { readonly HealthChecks: readonly CheckRecor
 	return HealthChecks ?? [];
 }
 
-/** Callers that filter themselves get up to this many instances unfiltered, because both agents then have the whole list in their caches. */
+/**
+ * Lists of up to this many instances are sent unfiltered to callers that filter for themselves, so that both agents can
+ * cache the whole list.
+ */
 const unfilteredMax = 32;
 
 export function healthServed(endpoints: Endpoints, { filters }: { readonly filters?: ResultFilters }): ServedMethod[] {
@@ -94,6 +97,7 @@ export function healthServed(endpoints: Endpoints, { filters }: { readonly filte
 					ServiceName,
 					Object.assign(options, metaOfFilter(NodeMetaFilters), tagsOf(argument)),
 				);
+
 				const isWhole = argument.CallerFilters && (await asked).value.length <= unfilteredMax;
 				const reply = await (isWhole ? asked : filtered(asked, argument, filters?.instance));
 				return nearestFirst(endpoints, argument, reply, ({ node }) => node.node);

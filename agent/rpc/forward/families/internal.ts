@@ -19,11 +19,12 @@ import { instanceRecord, wireInstance } from "./convert.ts";
 import type { EncodedEvent } from "./event.ts";
 import { summariesClient, summariesServed } from "./summaries.ts";
 
-/** The beginning of a server's answer to a method that it does not have. */
+/** The start of the error that a server returns for a method that it does not have. */
 const unknownMethod = "rpc: can't find";
 
 export function internalClient(caller: Caller): InternalEndpoints {
 	const infoOf = (datacenter: string) => (info: WireNodeInfo) => nodeInfoOf(info, datacenter || caller.datacenter);
+
 	const dumps: Pick<InternalEndpoints, "serviceDump" | "nodeDump"> = {
 		serviceDump: (options) =>
 			ask(caller, methods.serviceDump, {
@@ -42,6 +43,7 @@ export function internalClient(caller: Caller): InternalEndpoints {
 				takeInSteps: ({ Dump }) => flatMapInSteps(Dump ?? [], (info) => [infoOf(options.datacenter)(info)]),
 			}),
 	};
+
 	return {
 		...dumps,
 		...summariesClient(caller, dumps),
@@ -86,7 +88,7 @@ export function internalServed(
 		...(internal === undefined ? [] : dumpsServed(internal, options)),
 		served(methods.eventFire, async ({ Datacenter, Name, Payload, Token }) => {
 			if (fireEvent === undefined)
-				throw new DiscoError("EVENT_INVALID", "this server cannot send events because gossip is off");
+				throw new DiscoError("EVENT_INVALID", "this server cannot send events because gossip is disabled");
 			await fireEvent(Datacenter, { name: Name, payload: (Payload ?? new Uint8Array()).slice(), token: Token });
 			return metaOf({ index: 1, knownLeader: true, lastContactMs: 0 });
 		}),
@@ -101,7 +103,7 @@ function dumpsServed(internal: InternalEndpoints, { filters }: { readonly filter
 			methods.serviceChanges,
 			({ Since }, options) => internal.serviceChanges(Since, options),
 			(changes) => {
-				// This server has forwarded the question to an older leader.
+				// This server forwarded the request to an older leader, which does not have the method.
 				if (changes === undefined) throw new DiscoError("RPC_FAILED", `${unknownMethod} method Disco.ServiceChanges`);
 				return changes;
 			},
@@ -146,6 +148,7 @@ function byService(instances: readonly InstanceRecord[]): readonly (readonly Ins
 		if (known === undefined) services.set(instance.service.service, [instance]);
 		else known.push(instance);
 	}
+
 	return [...services].sort(([a], [b]) => compareUtf8(a, b)).map(([, list]) => list);
 }
 

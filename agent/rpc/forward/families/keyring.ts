@@ -24,15 +24,16 @@ export interface KeyringPool {
 			readonly ignores?: (member: string) => boolean;
 		},
 	): Promise<KeyringReport>;
-	/** The WAN pool, which has the servers of all datacenters. */
+	/** The WAN pool, which contains the servers of all datacenters. */
 	readonly wan?: KeyringPool;
 }
 
 type AskKeyrings = NonNullable<OperatorEndpoints["keyring"]>;
 
 /**
- * Returns a function that lists or changes the keys of every pool that a server can reach: the WAN pool, the LAN pool of its own
- * datacenter and, through their servers, the LAN pools of the other datacenters. A pool that cannot be asked is reported as failed.
+ * Returns a function that lists or changes the keys of every pool that a server can reach: the WAN pool, the LAN pool
+ * of its own datacenter and, through their servers, the LAN pools of the other datacenters. An unreachable pool is
+ * reported as failed.
  */
 export function askKeyrings(parts: {
 	readonly datacenter: string;
@@ -43,18 +44,21 @@ export function askKeyrings(parts: {
 	/** Returns all known datacenters, including this one. */
 	readonly datacenters: () => readonly string[];
 	/**
-	 * Returns the names of the nodes that were removed from the cluster, and the entries of removed datacenters. They do not count, although they
-	 * may still run.
+	 * Returns the names of the nodes that were removed from the cluster, and the entries for removed datacenters. These
+	 * members are ignored, even if they are still running.
 	 */
 	readonly removedNodes?: () => ReadonlySet<string>;
-	/** Fails with `DATACENTER_UNKNOWN`. */
+	/** Returns the operator endpoints of a datacenter. Fails with `DATACENTER_UNKNOWN`. */
 	readonly operatorOf: (datacenter: string) => OperatorEndpoints;
 }): AskKeyrings {
 	const { datacenter: own, nodeName } = parts;
 
 	const removedNodes = () => parts.removedNodes?.() ?? new Set<string>();
 
-	/** Returns whether a member of the WAN pool, whose name ends with its datacenter, was removed, or that whole datacenter. */
+	/**
+	 * Returns whether a member of the WAN pool, or its whole datacenter, was removed. Member names have the form
+	 * `node.datacenter`.
+	 */
 	function isRemovedThere(member: string, removed: ReadonlySet<string>): boolean {
 		const at = member.lastIndexOf(".");
 		const datacenter = member.slice(at + 1);
@@ -64,13 +68,15 @@ export function askKeyrings(parts: {
 	async function here(pool: KeyringPool, isWan: boolean, question: KeyringQuestion): Promise<KeyringPoolReport> {
 		const { operation, key, relayFactor } = question;
 		const report = { ...nothing, isWan, datacenter: own };
+
 		if (pool.isEncrypted) {
 			const removed = removedNodes();
 			const ignores = (member: string) => removed.has(member) || (isWan && isRemovedThere(member, removed));
 			const options = { relayFactor, ignores, ...(key === undefined ? {} : { key }) };
 			return { ...report, ...told(await pool.keyring(operation, options)) };
 		}
-		// These texts are Consul's.
+
+		// These messages are the same as Consul's.
 		const what = operation === "list-keys" ? "Keyring is empty" : "No keyring to modify";
 		const messages = { [isWan ? `${nodeName}.${own}` : nodeName]: `${what} (encryption not enabled)` };
 		return { ...report, memberCount: 1, messages, error: "1/1 nodes reported failure" };
@@ -89,16 +95,18 @@ export function askKeyrings(parts: {
 		const { localOnly, isForwarded } = question;
 		const lan = parts.pool();
 		if (lan === undefined) return [];
+
 		const { wan } = lan;
 		if (localOnly || isForwarded || wan === undefined) return [await here(lan, false, question)];
+
 		const removed = removedNodes();
 		const others = parts.datacenters().filter((each) => each !== own && !removed.has(datacenterEntry(each)));
-		const [first, second, ...rest] = await Promise.all([
+		const [wanReport, lanReport, ...remoteReports] = await Promise.all([
 			here(wan, true, question),
 			here(lan, false, question),
 			...others.map((each) => elsewhere(each, question, options)),
 		] as const);
-		return [first, second, ...rest.flat()];
+		return [wanReport, lanReport, ...remoteReports.flat()];
 	};
 }
 
@@ -108,6 +116,7 @@ function told(report: KeyringReport): Omit<KeyringPoolReport, "isWan" | "datacen
 	const { memberCount, errorCount, responseCount, messages, keys, primaryKeys } = report;
 	const failed = errorCount > 0 ? `${errorCount}/${memberCount} nodes reported failure` : "";
 	const silent = responseCount < memberCount ? `${responseCount}/${memberCount} nodes reported success` : "";
+
 	return {
 		memberCount,
 		messages: Object.fromEntries(messages),
@@ -137,10 +146,12 @@ export function keyringClient(caller: Caller): AskKeyrings {
 			LocalOnly: localOnly,
 			Token: token,
 		};
+
 		const { Responses } = await caller.call(methods.keyring, argument, {
 			isRead: operation === "list-keys",
 			waitMs: 0,
 		});
+
 		return (Responses ?? []).map((each) => ({
 			isWan: each.WAN,
 			datacenter: each.Datacenter,
@@ -159,14 +170,16 @@ export function keyringServed(
 ): ServedMethod[] {
 	const keyring = operator?.keyring;
 	if (keyring === undefined) return [];
+
 	return [
 		served(methods.keyring, async (argument) => {
 			const { Operation, Key, RelayFactor: relayFactor, LocalOnly: localOnly, Forwarded: isForwarded } = argument;
 			const [operation] = Object.entries(names).find(([, name]) => name === Operation) ?? [];
 			if (operation === undefined) throw new Error(`Invalid keyring operation: ${JSON.stringify(Operation)}`);
+
 			const meta = metaOf({ index: 1, knownLeader: true, lastContactMs: 0 });
 			const key = Buffer.from(Key, "base64");
-			// The error for an invalid key has Consul's text, which does not show the key.
+			// An invalid key is reported with Consul's error text, which does not reveal the key.
 			const isKey = key.toString("base64") === Key;
 			const reports = isKey
 				? await keyring(
@@ -180,6 +193,7 @@ export function keyringServed(
 						writeOptionsOf(argument),
 					)
 				: [{ ...nothing, datacenter, memberCount: 1, error: "illegal base64 data at input byte 0" }];
+
 			return { ...meta, Responses: reports.map(wireReport) };
 		}),
 	];

@@ -5,7 +5,7 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { WireKvChange, WireKvPageEntry } from "../../wire/structs.ts";
 import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller.ts";
 
-/** The methods for keys that only disco has. */
+/** Returns the KV methods that only disco has. */
 export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page" | "change">> {
 	return {
 		page: ({ prefix, search, inValues, after, limit }, options) =>
@@ -33,15 +33,20 @@ export function discoKvClient(caller: Caller): Required<Pick<KvEndpoints, "page"
 	};
 }
 
-/** Clients get 404 then, as from Consul's agents, so that they can use requests that all servers know. */
+/**
+ * Turns the error for an unknown RPC method into one that HTTP clients see as a 404, as they would from a Consul agent.
+ * They can then fall back to requests that all servers support.
+ */
 function explainUnknown(error: unknown): never {
 	if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
-	const text = "the servers run Consul or an older disco, which cannot search keys or change several at once";
+	const text =
+		"the servers run Consul or an older disco, so they cannot search keys or change several keys in one request";
 	throw new DiscoError("KV_METHOD_UNKNOWN", text, { cause: error });
 }
 
 export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 	if (page === undefined || change === undefined) return [];
+
 	return [
 		servedRead(
 			methods.kvPage,
@@ -64,7 +69,9 @@ export function discoKvServed({ page, change }: KvEndpoints): ServedMethod[] {
 	];
 }
 
-/** Returns the fields with which another agent learns the author and the note. Its guard verifies the author. */
+/**
+ * Returns the fields that pass the author and the note on to another agent. That agent's ACL guard verifies the author.
+ */
 export function originFields({ author, note = "" }: WriteOptions): { readonly Author: string; readonly Note: string } {
 	return { Author: author?.name ?? "", Note: note };
 }
@@ -79,6 +86,7 @@ export function originOptions({ Author: name, Note: note }: { readonly Author: s
 function entryOf(entry: WireKvPageEntry): KvPageEntry {
 	const { Name: name, IsFolder, Count: count, Size: sizeBytes, Flags: flags, Session: session } = entry;
 	if (IsFolder) return { name, count };
+
 	return {
 		name,
 		sizeBytes,
@@ -93,6 +101,7 @@ const noEntry = { Count: 0, Size: 0, Flags: 0n, Session: "", ModifyIndex: 0, Has
 
 function wireEntry(entry: KvPageEntry): WireKvPageEntry {
 	if ("count" in entry) return { ...noEntry, Name: entry.name, IsFolder: true, Count: entry.count };
+
 	const { name, sizeBytes, flags, session = "", modifyIndex, line } = entry;
 	return {
 		...noEntry,
@@ -126,11 +135,12 @@ function wireChange(change: KvChange): Partial<WireKvChange> {
 
 function changeOf(wire: WireKvChange): KvChange {
 	const { Kind: kind, From: from, To: to, IsPrefix: isPrefix, IsMove: isMove, Overwrites: overwrites } = wire;
+
 	switch (kind) {
 		case "copy":
 			return { kind, from, to, isPrefix, isMove, overwrites };
 		case "import":
-			// Copies the values, because the state keeps them and they are views into the connection's buffer.
+			// The values are views into the connection's buffer, so copy them before the state store keeps them.
 			return {
 				kind,
 				entries: (wire.Entries ?? []).map(({ Key: key, Value, Flags: flags }) => ({
@@ -145,6 +155,9 @@ function changeOf(wire: WireKvChange): KvChange {
 		case "undo":
 			return { kind, index: wire.Index };
 		default:
-			throw new DiscoError("KV_CHANGE_INVALID", `this server does not know the change ${kind}; run a newer disco`);
+			throw new DiscoError(
+				"KV_CHANGE_INVALID",
+				`this server does not support changes of kind ${kind}; update disco on the server`,
+			);
 	}
 }

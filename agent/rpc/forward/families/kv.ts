@@ -10,9 +10,10 @@ import { ask, type Caller, command, servedRead, writeOptionsOf } from "../caller
 import { discoKvClient, discoKvServed, originFields, originOptions } from "./kv-disco.ts";
 
 const noBytes = new Uint8Array();
-/** The operations whose answer says whether a condition held. For all others, Consul answers false. */
+/** The operations whose reply says whether their condition was met. For all other operations, Consul replies false. */
 const conditional: ReadonlySet<string> = new Set(["cas", "delete-cas", "lock", "unlock"]);
 
+/** Returns KV endpoints that send each call to a server. */
 export function kvClient(caller: Caller): KvEndpoints {
 	return {
 		async write(write, options) {
@@ -71,6 +72,7 @@ export function kvClient(caller: Caller): KvEndpoints {
 	};
 }
 
+/** Returns the RPC methods that receive the calls of `kvClient` on a server. */
 export function kvServed({ kv }: Endpoints): ServedMethod[] {
 	return [
 		served(methods.kvApply, async (argument) => {
@@ -139,9 +141,10 @@ function entryOfWrite(write: KvWrite): KvEntry {
 
 function writeOf(operation: string, entry: KvEntry): KvWrite {
 	const { key, flags, session = "", modifyIndex: index } = entry;
-	// Copies the value, because the state keeps it and it is a view into the connection's buffer.
+	// The value is a view into the connection's buffer, so copy it before the state store keeps it.
 	const value = () => (entry.value ?? noBytes).slice();
 	if (key === "" && operation !== "delete-tree") throw new DiscoError("KV_KEY_EMPTY", "Must provide key");
+
 	switch (operation) {
 		case "set":
 			return { operation, key, value: value(), flags };

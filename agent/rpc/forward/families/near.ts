@@ -1,6 +1,6 @@
 import type { Endpoints, Result } from "../../../endpoints/index.ts";
 
-/** Sorts an answer by the distance from the node that the request names. If it names none, the order stays the same. */
+/** Sorts a result by distance from the request's source node. Without a source node, the order stays the same. */
 export async function nearestFirst<Item>(
 	{ coordinate }: Endpoints,
 	{ Source: source, Token: token }: { readonly Source: { readonly Node: string }; readonly Token: string },

@@ -14,9 +14,9 @@ type WireHealth = Infer<typeof autopilotHealth>;
 type WireState = Infer<typeof autopilotState>;
 
 const nanosecondsPerMs = 1e6;
-/** Serf's names for the status of a member. The index of each is the number that is sent. */
+/** Serf's names for the status of a member. A status is sent as its index in this list. */
 const serfStatuses: readonly string[] = ["none", "alive", "leaving", "left", "failed"];
-/** The version that Consul's servers report. */
+/** The Raft protocol version that Consul's servers report. */
 const raftProtocolVersion = "3";
 
 export function operatorClient(caller: Caller): OperatorEndpoints {
@@ -55,7 +55,7 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 			const Config = newRecord({ ...autopilotDefaults, ...content }, index);
 			const CAS = index !== undefined;
 			const held = await command(caller, methods.autopilotSet, { Config, CAS }, options);
-			// As for `KVS.Apply`, Consul answers false if the request had no condition.
+			// As with `KVS.Apply`, Consul replies false if the request had no condition.
 			return !CAS || held;
 		},
 		autopilotHealth: async (options) => healthOf(await askRaw(caller, methods.serverHealth, {}, options)),
@@ -68,7 +68,7 @@ export function operatorClient(caller: Caller): OperatorEndpoints {
 	};
 }
 
-/** Returns the methods for operators. `datacenter` is this server's. */
+/** Returns the `Operator` methods. `datacenter` is this server's datacenter. */
 export function operatorServed(
 	{ operator }: Endpoints,
 	{ datacenter }: { readonly datacenter: string },
@@ -219,6 +219,7 @@ function healthOf({ Healthy, FailureTolerance, Servers, LostServers }: WireHealt
 		services: lost.Services ?? [],
 		instanceCount: lost.Instances,
 	}));
+
 	return {
 		...(lostServers.length === 0 ? {} : { lostServers }),
 		healthy: Healthy,

@@ -11,7 +11,7 @@ import { instanceRecord, wireInstance } from "./convert.ts";
 
 type WireSource = Infer<typeof querySource>;
 
-/** Consul's text for reading or executing a query that does not exist. */
+/** Consul's error text for reading or executing a query that does not exist. */
 const notFound = "Query not found";
 
 export function queryClient(caller: Caller): QueryEndpoints {
@@ -77,16 +77,19 @@ export function queryServed(
 	{ datacenter: own }: { readonly datacenter: string },
 ): ServedMethod[] {
 	if (query === undefined) return [];
+
 	return [
 		served(methods.queryApply, async (argument) => {
 			const { Op, Query } = argument;
 			const options = writeOptionsOf(argument);
 			const content = contentOf(Query ?? queryMsgpack.zero);
+
 			if (Op === "create") {
 				if (content.id !== "")
 					throw new DiscoError("QUERY_INVALID", "ID must be empty when creating a new prepared query");
 				return query.create(content, options);
 			}
+
 			if (Op === "update") await query.update(content, options);
 			else if (Op === "delete") await query.delete(content.id, options);
 			else throw new DiscoError("QUERY_INVALID", `Unknown prepared query operation: ${Op}`);
@@ -107,6 +110,7 @@ export function queryServed(
 			const source = { ...sourceOf(argument, own), limit: Limit };
 			const reply = await query.execute(QueryIDOrName, source, readOptionsOf(argument, call));
 			const { service, instances, dnsTtl, datacenter, failovers } = required(reply.value);
+
 			return {
 				...metaOf(reply),
 				Service: service,
@@ -120,6 +124,7 @@ export function queryServed(
 		served(methods.queryExecuteRemote, async (argument, call) => {
 			const { service, dnsTtl } = argument.Query;
 			const reply = await query.instances(service, argument.Limit, readOptionsOf(argument, call));
+
 			return {
 				...metaOf(reply),
 				Service: service.service,
@@ -138,7 +143,7 @@ export function queryServed(
 	];
 }
 
-/** Throws if a query does not exist, because between agents that is an error. */
+/** Throws if the query does not exist, because the RPC protocol reports that as an error. */
 function required<Value>(value: Value | undefined): Value {
 	if (value === undefined) throw new DiscoError("QUERY_NOT_FOUND", notFound);
 	return value;
@@ -153,10 +158,13 @@ async function foundOr<Value>(asked: Promise<Value>): Promise<Value | typeof abs
 	}
 }
 
-/** The answer of a server's own endpoints if a query does not exist. */
+/** The result that a server's own endpoints return if a query does not exist. */
 const absent = { value: undefined, index: 1, knownLeader: true, lastContactMs: 0 } as const;
 
-/** Names the datacenter of each node, because Consul's servers sort by distance only from nodes of their own datacenter. */
+/**
+ * Includes the datacenter with each node, because Consul's servers sort by distance only from nodes in their own
+ * datacenter.
+ */
 function wireSource({ agentNode, near = "", sourceIp = "" }: QuerySource, Datacenter: string) {
 	return {
 		Source: { ...querySource.zero, Datacenter, Node: near, Ip: sourceIp },
@@ -164,7 +172,7 @@ function wireSource({ agentNode, near = "", sourceIp = "" }: QuerySource, Datace
 	};
 }
 
-/** Leaves out nodes of other datacenters, because the distances from them are not known. */
+/** Omits nodes in other datacenters, because distances from them are unknown. */
 function sourceOf(
 	{ Source, Agent }: { readonly Source: WireSource; readonly Agent: WireSource },
 	own: string,

@@ -7,8 +7,8 @@ export const autoEncryptOff = "AutoEncrypt.AllowTLS must be enabled in order to 
 const absent = "disco has no service mesh, config entries or peering";
 
 /**
- * Methods that Consul's clients may call but disco does not have, and the error text for each. If Consul can switch the feature off,
- * the text is the one that Consul sends then.
+ * The methods that Consul's clients may call but disco does not implement, with the error text for each. If the feature
+ * can be disabled in Consul, the text is the one that Consul sends in that case.
  */
 const refused: readonly (readonly [service: string, methods: string, text: string])[] = [
 	[

@@ -22,7 +22,10 @@ export function wireRegistration(registration: Registration): Partial<RegisterRe
 	};
 }
 
-/** Returns the registration in a request. `datacenter` is this server's. Fails like `completeRegistration`. */
+/**
+ * Extracts the registration from a request. `datacenter` is this server's datacenter. Fails with the errors of
+ * `completeRegistration`.
+ */
 export function registrationOf(request: RegisterRequest, datacenter: string): Registration {
 	const { Service: service, Locality: locality, Checks: several, Check: single } = request;
 	return completeRegistration({

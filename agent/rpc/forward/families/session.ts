@@ -8,7 +8,7 @@ import { type ServedMethod, served } from "../../wire/rpc.ts";
 import type { indexedLocks } from "../../wire/structs.ts";
 import { ask, type Caller, command, metaOf, servedRead, writeOptionsOf } from "../caller.ts";
 
-/** The checks of a session whose request does not list any. The agent fills them in, because the server does not. */
+/** The default checks of a session whose request lists none. The agent fills them in, because the server does not. */
 const nodeChecksDefault = ["serfHealth"];
 
 export function sessionClient(caller: Caller): SessionEndpoints {
@@ -26,6 +26,7 @@ export function sessionClient(caller: Caller): SessionEndpoints {
 				Datacenter: datacenter || caller.datacenter,
 				Token: token,
 			};
+
 			const { Sessions } = await caller.call(methods.sessionRenew, argument, {
 				isRead: true,
 				waitMs: 0,
@@ -43,10 +44,12 @@ export function sessionClient(caller: Caller): SessionEndpoints {
 
 export function sessionServed({ session }: Endpoints): ServedMethod[] {
 	if (session === undefined) return [];
+
 	return [
 		served(methods.sessionApply, async (argument) => {
 			const { Op, Session } = argument;
 			const options = writeOptionsOf(argument);
+
 			if (Op === "create") return session.create(requestOf(Session), options);
 			if (Op !== "destroy") throw new DiscoError("SESSION_INVALID", `Invalid session operation '${Op}'`);
 			if (Session.id === "") throw new DiscoError("SESSION_INVALID", "Must provide ID");

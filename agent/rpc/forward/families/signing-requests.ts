@@ -4,7 +4,7 @@ import { encodeTime } from "../../../../lib/msgpack/index.ts";
 import { readSigningRequest } from "../../../../lib/x509/index.ts";
 import type { CaEndpoints, SignedCertificate, WriteOptions } from "../../../endpoints/index.ts";
 
-/** The program that a certificate is for. */
+/** The agent or service that a certificate is issued to. */
 interface Subject {
 	readonly kind: "agent" | "service";
 	readonly datacenter: string;
@@ -15,8 +15,9 @@ const agentPath = /^(?:\/ap\/[^/]+)?\/agent\/client\/dc\/(?<datacenter>[^/]+)\/i
 const servicePath = /^(?:\/ap\/[^/]+)?\/ns\/[^/]+\/dc\/(?<datacenter>[^/]+)\/svc\/(?<name>[^/]+)$/;
 
 /**
- * Signs the certificate that a client agent of Consul wants, for itself or for a service. New agents do not know the trust domain yet, so the
- * URI in the certificate always has the right one. Fails with `SIGNING_REQUEST_INVALID`, and as the methods of the authority do.
+ * Signs a certificate request from a Consul client agent, for the agent itself or for a service. The certificate's URI
+ * always gets this cluster's trust domain, because new agents do not know it yet. Fails with `SIGNING_REQUEST_INVALID`,
+ * or with any error of the CA's methods.
  */
 export async function signFor(
 	ca: CaEndpoints,
@@ -26,8 +27,10 @@ export async function signFor(
 	const { uris, publicKey, dnsNames, ipAddresses } = readSigningRequest(csr);
 	const [uri = "", second] = uris;
 	if (second !== undefined) throw invalid("it has several URIs");
+
 	const { kind, datacenter, name } = subjectOf(uri);
-	if (datacenter !== own) throw invalid(`it is for datacenter "${datacenter}", but this is "${own}"`);
+	if (datacenter !== own) throw invalid(`it is for datacenter "${datacenter}", but this is datacenter "${own}"`);
+
 	const isAgent = kind === "agent";
 	const signed = isAgent
 		? await ca.signAgent({ node: name, publicKey, dnsNames, ipAddresses }, options)
@@ -38,6 +41,7 @@ export async function signFor(
 function subjectOf(uri: string): Subject {
 	const parsed = URL.canParse(uri) ? new URL(uri) : undefined;
 	if (parsed?.protocol !== "spiffe:") throw invalid(`its URI "${uri}" is not a SPIFFE ID`);
+
 	for (const [kind, pattern] of [
 		["agent", agentPath],
 		["service", servicePath],
@@ -46,14 +50,15 @@ function subjectOf(uri: string): Subject {
 		if (datacenter !== undefined && name !== undefined)
 			return { kind, datacenter: decoded(datacenter), name: decoded(name) };
 	}
-	throw invalid(`its URI "${uri}" is not that of an agent or service`);
+
+	throw invalid(`its URI "${uri}" does not identify an agent or a service`);
 }
 
 function decoded(part: string): string {
 	try {
 		return decodeURIComponent(part);
 	} catch {
-		throw invalid(`its URI has an invalid escape in "${part}"`);
+		throw invalid(`its URI has an invalid escape sequence in "${part}"`);
 	}
 }
 
@@ -62,8 +67,9 @@ function issued(
 	{ isAgent, name }: { readonly isAgent: boolean; readonly name: string },
 ) {
 	const { serialNumber, validFrom, validTo } = new X509Certificate(certificate);
-	// Consul's agents ignore a new certificate if its index is not higher than that of the former one.
+	// Consul's agents ignore a new certificate unless its index is higher than that of the previous one.
 	const index = Math.floor(Date.parse(validFrom) / 1000);
+
 	return {
 		SerialNumber: serialNumber.toLowerCase().replace(/(?<=\w)(?=(?:\w\w)+$)/g, ":"),
 		CertPEM: certificate,

@@ -17,13 +17,16 @@ import { metaOf } from "../caller.ts";
 import { parseAddress } from "../servers.ts";
 
 const connectTimeoutMs = 10_000;
-/** Limits the size of a request or reply, which has some hundred bytes. */
+/** Limits the size of a request or reply, which is usually a few hundred bytes. */
 const headBytesMax = 64 * 1024;
-/** A restore may take long, because the leader waits until a majority has the state. */
+/** A restore can take a long time, because the leader waits until a quorum has the state. */
 const restoreTimeoutMs = 300_000;
 const saveTimeoutMs = 60_000;
 
-/** Returns endpoints that open a new connection for each call. `address` returns the server to ask, and fails if none is known. */
+/**
+ * Returns endpoints that open a new connection for each call. `address` returns the server to call, and throws if no
+ * server is known.
+ */
 export function snapshotClient(parts: {
 	readonly network: Network;
 	readonly clock: Clock;
@@ -41,18 +44,21 @@ export function snapshotClient(parts: {
 		const to = parseAddress(parts.address());
 		const connection = await network.connect(to, { timeoutMs: connectTimeoutMs, halfOpen: true });
 		const timer = clock.after(timeoutMs, () => void connection.close());
+
 		try {
 			await connection.write(Uint8Array.of(firstBytes.snapshot));
 			await connection.write(encode(snapshotRequest, { ...snapshotRequest.zero, ...request }));
 			for await (const piece of archive ?? []) await connection.write(piece);
 			if (archive !== undefined) await connection.endWrite?.();
+
 			const incoming = new Incoming(connection.incoming);
 			const reply = await incoming.value(messageParser(snapshotReply), headBytesMax);
 			if (reply === undefined)
-				throw new DiscoError("CONNECTION_LOST", "the server ended the connection without an answer", {
+				throw new DiscoError("CONNECTION_LOST", "the server closed the connection without replying", {
 					retryable: true,
 				});
 			if (reply.Error !== "") throw errorOf(reply.Error, reply);
+
 			return { connection, incoming, index: Math.max(1, reply.Index) };
 		} catch (error) {
 			void connection.close();
@@ -70,6 +76,7 @@ export function snapshotClient(parts: {
 				AllowStale: consistency === "stale",
 				Op: snapshotOperations.save,
 			};
+
 			const { connection, incoming, index } = await exchange(request, undefined, saveTimeoutMs);
 			return { archive: readAll(connection, incoming), index };
 		},
@@ -89,20 +96,27 @@ async function* readAll(connection: Connection, incoming: Incoming): AsyncGenera
 	}
 }
 
-/** Returns the handler for connections with first byte 5. It resolves when the answer was sent, and never throws. */
+/**
+ * Returns the handler for snapshot connections (first byte 5). The handler resolves when the reply has been sent, and
+ * never throws.
+ */
 export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Connection) => Promise<void> {
-	async function reply(connection: Connection, incoming: Incoming): Promise<void> {
+	async function handleRequest(connection: Connection, incoming: Incoming): Promise<void> {
 		const request = await incoming.value(messageParser(snapshotRequest), headBytesMax);
 		if (request === undefined || snapshot === undefined) return;
+
 		const { Datacenter: datacenter, Token: token, AllowStale, Op } = request;
 		const write: WriteOptions = { datacenter, token };
+
 		if (Op === snapshotOperations.restore) {
 			await snapshot.restore(incoming.rest(), write);
 			await connection.write(encode(snapshotReply, { ...snapshotReply.zero, ...meta(1) }));
 			return;
 		}
+
 		if (Op !== snapshotOperations.save)
 			throw new DiscoError("SNAPSHOT_INVALID", `unrecognized snapshot op type: ${Op}`);
+
 		const read: ReadOptions = {
 			...write,
 			consistency: AllowStale ? "stale" : "default",
@@ -110,13 +124,14 @@ export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Con
 			maxWaitMs: 0,
 		};
 		const { archive, index } = await snapshot.save(read);
+
 		await connection.write(encode(snapshotReply, { ...snapshotReply.zero, ...meta(index) }));
 		for await (const piece of archive) await connection.write(piece);
 	}
 
 	return async (connection) => {
 		try {
-			await reply(connection, new Incoming(connection.incoming));
+			await handleRequest(connection, new Incoming(connection.incoming));
 		} catch (error) {
 			const known = error instanceof DiscoError;
 			const reply = {
@@ -127,6 +142,7 @@ export function serveSnapshots({ snapshot }: GuardedEndpoints): (connection: Con
 			};
 			await connection.write(encode(snapshotReply, reply)).catch(() => undefined);
 		}
+
 		await connection.close();
 	};
 }

@@ -19,7 +19,7 @@ export function statusClient(caller: Caller): StatusEndpoints {
 	};
 }
 
-/** Returns the methods with which each server reports its own view. */
+/** Returns the methods through which each server reports its own view of the cluster. */
 export function statusServed(
 	{ status }: Endpoints,
 	{
@@ -38,7 +38,7 @@ export function statusServed(
 		served(methods.ping, async () => ({})),
 		served(methods.leader, ({ Datacenter }) => status.leader(Datacenter)),
 		served(methods.raftStats, async () => {
-			if (logState === undefined) throw new DiscoError("LOG_CLOSED", "this server has no log");
+			if (logState === undefined) throw new DiscoError("LOG_CLOSED", "this server has no Raft log");
 			const { lastContactMs, term, appliedIndex } = logState();
 			return { LastContact: formatDuration(lastContactMs), LastTerm: term, LastIndex: appliedIndex };
 		}),

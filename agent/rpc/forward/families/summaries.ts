@@ -19,7 +19,7 @@ import { ask, type Caller, servedRead } from "../caller.ts";
 import { checkedJson, fieldsOf, recordOf } from "./checked-json.ts";
 import { createListVersions, type ListDelta, withChanges } from "./list-versions.ts";
 
-/** Number of questions whose last answer a caller keeps: one for each datacenter and token. */
+/** The number of lists that a caller caches. It needs one for each combination of datacenter and token. */
 const questionsMax = 32;
 
 type SummariesMethod = typeof methods.serviceSummaries;
@@ -44,12 +44,13 @@ const serviceSummary = recordOf(
 	},
 	{ Kind: text, ChangedAt: text, Tags: listOf(text), ExternalSources: listOf(text) },
 );
+
 const nodeSummary = recordOf(
 	{ ...fieldsOf(text, "ID", "Node", "Address", "Status", "Reason"), ServiceCount: number, ServicesCritical: number },
 	{ ChangedAt: text, Meta: mapOf(text) },
 );
 
-/** Asks servers for summaries. They send only what has changed since the last answer. */
+/** Requests summaries from the servers, which send only the changes since their last reply. */
 export function summariesClient(
 	caller: Caller,
 	dumps: Dumps,
@@ -58,7 +59,7 @@ export function summariesClient(
 		serviceSummaries: summariesOf<ServiceDigest>(caller, methods.serviceSummaries, {
 			keyOf: nameOfService,
 			check: serviceSummary,
-			otherwise: async (options) => {
+			fallback: async (options) => {
 				const reply = await dumps.serviceDump(options);
 				return { ...reply, value: await serviceDigests.all(reply.value) };
 			},
@@ -66,9 +67,9 @@ export function summariesClient(
 		nodeSummaries: summariesOf<BriefNodeSummary>(caller, methods.nodeSummaries, {
 			keyOf: nameOfNode,
 			check: nodeSummary,
-			// Servers order nodes without regard to case.
+			// Servers sort nodes case-insensitively.
 			compare: (a, b) => compareUtf8(a.toLowerCase(), b.toLowerCase()),
-			otherwise: async (options) => {
+			fallback: async (options) => {
 				const reply = await dumps.nodeDump(options);
 				return { ...reply, value: await nodeDigests.all(reply.value) };
 			},
@@ -87,21 +88,22 @@ function summariesOf<Item extends object>(
 	parts: {
 		readonly keyOf: (item: Item) => string;
 		readonly check: Decoder<unknown>;
-		/** Orders the keys as the server does. By default, they are in the order of their bytes. */
+		/** Orders the keys as the server does. The default is byte order. */
 		readonly compare?: (a: string, b: string) => number;
-		/** Asks servers without the method: Consul's and older ones. */
-		readonly otherwise: (options: ReadOptions) => Promise<Result<readonly Item[]>>;
+		/** Used for servers that lack the method: Consul and older versions of disco. */
+		readonly fallback: (options: ReadOptions) => Promise<Result<readonly Item[]>>;
 	},
 ): (options: ReadOptions) => Promise<Result<readonly Item[]>> {
-	const { keyOf, check, compare = compareUtf8, otherwise } = parts;
+	const { keyOf, check, compare = compareUtf8, fallback } = parts;
 	const replies = new BoundedMap<string, CachedList<Item>>({ entriesMax: questionsMax });
 
 	function updatedList(question: string, base: CachedList<Item> | undefined, delta: ListDelta<Item>): readonly Item[] {
 		const latest = replies.peek(question);
-		// Callers that asked at the same time get the same list, so that everything made from it is shared.
+		// Concurrent callers get the same list object, so that everything derived from it can be shared.
 		const isCached = latest?.version === delta.version;
 		const before = delta.base === "" ? [] : (base?.list ?? []);
 		const list = isCached ? latest.list : withChanges(before, delta, { keyOf, compare });
+
 		replies.set(question, { version: delta.version, list });
 		return list;
 	}
@@ -109,16 +111,18 @@ function summariesOf<Item extends object>(
 	return async (options) => {
 		const question = JSON.stringify([options.datacenter, options.token]);
 		const cached = replies.peek(question);
+
 		try {
 			const fields = { Known: cached?.version ?? "" };
 			const reply = await ask(caller, method, { fields, options, take: (reply) => reply });
 			const { Version: version, Base: base, Items, Removed } = reply.value;
+
 			const parse = (json: string) => [Object.freeze(checkedJson<Item>(json, check))];
 			const items = await inSlices(flatMapInSteps(Items ?? [], parse), nodeClock);
 			return { ...reply, value: updatedList(question, cached, { version, base, items, removed: Removed ?? [] }) };
 		} catch (error) {
 			if (errorCode(error) !== "RPC_FAILED" || !errorMessage(error).startsWith("rpc: can't find")) throw error;
-			return otherwise(options);
+			return fallback(options);
 		}
 	};
 }
@@ -136,6 +140,7 @@ function summariesServedBy<Item extends object>(
 	keyOf: (item: Item) => string,
 ): ServedMethod {
 	const deltaTo = createListVersions(keyOf);
+
 	return servedRead(
 		method,
 		async ({ Known: known }, options) => {

@@ -22,8 +22,8 @@ it("a client gets the same changes as the server", async () => {
 });
 
 it.each([
-	["{}", "it has no limit"],
-	['{"limit":1,"before":{}}', "it has no before.index"],
+	["{}", "field limit is missing"],
+	['{"limit":1,"before":{}}', "field before.index or before.order is missing"],
 	['{"limit":1,"kinds":"key"}', "kinds"],
 ])("a server refuses the question %s", async (Question, text) => {
 	const { clientNetwork: network, clock, during } = await startPair();

@@ -6,9 +6,10 @@ import { methods } from "../../wire/methods.ts";
 import type { ServedMethod } from "../../wire/rpc.ts";
 import { ask, type Caller, servedRead } from "../caller.ts";
 
-// Newer agents may send further fields.
+// Newer agents may send additional fields.
 const lenient = { ignoreUnknown: true };
 const position = objectOf({ index: number, order: number }, lenient);
+
 const question = objectOf(
 	{
 		sinceMs: number,
@@ -23,6 +24,7 @@ const question = objectOf(
 	},
 	lenient,
 );
+
 const change = objectOf(
 	{
 		index: number,
@@ -46,6 +48,7 @@ const change = objectOf(
 	},
 	lenient,
 );
+
 const page = objectOf({ sinceMs: number, changes: listOf(change), next: text }, lenient);
 
 export function timelineClient(caller: Caller): TimelineEndpoints {
@@ -75,19 +78,20 @@ function questionOf(json: string): TimelineQuestion {
 	const { limit, before, ...filters } = decodeBody(json, question);
 	if (limit === undefined) throw missing("limit");
 	if (before === undefined) return { ...filters, limit };
+
 	const { index, order } = before;
 	if (index === undefined || order === undefined) throw missing("before.index or before.order");
 	return { ...filters, limit, before: { index, order } };
 }
 
-/** Fails like `questionOf`. */
+/** Fails with the same errors as `parseQuestion`. */
 function answerOf(json: string): TimelineRecord {
 	const value = bodyValue(json);
 	if (page(value, "").changes === undefined) throw missing("changes");
-	// The decoder's result lacks members that are null, but a change needs them: null means that its value is unknown.
+	// The decoder drops null members, but a change needs them: null means that the value is unknown.
 	return plainData(value) as unknown as TimelineRecord;
 }
 
 function missing(field: string): DiscoError {
-	return new DiscoError("JSON_FIELD_INVALID", `failed to decode a timeline message: it has no ${field}`);
+	return new DiscoError("JSON_FIELD_INVALID", `failed to decode a timeline message: field ${field} is missing`);
 }

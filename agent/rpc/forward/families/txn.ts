@@ -19,6 +19,7 @@ export function txnClient(caller: Caller): TxnEndpoints {
 				const reply = await command(caller, methods.txnApply, { Ops }, options);
 				return { readOnly: false, ...outcomeOf(reply), knownLeader: true, lastContactMs: 0 };
 			}
+
 			const reply = await askRaw(caller, methods.txnRead, { Ops }, { ...options, minIndex: 0 });
 			return {
 				readOnly: true,
@@ -33,6 +34,7 @@ export function txnClient(caller: Caller): TxnEndpoints {
 
 export function txnServed({ txn }: Endpoints): ServedMethod[] {
 	if (txn === undefined) return [];
+
 	return [
 		served(methods.txnApply, async (argument) => {
 			const options = { ...writeOptionsOf(argument), consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
@@ -41,7 +43,8 @@ export function txnServed({ txn }: Endpoints): ServedMethod[] {
 		served(methods.txnRead, async (argument, call) => {
 			const operations = (argument.Ops ?? []).map(operationOf);
 			if (!isReadOnlyTxn(operations))
-				throw new DiscoError("TXN_INVALID", "Txn.Read takes only operations that read; use Txn.Apply");
+				throw new DiscoError("TXN_INVALID", "Txn.Read accepts only read operations; use Txn.Apply");
+
 			const reply = await txn.run(operations, { ...readOptionsOf(argument, call), minIndex: 0 });
 			return { ...metaOf({ ...reply, index: 1 }), ...wireOutcome(reply) };
 		}),
@@ -89,12 +92,15 @@ function wireOperation(operation: TxnOperation): WireTxnOperation {
 
 function operationOf(operation: WireTxnOperation): TxnOperation {
 	const { KV, Node, Service, Check, Session } = operation;
+
 	if (KV !== null) {
 		const { key, value, flags, modifyIndex: index, session = "" } = KV.DirEnt;
 		// Copies the value, because the state keeps it and it is a view into the connection's buffer.
 		return { kind: "kv", verb: KV.Verb, key, value: (value ?? noBytes).slice(), flags, index, session };
 	}
+
 	if (Node !== null) return { kind: "node", verb: Node.Verb, node: contentOf(Node.Node), index: Node.Node.modifyIndex };
+
 	if (Service !== null) {
 		const { Verb: verb, Node: node } = Service;
 		return {
@@ -105,12 +111,15 @@ function operationOf(operation: WireTxnOperation): TxnOperation {
 			index: Service.Service.modifyIndex,
 		};
 	}
+
 	if (Check !== null) {
 		const { node, ...check } = contentOf(Check.Check);
 		return { kind: "check", verb: Check.Verb, node, check, index: Check.Check.modifyIndex };
 	}
+
 	if (Session !== null) return { kind: "session", verb: Session.Verb, id: Session.Session.id };
-	throw new DiscoError("TXN_INVALID", "unknown operation type: it is KV, Node, Service, Check or Session");
+
+	throw new DiscoError("TXN_INVALID", "unknown operation type: expected KV, Node, Service, Check or Session");
 }
 
 type WireOutcome = {
@@ -134,7 +143,10 @@ function outcomeOf({ Results, Errors }: WireOutcome): TxnOutcome {
 
 const noResult: WireTxnResult = { KV: null, Node: null, Service: null, Check: null };
 
-/** Sends nil as the value if the operation was not a read. The empty value of a read is not nil. */
+/**
+ * Sends nil as a key's value unless the operation was a read. If a read finds an empty value, that is sent as empty,
+ * not as nil.
+ */
 function wireResult(result: TxnResult): WireTxnResult {
 	switch (result.kind) {
 		case "kv":
@@ -148,7 +160,7 @@ function wireResult(result: TxnResult): WireTxnResult {
 	}
 }
 
-/** A service has no node name here, because the struct does not have it and the API does not show it. */
+/** Leaves the node name of a service empty, because the struct does not include it and the API does not show it. */
 function resultOf({ KV, Node, Service, Check }: WireTxnResult): TxnResult[] {
 	if (KV !== null) return [{ kind: "kv", record: keyRecordOf(KV), withValue: KV.value !== null }];
 	if (Node !== null) return [{ kind: "node", record: Node }];

@@ -12,7 +12,7 @@ import { createServedMethods, type FireEvent } from "../served-methods.ts";
 export const serverHost = "10.0.0.1";
 export const serverAddress = `${serverHost}:8300`;
 
-/** Opens the server port for these endpoints, at `host` on `port` (0 for a free one). */
+/** Serves these endpoints on a server port at `host` and `port` (0 picks a free port). */
 export function serve(
 	endpoints: Endpoints,
 	{
@@ -69,6 +69,7 @@ export function clientOf(
 		event: undefined,
 		...options,
 	});
+
 	return endpoints as Required<typeof endpoints> & { readonly kv: Required<Endpoints["kv"]> };
 }
 
@@ -76,10 +77,13 @@ export function clientOf(
 export async function startPair(options: Parameters<typeof startServer>[0] = {}) {
 	const server = await startServer(options);
 	const { clock } = server;
+
 	const network = new FakeNetwork({ clock });
 	await serve(server.endpoints, { network: network.host(serverHost), clock, host: serverHost, port: 8300 });
+
 	const clientNetwork = network.host("10.0.0.2");
 	const client = clientOf({ network: clientNetwork, clock, servers: [serverAddress] });
+
 	return {
 		...server,
 		client,
@@ -100,7 +104,8 @@ export async function during<Value>(
 		isOver = true;
 	};
 	promise.then(over, over);
+
 	for (let passedMs = 0; passedMs < limitMs && !isOver; passedMs += stepMs) await clock.advanceAsync(stepMs);
-	if (!isOver) throw new Error(`not settled within ${limitMs} ms`);
+	if (!isOver) throw new Error(`the promise did not settle within ${limitMs} ms`);
 	return promise;
 }

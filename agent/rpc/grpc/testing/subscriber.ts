@@ -21,7 +21,7 @@ export class Subscriber {
 	/** The index of the view; 0 while the first view or a new one is being built. */
 	index = 0;
 	view: View = new Map();
-	/** All views in their order. `kinds` has the kinds of all events. */
+	/** Every view so far, in order. `kinds` records the kind of every event. */
 	readonly told: { readonly index: number; readonly view: View }[] = [];
 	readonly kinds: string[] = [];
 	#snapshot: Map<string, unknown> | undefined;
@@ -40,7 +40,7 @@ export class Subscriber {
 			this.#snapshot = new Map();
 		} else if (event.EndOfSnapshot === true) {
 			this.kinds.push("end-of-snapshot");
-			if (this.#snapshot === undefined) throw new Error("the end of a snapshot that did not begin");
+			if (this.#snapshot === undefined) throw new Error("received the end of a snapshot that never started");
 			this.#show(this.#snapshot, event.Index);
 			this.#snapshot = undefined;
 		} else {
@@ -61,10 +61,10 @@ export class Subscriber {
 function update(view: Map<string, unknown>, { Op = catalogOps.register, CheckServiceNode }: Update): void {
 	const key = `${CheckServiceNode["Node"]?.["Node"]}/${CheckServiceNode["Service"]?.["ID"]}`;
 	if (Op === catalogOps.register) view.set(key, CheckServiceNode);
-	else if (!view.delete(key)) throw new Error(`${key} is taken away, and was not there`);
+	else if (!view.delete(key)) throw new Error(`${key} was deregistered, but is not in the view`);
 }
 
-/** A subscriber that takes events only when `pull` is called. */
+/** A subscriber that receives an event only when `pull` is called. */
 export class PulledSubscriber extends Subscriber {
 	readonly #subscriptions: Subscriptions;
 	readonly #request: Partial<SubscribeRequest>;
@@ -84,7 +84,7 @@ export class PulledSubscriber extends Subscriber {
 		return this.#taking !== undefined;
 	}
 
-	/** Requests the next event, unless a request is already waiting. */
+	/** Requests the next event, unless a request is already pending. */
 	pull(): void {
 		this.#events ??= this.#open();
 		this.#taking ??= this.#events.next().then(
