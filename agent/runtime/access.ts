@@ -17,18 +17,18 @@ import type { UseLog } from "../security/policy/index.ts";
 import type { StateStore } from "../state/index.ts";
 import { cacheHashes, primaryPermissions, withServerRecoveryToken } from "./credentials/index.ts";
 
-/** Access control of a server. */
+/** A server's access control. */
 export interface Access {
-	/** The rights of tokens; undefined while ACLs are off. */
+	/** Resolves tokens to their permissions; undefined while ACLs are disabled. */
 	readonly permissions: ServerPermissions | undefined;
 	readonly endpoints: GuardedEndpoints;
 	/** Fails with `PERMISSION_DENIED` or `ACL_NOT_FOUND` if the token may not fire this event. */
 	requireEvent(token: string, name: string): Promise<void>;
 }
 
-/** Access control that can change while the server runs. */
+/** Access control that can be reconfigured while the server is running. */
 export interface ChangingAccess extends Access {
-	/** Checks all requests as another configuration says. */
+	/** Switches to these endpoints and this configuration for all later requests. */
 	replace(own: Endpoints, config: RuntimeConfig): void;
 }
 
@@ -36,21 +36,22 @@ interface AccessDependencies {
 	readonly tokens: AgentTokens;
 	readonly store: StateStore;
 	readonly clock: Clock;
-	/** Records what tokens do without a rule, if `observesUses`. */
+	/** Records the permissions that tokens use without a matching rule, if `observesUses` is true. */
 	readonly uses: UseLog;
 	readonly logger: Logger;
 }
 
-/** Returns whether it is recorded what tokens do without a rule. */
+/** Returns whether the agent records the permissions that tokens use without a matching rule. */
 export function observesUses({ enabled, defaultPolicy, countsOnly = false }: AclConfig): boolean {
 	return enabled && (defaultPolicy === "allow" || countsOnly);
 }
 
-/** Puts the guard around the server's own endpoints. */
+/** Wraps the server's own endpoints in the ACL guard. */
 export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): ChangingAccess {
 	let present = accessOf(own, config, deps);
-	// A server that keeps nothing gets no identity, so its access control stays as it is.
+	// A server without a data directory never gets an identity, so its access control never changes.
 	const switched = config.dataDir === "" ? undefined : switchEndpoints(present.endpoints);
+
 	return {
 		get permissions() {
 			return present.permissions;
@@ -66,9 +67,12 @@ export function openAccess(own: Endpoints, config: RuntimeConfig, deps: AccessDe
 
 function accessOf(own: Endpoints, config: RuntimeConfig, deps: AccessDependencies): Access {
 	if (config.acl.enabled) return guardedAccess(own, config, deps);
+
 	const { acl: _, ...others } = own;
-	// While an open cluster becomes secure, join tokens need the management token, because one for a server gives control of the cluster.
+	// While an open cluster is being secured, join tokens already require the management token, because a server's join
+	// token gives control over the cluster.
 	const { enrollment } = config.identity === undefined ? own : guardedAccess(own, config, deps).endpoints;
+
 	return {
 		permissions: undefined,
 		endpoints: openToAll({ ...others, ...(enrollment === undefined ? {} : { enrollment }) }),
@@ -87,6 +91,7 @@ function guardedAccess(
 		config.primaryDatacenter === datacenter || acl.tokenReplication || own.acl === undefined
 			? undefined
 			: primaryPermissions({ config, acl: own.acl, tables, clock, logger });
+
 	const found = createServerPermissions({
 		tables,
 		hash: cacheHashes(sha256),
@@ -95,8 +100,10 @@ function guardedAccess(
 		clock,
 		elsewhere,
 	});
+
 	const observed = observesUses(acl) ? observeServerPermissions(found, uses, acl.countsOnly) : found;
 	const permissions = withServerRecoveryToken(observed, tokens, config.nodeName);
+
 	return {
 		permissions,
 		endpoints: guardEndpoints(own, {

@@ -10,8 +10,8 @@ import type { AclSettings, ResetFile } from "../security/authorization/index.ts"
 import { type StateStore, WatchSet } from "../state/index.ts";
 
 /**
- * Returns the settings of a server's access control, or undefined while ACLs are off. While an open cluster becomes secure, its tokens exist before
- * they are used.
+ * Returns a server's ACL settings, or undefined while ACLs are disabled. An open cluster that is being secured already
+ * has settings, because its tokens are created before they are enforced.
  */
 export function aclSettings(
 	config: RuntimeConfig,
@@ -28,6 +28,7 @@ export function aclSettings(
 	const { enabled, defaultPolicy, downPolicy, tokens } = config.acl;
 	const { identity } = config;
 	if (!enabled && identity === undefined) return undefined;
+
 	const { datacenter, primaryDatacenter: primary } = config;
 	return {
 		defaultPolicy,
@@ -51,8 +52,8 @@ export function aclSettings(
 }
 
 /**
- * Resolves when this server has the policies, roles and tokens up to an index. Index 1 waits for those that the first leader creates; until
- * then, every token is unknown.
+ * Resolves when this server has stored the policies, roles and tokens up to an index. Index 1 waits for those that the
+ * first leader creates; until then, every token is unknown.
  */
 export async function aclStored(store: StateStore, index: number): Promise<void> {
 	for (;;) {
@@ -64,22 +65,30 @@ export async function aclStored(store: StateStore, index: number): Promise<void>
 	}
 }
 
-/** Reads `acl-bootstrap-reset` in the data folder. Without a data folder, the file never exists. */
+/**
+ * Gives access to the file `acl-bootstrap-reset` in the data directory. Without a data directory, the file is treated
+ * as missing.
+ */
 function resetFile(dir: string, disk: Disk, logger: Logger): ResetFile {
 	const path = join(dir, "acl-bootstrap-reset");
 	return {
 		async read() {
 			if (dir === "") return 0;
+
 			try {
 				const content = await disk.read(path);
 				if (content === undefined) return 0;
+
 				const index = /^\s*(\d{1,15})\b/.exec(new TextDecoder().decode(content))?.[1];
 				if (index !== undefined) return Number(index);
-				logger.error("acl-bootstrap-reset does not contain the reset index, which the refused request reports", {
-					path,
-				});
+				logger.error(
+					"acl-bootstrap-reset does not contain a reset index; use the one from the rejected bootstrap request",
+					{
+						path,
+					},
+				);
 			} catch (error) {
-				logger.error("failed to read the file", { path, error: errorMessage(error) });
+				logger.error("failed to read the ACL bootstrap reset file", { path, error: errorMessage(error) });
 			}
 			return 0;
 		},

@@ -9,7 +9,7 @@ import type { HttpTls } from "../http/index.ts";
 import { type Definitions, parseDefinitions } from "./definitions.ts";
 import { httpTls } from "./listening.ts";
 
-/** A valid configuration with everything that is read or parsed because of it. */
+/** A valid configuration, together with its parsed definitions and the files that it refers to. */
 export interface LoadedConfig {
 	readonly config: RuntimeConfig;
 	readonly definitions: Definitions;
@@ -17,31 +17,43 @@ export interface LoadedConfig {
 	readonly httpTls: HttpTls;
 }
 
-/** Checks a new configuration without changing anything. The returned function makes a part of the agent use it. */
+/**
+ * Validates a new configuration without changing anything, and returns a function that applies it to one component of
+ * the agent.
+ */
 export type PrepareReload = (next: LoadedConfig) => () => Promise<void> | void;
 
-/** The agent's present configuration. A reload replaces it. */
+/** The agent's current configuration. A reload replaces it. */
 export interface ActiveConfig {
 	current(): LoadedConfig;
 	/**
-	 * Adds a part of the agent that has to be changed by a reload. Parts that call `current` each time need not be added. The parts are
-	 * changed in the order in which they were added.
+	 * Registers a component that a reload must update. Components are updated in the order of their registration. Those
+	 * that call `current` on every use do not need to register.
 	 */
 	onReload(prepare: PrepareReload): void;
-	/** Calls `changed` whenever the HTTPS addresses have to use other certificates. */
+	/** Calls `changed` whenever the certificates for the HTTPS addresses change. */
 	onHttpTls(changed: (tls: HttpTls) => void): void;
-	/** Sets the function that adds the certificate from `auto_encrypt` to a configuration. Called with each new certificate. */
+	/**
+	 * Sets the function that adds the certificate from `auto_encrypt` to a configuration. Called with each new
+	 * certificate.
+	 */
 	certify(withCertificate: (config: RuntimeConfig) => RuntimeConfig): void;
-	/** Allows reloads. Called when all parts were added; earlier reloads wait for it. */
+	/**
+	 * Allows reloads. Called after all components have registered; reloads that were requested earlier wait until then.
+	 */
 	allowReloads(): void;
-	/** Reads the configuration again and resolves when it is active. Fails if it is invalid; the old one then stays active. */
+	/**
+	 * Reads the configuration again and resolves when it is active. Fails if it is invalid; the old one then stays
+	 * active.
+	 */
 	reload(): Promise<void>;
 }
 
 /**
- * Loads the first configuration. `readAgain` returns the configuration for a reload; without it, reloads change nothing.
+ * Loads the initial configuration. `readAgain` returns the configuration for a reload; without it, reloads change
+ * nothing.
  *
- * Errors: `TLS_FILE_INVALID`, and the errors of invalid services, checks and watches.
+ * Fails with `TLS_FILE_INVALID`, or with the error of an invalid service, check or watch.
  */
 export function createActiveConfig(
 	first: RuntimeConfig,
@@ -51,7 +63,8 @@ export function createActiveConfig(
 	let certified = (config: RuntimeConfig) => config;
 	let certificateCount = 0;
 	const tlsListeners: ((tls: HttpTls) => void)[] = [];
-	// A reload does not switch on commands in checks.
+
+	// A reload cannot enable script checks.
 	function* load(config: RuntimeConfig): Steps<LoadedConfig> {
 		return {
 			config,
@@ -59,32 +72,39 @@ export function createActiveConfig(
 			httpTls: httpTls(certified(config)),
 		};
 	}
+
 	let current = withoutPause(load(first));
 	warn(current, logger);
+
 	const parts: PrepareReload[] = [];
 	let allowReloads: () => void = () => {};
-	// Reloads take turns, so that an older configuration never replaces a newer one.
+	// Reloads run one at a time, so that an older configuration never replaces a newer one.
 	const reloads = new InOrder();
 	const allowed = new Promise<void>((resolve) => {
 		allowReloads = resolve;
 	});
 	void reloads.run(() => allowed);
+
 	function activate(next: LoadedConfig): void {
 		current = next;
 		for (const changed of tlsListeners) changed(next.httpTls);
 	}
+
 	async function reloadNow(): Promise<void> {
 		if (readAgain === undefined) return;
+
 		const next = await inSlices(load(await readAgain()), nodeClock);
 		const certifiedBefore = certificateCount;
 		const changes = parts.map((prepare) => prepare(next));
 		for (const change of changes) await change();
-		// A new certificate may have arrived meanwhile.
+
+		// A new certificate may have arrived in the meantime.
 		activate(certificateCount === certifiedBefore ? next : { ...next, httpTls: httpTls(certified(next.config)) });
 		logger.setLevel(next.config.log.level, next.config.log.ofModules);
 		warn(next, logger);
 		logger.info("configuration reloaded");
 	}
+
 	return {
 		current: () => current,
 		onReload: (prepare) => void parts.push(prepare),

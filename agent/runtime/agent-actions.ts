@@ -6,10 +6,13 @@ import type { AgentsEndpoints, PendingAction } from "../endpoints/index.ts";
 import type { AgentTokens, LocalAgent } from "../local/index.ts";
 import type { LanPool } from "./pool/index.ts";
 
-/** After it has asked a server for actions, the agent waits this long before it asks again, however often it is notified. */
+/** The minimum pause between two requests for actions, however often the agent is notified. */
 const pauseMs = 200;
 
-/** Returns the other agents of the pool, for the leader. `onOwnActions` is called when there are actions for this agent. */
+/**
+ * Lets the leader find and notify the agents in the gossip pool. `onOwnActions` is called when there are actions for
+ * this agent.
+ */
 export function agentPool(parts: {
 	readonly node: string;
 	/** Returns the gossip pool, or undefined while it is not open. */
@@ -21,6 +24,7 @@ export function agentPool(parts: {
 		find(wanted) {
 			const folded = wanted.toLowerCase();
 			if (folded === node.toLowerCase()) return { name: node, isAlive: true, isDisco: true };
+
 			const member = pool()
 				?.members()
 				.find(({ name }) => name.toLowerCase() === folded);
@@ -45,8 +49,8 @@ export interface ActionDependencies {
 }
 
 /**
- * Returns a function that fetches the actions for this agent, does them and reports their outcomes. It is called after each notification, which
- * may be forged or repeated.
+ * Returns a function that fetches the actions for this agent, performs them and reports their outcomes. Call it after
+ * each notification; forged or duplicate notifications do no harm.
  */
 export function createActionRunner(deps: ActionDependencies): () => void {
 	const { clock, logger } = deps;
@@ -63,6 +67,7 @@ export function createActionRunner(deps: ActionDependencies): () => void {
 			const advice = isDenied ? "; the agent's token needs node:write for this node" : "";
 			logger.warn(`failed to fetch actions from the servers${advice}`, { error: errorMessage(error) });
 		}
+
 		clock.after(pauseMs, () => {
 			isBusy = false;
 			if (isWanted) void run();
@@ -79,13 +84,15 @@ async function fetchAndDo(deps: ActionDependencies): Promise<void> {
 	const { local, tokens, logger } = deps;
 	const agents = deps.agents();
 	if (agents === undefined) return;
+
 	const options = { datacenter: "", token: tokens.forAgent() };
 	const actions = await agents.take(local.nodeName, options);
+
 	await Promise.all(
 		actions.map(async (action) => {
 			const outcome = await outcomeOf(action, deps);
 			const { kind, serviceId: service, enable } = action;
-			logger.info("did an action for another agent", { kind, service, enable, ...outcome });
+			logger.info("performed an action requested by another agent", { kind, service, enable, ...outcome });
 			await agents.report(local.nodeName, { id: action.id, ...outcome }, options);
 		}),
 	);
@@ -106,13 +113,15 @@ async function doAction(action: PendingAction, { local, tokens }: ActionDependen
 		if (kind === "deregister") throw new DiscoError("ACTION_UNKNOWN", "an agent cannot remove its own node");
 		return local.nodeMaintenance(enable, reason, tokens.forAgent());
 	}
+
 	const service = local.services().get(serviceId);
-	// The servers checked the permission for the name that is in the catalog.
+	// The name must match too, because the servers checked the permission against the service name in the catalog.
 	if (service === undefined || service.content.service !== serviceName)
 		throw new DiscoError(
 			"SERVICE_UNKNOWN",
-			`the agent of node "${local.nodeName}" has no service "${serviceName}" with ID "${serviceId}"`,
+			`the agent on node "${local.nodeName}" has no service "${serviceName}" with ID "${serviceId}"`,
 		);
+
 	if (kind === "deregister") return local.deregisterService(serviceId);
 	// The check is written to the catalog with the same token as its service.
 	const token = service.token || (service.source === "file" ? tokens.forFileRegistrations() : "");

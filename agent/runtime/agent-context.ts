@@ -9,24 +9,24 @@ import type { ActiveConfig } from "./active-config.ts";
 import type { Closer } from "./closers.ts";
 import type { AgentMetricName } from "./metrics/index.ts";
 
-/** Everything that the steps of the start share. */
+/** The context that all startup steps share. */
 export interface AgentContext {
-	/** The configuration at the start, for settings that a reload does not change. */
+	/** The configuration at startup. Use it for settings that a reload does not change. */
 	readonly config: RuntimeConfig;
-	/** The configuration after the last reload, for all other settings. */
+	/** The configuration after the most recent reload. Use it for all other settings. */
 	readonly active: ActiveConfig;
 	readonly nodeId: string;
-	/** The agent's own tokens. Read them at each use, because they change. */
+	/** The agent's own tokens. Read them on every use, because they can change. */
 	readonly tokens: AgentTokens;
 	readonly clock: Clock;
 	readonly random: Random;
 	/** The programs that use this agent. Undefined with `-compat`. */
 	readonly consumers: ConsumerLog | undefined;
 	readonly metrics: Metrics<AgentMetricName>;
-	/** Decides when requests of clients and other agents run. */
+	/** Schedules the requests from clients and other agents. */
 	readonly queue: FairQueue;
 	readonly logger: Logger;
-	/** Resolves if the agent has to stop, also during its start. */
+	/** Resolves when the agent has to stop, which can also happen during startup. */
 	readonly stopping: Promise<void> | undefined;
 	/** Each step adds functions that close what it has opened. They are called in reverse order. */
 	readonly opened: Closer[];

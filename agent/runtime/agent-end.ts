@@ -2,11 +2,14 @@ import type { AgentContext } from "./agent-context.ts";
 import { bounded, closeAll } from "./closers.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
-/** The ways in which a running agent ends. */
+/** The ways to shut down a running agent. */
 export interface AgentEnd {
 	/** Leaves the pool and stops the agent. */
 	leave(): Promise<void>;
-	/** Does the same, but resolves when the other members know that this agent left, while its HTTP API can still send the answer. */
+	/**
+	 * Works like `leave`, but resolves as soon as the other members know that this agent has left, while the HTTP API can
+	 * still send its response.
+	 */
 	leaveOverHttp(): Promise<void>;
 	/** Resolves when the agent has left and everything is closed. */
 	readonly left: Promise<void>;
@@ -14,9 +17,9 @@ export interface AgentEnd {
 	close(): Promise<void>;
 }
 
-/** Limits the time for closing. Parts that are still open then end with the process. */
+/** Limits the time for closing. Anything that is still open after that is closed when the process exits. */
 const closeMsMax = 10_000;
-/** Time for sending the answer to `/v1/agent/leave` before the agent closes its connections. */
+/** The time allowed for sending the response to `/v1/agent/leave` before the agent closes its connections. */
 const responseMs = 50;
 
 export function createAgentEnd(

@@ -3,11 +3,13 @@ import { version } from "../../lib/version.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 
 /**
- * Returns the text that an agent prints before its log: its name, ID and addresses. The labels are Consul's, because scripts read them.
+ * Returns the banner that an agent prints before its log, with its name, ID and addresses. The labels match Consul's,
+ * because scripts parse them.
  */
 export function banner(config: RuntimeConfig, nodeId: string): string {
 	const { ports, tls } = config;
 	const { internalRpc: rpc } = tls;
+
 	const rows: readonly (readonly [string, string])[] = [
 		["Version", `'${version}'`],
 		["Build Date", "'unknown'"],
@@ -32,11 +34,12 @@ export function banner(config: RuntimeConfig, nodeId: string): string {
 			`Verify Incoming: ${rpc.verifyIncoming}, Verify Outgoing: ${rpc.verifyOutgoing} (Verify Hostname: ${rpc.verifyServerHostname}), Min Version: ${versionName(rpc)}`,
 		],
 	];
+
 	const lines = rows.map(([label, value]) => `${label.padStart(21)}: ${value}`);
 	return `==> Starting disco agent...\n${lines.join("\n")}\n\n==> Log data will now stream in as it occurs:\n\n`;
 }
 
-/** Returns the TLS version in the spelling of the configuration, for example `TLSv1_2`. */
+/** Formats the TLS version as it is written in the configuration, for example `TLSv1_2`. */
 function versionName({ versionMin }: InterfaceTls): string {
 	const [, major = "1", minor = "0"] = /^TLSv(\d)(?:\.(\d))?$/.exec(versionMin) ?? [];
 	return `TLSv${major}_${minor}`;

@@ -12,20 +12,21 @@ import { aliveServers, serversOf } from "./cluster/index.ts";
 import { createClientPermissions, withRecoveryToken } from "./credentials/index.ts";
 import { encodeUserEvent, type LanPool } from "./pool/index.ts";
 
-/** Any server may answer, also while the datacenter has no leader. */
+/** The options for reading a token. Any server may reply, even while the datacenter has no leader. */
 const readToken = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 
-/** The connection of a client agent with the servers. */
+/** A client agent's connection to the servers. */
 export interface ClientConnection {
 	readonly endpoints: ForwardingEndpoints;
-	/** The rights of tokens, which the agent needs for its own endpoints; undefined while ACLs are off. */
+	/** Resolves tokens to their permissions for the agent's own endpoints; undefined while ACLs are disabled. */
 	readonly permissions: PermissionsSource | undefined;
-	/** Checks requests as another configuration says. */
+	/** Applies the ACL settings of a new configuration to later requests. */
 	replaceAccess(config: RuntimeConfig): void;
 }
 
 /**
- * Returns the endpoints of a client agent, which ask a server that gossip shows. Without a server, every request fails with `NO_LEADER`.
+ * Returns the endpoints of a client agent, which forward requests to a server found through gossip. Without a server,
+ * every request fails with `NO_LEADER`.
  */
 export function clientEndpoints(parts: {
 	readonly config: RuntimeConfig;
@@ -38,17 +39,20 @@ export function clientEndpoints(parts: {
 	readonly logger: Logger;
 	readonly sendEvent: (event: UserEvent) => void;
 	readonly eventAudience: EventAudience;
-	/** Records what tokens do at this agent without a rule, if `observesUses`. */
+	/** Records the permissions that tokens use at this agent without a matching rule, if `observesUses` is true. */
 	readonly uses: UseLog;
 }): ClientConnection {
 	const { config, pool, clock, random, network, logger } = parts;
 	const members = () => pool()?.members() ?? [];
+
 	const sendElsewhere = async (event: UserEvent, { datacenter, token }: WriteOptions) => {
 		const { payload } = encodeUserEvent(event);
 		await endpoints.spreadEvent?.(datacenter, { name: event.name, payload, token });
 	};
+
 	const permissionsOf = (settings: AclConfig) => {
 		if (!settings.enabled) return undefined;
+
 		const source = createClientPermissions({
 			config: settings,
 			datacenter: config.datacenter,
@@ -58,7 +62,9 @@ export function clientEndpoints(parts: {
 		});
 		return withRecoveryToken(observed(source, settings, parts.uses), parts.tokens, config.nodeName);
 	};
+
 	let permissions = permissionsOf(config.acl);
+
 	const { acl, ...endpoints } = createForwardingEndpoints({
 		network,
 		clock,
@@ -86,8 +92,9 @@ export function clientEndpoints(parts: {
 		),
 		holdTimeoutMs: config.cluster.rpcHoldMs,
 	});
+
 	return {
-		// While ACLs are off, this agent refuses their requests itself, as Consul does.
+		// While ACLs are disabled, this agent rejects ACL requests itself, as Consul does.
 		endpoints: withAclSwitch({ ...endpoints, ...(acl === undefined ? {} : { acl }) }, () => permissions === undefined),
 		get permissions() {
 			return permissions;
@@ -98,11 +105,12 @@ export function clientEndpoints(parts: {
 	};
 }
 
-/** The rights of every request while ACLs are off. */
+/** The permissions of every request while ACLs are disabled. */
 const anybody = { accessorId: "", permissions: allowAll };
 
 function observed(source: PermissionsSource, acl: AclConfig, uses: UseLog): PermissionsSource {
 	if (!observesUses(acl)) return source;
+
 	const { countsOnly = false } = acl;
 	const observe = observer(uses, countsOnly);
 	return {

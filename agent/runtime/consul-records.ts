@@ -18,7 +18,10 @@ interface CheckFile {
 	readonly ChkType: Fields | null;
 }
 
-/** Commands are accepted here, because the local agent switches them off when it restores the checks, if the configuration forbids them. */
+/**
+ * Script checks are accepted here. If the configuration forbids them, the local agent disables them when it restores
+ * the checks.
+ */
 const rules: RegistrationRules = { source: "file", lenient: true, scriptChecks: true };
 
 const storedServiceFields = [
@@ -34,8 +37,8 @@ const storedServiceFields = [
 ];
 
 /**
- * Reads the files in which a Consul agent stores its services, its checks and the reports to TTL checks, so that disco can take over the
- * data folder of a client agent. For invalid content the functions fail like a registration, or with a TypeError.
+ * Reads the files in which a Consul agent stores its services, checks and TTL check updates, so that disco can take
+ * over a client agent's data directory. On invalid content, the functions throw a registration error or a TypeError.
  */
 export const consulRecords: ForeignRecords = {
 	service(file) {
@@ -44,25 +47,31 @@ export const consulRecords: ForeignRecords = {
 		const registration = jsonOf(withoutEmpty({ ...fields, Name: given["Service"] }));
 		return { content: registrationOf(serviceFields(registration, ""), rules).service, token };
 	},
+
 	check(file) {
 		const { Token: token, Check, ChkType } = file as CheckFile;
 		const { CheckID, Name, ServiceID, ServiceName, ServiceTags, Notes, Status } = Check;
 		const { ProxyHTTP: _, ProxyGRPC: __, ...type } = ChkType ?? {};
 		const fields = { ...type, CheckID, Name, ServiceID, Notes, Status };
+
 		const isMaintenance = isMaintenanceCheck(String(CheckID));
 		const plan = isMaintenance
 			? maintenancePlan(Check)
 			: standaloneCheck(checkFields(jsonOf(withoutEmpty(fields)), ""), rules);
+
 		const content = { ...plan.content, serviceName: String(ServiceName), serviceTags: ServiceTags as string[] | null };
 		return { plan: { ...plan, content }, content, token };
 	},
+
 	state(file) {
 		const { CheckID, Status, Output, Expires } = file as Readonly<Record<string, unknown>>;
 		return { checkId: CheckID, status: Status, output: Output, expiresAtMs: Number(Expires) * 1000 };
 	},
 };
 
-/** Returns the plan of a maintenance check: it is critical, and nothing probes it. The store adds the missing fields. */
+/**
+ * Returns the plan of a maintenance check: it is critical, and nothing probes it. The store adds the missing fields.
+ */
 function maintenancePlan({ CheckID, Name, ServiceID, Notes }: Fields) {
 	const content = { checkId: CheckID, name: Name, status: "critical", notes: Notes, serviceId: ServiceID };
 	return { kind: "maintenance", intervalMs: 0, content: { ...content, type: "maintenance" } };
@@ -76,5 +85,6 @@ function withoutEmpty(fields: Fields): Fields {
 		value === "" ||
 		value === 0 ||
 		(value === false && name !== "H2PingUseTLS");
+
 	return Object.fromEntries(Object.entries(fields).filter(([name, value]) => !isEmpty(name, value)));
 }

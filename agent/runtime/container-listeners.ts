@@ -1,4 +1,4 @@
-/** Opens DNS and the HTTP API at Docker's gateway if DISCO_FOR_CONTAINERS asks for them. */
+/** Serves DNS and the HTTP API on Docker's gateway address if DISCO_FOR_CONTAINERS requests them. */
 import { getServers } from "node:dns";
 import { onceForEach } from "../../lib/collections/memoize.ts";
 import type { Address, Clock } from "../../lib/env/index.ts";
@@ -12,25 +12,32 @@ import type { AgentContext } from "./agent-context.ts";
 
 const dnsPort = 53;
 const httpPort = 8500;
-/** Docker needs longer than this from a new network to its first container. */
+/**
+ * How long the kernel's routes are cached. Docker takes longer than this to start the first container on a new network.
+ */
 const routesAgeMsMax = 100;
 
-/** Returns the additional address of the HTTP API, if any. Error: `OPTION_INVALID`. */
+/** Returns the additional address of the HTTP API, if any. Fails with `OPTION_INVALID`. */
 export function containerHttpAddresses({ config, clock }: AgentContext): readonly HttpListenAddress[] {
 	const wanted = readForContainers(process.env);
 	if (wanted?.http !== true) return [];
 	if (!config.acl.enabled || config.acl.defaultPolicy !== "deny")
 		throw forContainersError(
-			"http needs access control that denies by default, or every container could change everything",
+			"http requires access control that denies by default; otherwise any container could change anything",
 		);
 
 	const { addresses, port } = config.http;
 	if (port === httpPort && addresses.some((host) => [wanted.gateway, "0.0.0.0", "::"].includes(host)))
-		throw forContainersError(`the API already listens at ${wanted.gateway} for all clients; remove http, or -client`);
+		throw forContainersError(
+			`the API already listens on ${wanted.gateway} for all clients; remove either http or -client`,
+		);
 	return [{ host: wanted.gateway, port: httpPort, admits: containersOnly(clock) }];
 }
 
-/** Starts a second DNS server, so that the agent's other addresses do not begin to forward names. Errors: `OPTION_INVALID`, and those of `start`. */
+/**
+ * Starts a second DNS server for containers, so that the agent does not start forwarding queries on its other
+ * addresses. Fails with `OPTION_INVALID`, or with any error of `start`.
+ */
 export async function openContainerDns(
 	{ config, clock, opened }: AgentContext,
 	deps: DnsServerDependencies,
@@ -54,19 +61,25 @@ export async function openContainerDns(
 	await server.start().catch((error: unknown) => {
 		if (errorCode(error) !== "ADDRESS_IN_USE") throw error;
 		throw forContainersError(
-			`another DNS server has ${gateway}:${dnsPort}; bind it to its own addresses, or remove dns`,
+			`another DNS server is listening on ${gateway}:${dnsPort}; bind that server to other addresses, or remove dns`,
 		);
 	});
 }
 
-/** With "dns" in Docker's daemon.json, the gateway is this container's name server, too, and queries would loop. */
+/**
+ * Returns the machine's name servers, except the gateway. With "dns" in Docker's daemon.json, the gateway is this
+ * container's name server too, and queries would loop.
+ */
 function machineResolvers(gateway: string): readonly Address[] {
 	return getServers()
 		.map(parseRecursor)
 		.filter(({ host }) => host !== gateway);
 }
 
-/** The listen address alone is not enough, because Linux accepts packets for the gateway on every interface. */
+/**
+ * Returns a filter that admits only clients on a Docker bridge. The listen address alone is not enough, because Linux
+ * accepts packets for the gateway on every interface.
+ */
 function containersOnly(clock: Clock): (client: string) => boolean {
 	let isBridged = readBridged();
 	let readMs = clock.monotonicMs();

@@ -41,7 +41,7 @@ describe("the lock of a data folder", () => {
 		writeFileSync(join(dir, "lock"), JSON.stringify({ pid: process.ppid, started: "", ...holder }));
 		const opened = open(dir);
 		if (refuses) {
-			await expect(opened).rejects.toThrow(`in use by the agent with process id ${process.ppid}`);
+			await expect(opened).rejects.toThrow(`in use by the agent with process ID ${process.ppid}`);
 			return;
 		}
 		const { release } = await opened;
@@ -58,7 +58,7 @@ it("replaces a file where a folder of registrations must be, and refuses one whe
 	expect(readdirSync(dir)).toEqual(["checks", "node-id", "services.damaged"]);
 	expect(readdirSync(join(dir, "checks"))).toEqual(["state.damaged"]);
 	writeFileSync(join(dir, "raft"), "");
-	await expect(open(dir)).rejects.toThrow(`${join(dir, "raft")} is a file, but it must be a folder`);
+	await expect(open(dir)).rejects.toThrow(`${join(dir, "raft")} is a file, but it must be a directory`);
 });
 
 it.each([

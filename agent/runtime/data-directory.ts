@@ -6,20 +6,21 @@ import type { Logger } from "../../lib/log/index.ts";
 import { nodeDisk, nodeRandom, writeFileAtomic } from "../../lib/node/index.ts";
 import { type DirectoryLock, lockDir } from "./directory-lock.ts";
 
-/** A data folder that this process has locked. */
+/** A data directory that this process has locked. */
 export interface DataDirectory {
 	readonly path: string;
 	readonly nodeId: string;
 	readonly lock: DirectoryLock;
-	/** Releases the lock, so that another agent can use the folder. May be called several times. */
+	/** Releases the lock, so that another agent can use the directory. May be called several times. */
 	release(): void;
 }
 
 /**
- * Creates the folder if it does not exist, locks it, and reads or creates the node's ID. If the file with the ID is missing or empty,
- * `lostId` is called to recover the ID. It returns undefined if a new ID can be used.
+ * Creates the directory if it does not exist, locks it, and reads or creates the node's ID. If the ID file is missing
+ * or empty, `recoverId` is called; it returns the lost ID, or undefined if a new ID can be used.
  *
- * Errors: `DATA_FOLDER_UNUSABLE` (not a folder, or not writable), `DATA_FOLDER_IN_USE` (another running agent has locked it).
+ * Fails with `DATA_FOLDER_UNUSABLE` (not a directory, or not writable) or `DATA_FOLDER_IN_USE` (locked by another
+ * running agent).
  */
 export async function openDataDir(
 	path: string,
@@ -29,16 +30,18 @@ export async function openDataDir(
 ): Promise<DataDirectory> {
 	try {
 		await nodeDisk.makeDir(path);
-		// Write a test file, because an existing folder may still refuse files (other owner, read-only mount).
+		// Write a test file, because an existing directory may not be writable (different owner, read-only mount).
 		const probe = join(path, `.probe.${process.pid}`);
 		await writeFile(probe, "");
 		await unlink(probe);
 	} catch (error) {
 		throw unusable(path, error);
 	}
+
 	const lock = await lockDir(path).catch((error: unknown) => {
 		throw error instanceof DiscoError ? error : unusable(path, error);
 	});
+
 	try {
 		await requireDirs(path, logger);
 		return { path, nodeId: await keptNodeId(path, givenNodeId, lostId, logger), lock, release: lock.release };
@@ -48,29 +51,38 @@ export async function openDataDir(
 	}
 }
 
-/** Folders with registrations, which can be made again, and folders that a server needs. */
+/** The directories with registrations, which can be recreated, and the directories that a server cannot do without. */
 const replaceableDirs = ["services", "checks", "checks/state"];
 const neededDirs = ["serf", "raft"];
 
-/** Checks that the folders are not files: repairing the file system after a crash can turn a folder into a file. */
+/**
+ * Checks that the subdirectories are not files, because repairing the file system after a crash can turn a directory
+ * into a file.
+ */
 async function requireDirs(path: string, logger: Logger): Promise<void> {
 	for (const name of [...replaceableDirs, ...neededDirs]) {
 		const dir = join(path, name);
 		const found = await stat(dir).catch(() => undefined);
 		if (found === undefined || found.isDirectory()) continue;
+
 		if (neededDirs.includes(name))
 			throw new DiscoError(
 				"DATA_FOLDER_UNUSABLE",
-				`${dir} is a file, but it must be a folder; restore it, or move the file away`,
+				`${dir} is a file, but it must be a directory; restore it, or move the file away`,
 			);
-		const kept = `${dir}.damaged`;
-		await rename(dir, kept);
-		logger.error(`${dir} was a file instead of a folder, and the registrations in it are lost; register them again`, {
-			kept,
+
+		const movedTo = `${dir}.damaged`;
+		await rename(dir, movedTo);
+		logger.error(`${dir} was a file instead of a directory, so its registrations are lost; register them again`, {
+			kept: movedTo,
 		});
 	}
 }
 
+/**
+ * Returns the node's ID and saves it in the file `node-id`. In order of preference, it is the configured ID, the stored
+ * one, a recovered one, or a new one.
+ */
 async function keptNodeId(
 	path: string,
 	given: string,
@@ -82,22 +94,26 @@ async function keptNodeId(
 		if (errorCode(error) === "ENOENT") return undefined;
 		throw error;
 	});
+
 	// After a power cut, a small file can be empty or full of zero bytes.
 	const kept = (text ?? "").replaceAll("\0", "").trim().toLowerCase();
 	if (kept !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(kept)) {
 		throw new DiscoError(
 			"DATA_FOLDER_UNUSABLE",
-			`${file} does not contain a UUID; remove it, and the agent finds its ID in its log or creates a new one`,
+			`${file} does not contain a UUID; remove the file, and the agent will recover its ID from the Raft log or create a new one`,
 		);
 	}
+
 	if (given === "" && kept !== "") return kept;
-	const found = given === "" ? await lostId() : undefined;
-	const id = given !== "" ? given : (found ?? uuid(nodeRandom));
+	const recoveredId = given === "" ? await lostId() : undefined;
+	const id = given !== "" ? given : (recoveredId ?? uuid(nodeRandom));
 	if (id === kept) return id;
-	if (found !== undefined)
+
+	if (recoveredId !== undefined)
 		logger.warn(`${file} was missing or empty; the node keeps the ID that is in its Raft log`, { id });
 	else if (text !== undefined && kept === "" && given === "")
-		logger.warn(`${file} was empty; the node has a new ID`, { id });
+		logger.warn(`${file} was empty; the node now has a new ID`, { id });
+
 	await writeFileAtomic(file, id, { mode: 0o600 });
 	return id;
 }

@@ -9,8 +9,8 @@ import { allServersOf } from "./cluster/index.ts";
 import type { LanPool } from "./pool/index.ts";
 
 /**
- * Opens the connections to other datacenters, whose servers are found in the WAN pool. Without that pool, this server knows only its own
- * datacenter.
+ * Opens the connections to other datacenters, whose servers are found in the WAN pool. Without that pool, this server
+ * knows only its own datacenter.
  */
 export function openDatacenters(parts: {
 	readonly config: RuntimeConfig;
@@ -27,11 +27,13 @@ export function openDatacenters(parts: {
 	const { nodeName, datacenter } = config;
 
 	/**
-	 * Returns the known servers of all datacenters. Servers that left are not in the list, but failed ones are, because they may come back.
+	 * Returns the known servers of all datacenters. Servers that have left are omitted, but failed ones are included,
+	 * because they may come back.
 	 */
 	function servers(): WanServer[] {
 		const wan = pool()?.wan;
 		if (wan === undefined) return [self()];
+
 		return allServersOf(wan.members())
 			.filter(({ status }) => status !== "left")
 			.map((server) => ({
@@ -64,7 +66,7 @@ export function openDatacenters(parts: {
 	});
 }
 
-/** The coordinate of a node before any measurement: serf's initial values. */
+/** The coordinate of a node before any measurement: Serf's initial values. */
 const origin: Coordinate = Object.freeze({
 	vec: Object.freeze(Array<number>(8).fill(0)),
 	error: 1.5,

@@ -47,10 +47,10 @@ it("reads a service from a file like the same service in a request", () => {
 it.each([
 	[
 		'service { name = "a" check { ttl = "1s" header { b = 1 } } }',
-		'service "a" of the configuration: field Checks[0].Header.b',
+		'service "a" in the configuration: field Checks[0].Header.b',
 	],
-	['check { name = "a" ttl = "1s" header { b = 1 } }', 'check "a" of the configuration: field Header.b must be a list'],
-	['service { name = "a" proxy { mode = 1 } }', 'service "a" of the configuration: field Proxy.Mode must be a string'],
+	['check { name = "a" ttl = "1s" header { b = 1 } }', 'check "a" in the configuration: field Header.b must be a list'],
+	['service { name = "a" proxy { mode = 1 } }', 'service "a" in the configuration: field Proxy.Mode must be a string'],
 	['check { name = "a" args = ["true"] interval = "1s" }', "set enable_local_script_checks"],
 	['check { ttl = "1s" }', "it has no name"],
 ])("refuses %s", (text, message) => {
@@ -65,5 +65,5 @@ it("names the definition that the agent refuses", async () => {
 	const check = definitions('check { name = "a" service_id = "nope" ttl = "1s" }');
 	await expect(applyDefinitions(refusing(new Error("no")), check)).rejects.toThrow("no");
 	const unknown = refusing(new DiscoError("SERVICE_UNKNOWN", "no service"));
-	await expect(applyDefinitions(unknown, check)).rejects.toThrow('check "a" of the configuration: no service');
+	await expect(applyDefinitions(unknown, check)).rejects.toThrow('check "a" in the configuration: no service');
 });

@@ -22,16 +22,18 @@ export interface Definitions {
 }
 
 /**
- * Returns the complete services and checks of the configuration. `scriptChecks` says whether they may run commands. Fails with the codes of
- * registrations; the text names the definition.
+ * Parses and completes the services, checks and watches of the configuration. `scriptChecks` says whether checks may
+ * run commands. Fails with the same error codes as a registration, and the message identifies the definition.
  */
 export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean): Steps<Definitions> {
 	const rules: RegistrationRules = { source: "file", lenient: true, scriptChecks };
+
 	const services: ServiceRegistration[] = [];
 	for (const definition of config.services) {
 		services.push(named(definition, "service", () => registrationOf(serviceFieldsOf(definition), rules)));
 		yield;
 	}
+
 	const checks: Definitions["checks"][number][] = [];
 	for (const definition of config.checks) {
 		const plan = named(definition, "check", () => standaloneCheck(checkFieldsOf(definition), rules));
@@ -39,22 +41,26 @@ export function* parseDefinitions(config: RuntimeConfig, scriptChecks: boolean):
 		checks.push({ plan, token: definition.token ?? "" });
 		yield;
 	}
+
 	const watches = config.watches.map((watch, position) => parseConfiguredWatch(watch, `watches[${position}]`));
 	return { services, checks, watches };
 }
 
 /**
- * Fails if a service, check or watch of the configuration is invalid. Used by `disco validate`, which accepts commands in checks, because
- * another file may allow them.
+ * Fails if a service, check or watch in the configuration is invalid. This is for `disco validate`, and accepts script
+ * checks, because another file may enable them.
  */
 export function checkDefinitions(config: RuntimeConfig): void {
 	withoutPause(parseDefinitions(config, true));
 }
 
 /**
- * Registers the services and checks of the configuration. With `reload`, it first removes those that came from an earlier configuration
- * and are no longer in it; with `dropApi`, also those that were registered over HTTP. A start does not wait for the catalog, because
- * the agent has not joined its servers yet. A reload waits once for all changes.
+ * Registers the services and checks of the configuration. With `reload`, it first removes those that came from an
+ * earlier configuration and are no longer defined; with `dropApi`, it also removes those that were registered over
+ * HTTP.
+ *
+ * At startup, it does not wait for the catalog, because the agent has not joined its servers yet. A reload waits once,
+ * for all changes.
  */
 export async function applyDefinitions(
 	local: RunningLocalAgent,
@@ -70,7 +76,8 @@ async function register(
 	definitions: Definitions,
 	reload: { readonly dropApi: boolean } | undefined,
 ): Promise<void> {
-	// A start does not pause, because anti-entropy would remove the services that are still missing from the catalog.
+	// Do not yield at startup, because anti-entropy would delete the services that are not registered yet from the
+	// catalog.
 	const pause = reload === undefined ? () => undefined : slicePauses(nodeClock);
 	if (reload !== undefined) {
 		const keep = {
@@ -79,11 +86,13 @@ async function register(
 		};
 		await local.dropOthers(keep, reload.dropApi, pause);
 	}
+
 	for (const { service, checks, token } of definitions.services) {
 		const options = { token, replaceExistingChecks: true, source: "file" } as const;
 		await local.registerService(service, checks, options).catch(nameDefinition("service", service.service));
 		await pause();
 	}
+
 	for (const { plan, token } of definitions.checks) {
 		await local.registerCheck(plan, { token, source: "file" }).catch(nameDefinition("check", plan.content.name));
 		await pause();
@@ -104,5 +113,5 @@ function named<Value>({ name, id }: { name?: string; id?: string }, what: string
 
 function withName(error: unknown, what: string, name: string): unknown {
 	if (!(error instanceof DiscoError)) return error;
-	return new DiscoError(error.code, `${what} "${name}" of the configuration: ${error.message}`, { cause: error });
+	return new DiscoError(error.code, `${what} "${name}" in the configuration: ${error.message}`, { cause: error });
 }

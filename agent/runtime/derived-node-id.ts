@@ -1,8 +1,8 @@
 import { hash } from "node:crypto";
 
 /**
- * Returns the ID of a server without a data folder. It depends only on the node's name and its datacenter, so that a restarted server is the same
- * node for the other agents. It is a UUID of version 8 (RFC 9562).
+ * Returns the ID of a server without a data directory, as a version 8 UUID (RFC 9562). It depends only on the node's
+ * name and datacenter, so that other agents see a restarted server as the same node.
  */
 export function derivedNodeId(datacenter: string, nodeName: string): string {
 	const hex = hash("sha256", `disco node\n${datacenter}\n${nodeName.toLowerCase()}`, "hex");

@@ -7,34 +7,38 @@ import { tryFlock } from "../../lib/process/flock.ts";
 
 interface LockHolder {
 	readonly pid: number;
-	/** Start time of the process in the kernel's ticks. It distinguishes the process from a later one with the same ID. */
+	/** The start time of the process, in kernel ticks. It distinguishes the process from a later one with the same ID. */
 	readonly started: string;
 	readonly host: string;
 }
 
-/** The lock on a data folder that this process holds. */
+/** This process's lock on a data directory. */
 export interface DirectoryLock {
 	/**
-	 * Returns false if the file `lock` was deleted, probably with the whole folder. Fails with `DATA_FOLDER_IN_USE` if another agent has taken
-	 * the folder over.
+	 * Returns false if the file `lock` was deleted, probably along with the whole directory. Fails with
+	 * `DATA_FOLDER_IN_USE` if another agent has taken over the directory.
 	 */
 	isHeld(): Promise<boolean>;
-	/** Locks the folder again after the file `lock` or the whole folder was deleted. The folder must exist. Fails like `lockDir`. */
+	/**
+	 * Locks the directory again after the file `lock` or the whole directory was deleted. The directory must exist. Fails
+	 * with the same errors as `lockDir`.
+	 */
 	renew(): Promise<void>;
 	/** May be called several times. */
 	release(): void;
 }
 
 /**
- * Locks a data folder. Two locks complete each other:
+ * Locks a data directory, with two locks that complement each other:
  *
- * - The system's lock (flock) on the folder ends with the process that holds it, and is valid for all containers of a machine, in which
- *   processes cannot see each other.
- * - The file `lock` names the process that holds it. It also works where the program `flock` is missing. A holder that no longer runs
- *   (kill -9, power cut) is recognised by its process ID and start time, and its lock is taken over. So is the lock of a holder on another
- *   host, because this agent cannot check whether it still runs.
+ * - The operating system's lock (flock) on the directory is released when its process exits. It works across all
+ *   containers on a machine, even though their processes cannot see each other.
+ * - The file `lock` identifies the process that holds it, and also works where the `flock` program is missing. A holder
+ *   that is no longer running (kill -9, power cut) is detected by its process ID and start time, and its lock is taken
+ *   over. The lock of a holder on another host is taken over too, because this agent cannot check whether that holder
+ *   is still running.
  *
- * Fails with `DATA_FOLDER_IN_USE`, or with the error of the file system.
+ * Fails with `DATA_FOLDER_IN_USE`, or with a file system error.
  */
 export async function lockDir(path: string): Promise<DirectoryLock> {
 	const file = join(path, "lock");
@@ -43,6 +47,7 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 		if (descriptor !== undefined) closeSync(descriptor);
 		descriptor = undefined;
 	};
+
 	let text: string;
 	try {
 		text = await takeFile(path, file);
@@ -50,6 +55,7 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 		unlock();
 		throw error;
 	}
+
 	return {
 		async isHeld() {
 			const found = await readFile(file, "utf8").catch(() => undefined);
@@ -58,7 +64,8 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 			return false;
 		},
 		async renew() {
-			// The system would refuse a second lock on the same folder, even to the process that has the first one.
+			// The operating system would reject a second lock on the same directory, even from the process that holds the
+			// first one.
 			if (descriptor === undefined || !isDir(descriptor, path)) {
 				const next = await systemLock(path, file);
 				unlock();
@@ -73,14 +80,17 @@ export async function lockDir(path: string): Promise<DirectoryLock> {
 	};
 }
 
-/** Returns whether an open folder is the one at this path. */
+/** Returns whether an open descriptor still refers to the directory at this path. */
 function isDir(descriptor: number, path: string): boolean {
 	const open = fstatSync(descriptor);
 	const now = statSync(path);
 	return open.ino === now.ino && open.dev === now.dev;
 }
 
-/** Returns the descriptor that holds the system's lock on the folder, or undefined if the system has no such locks. */
+/**
+ * Locks the directory with flock. Returns the descriptor that holds the lock, or undefined if the system does not
+ * support such locks.
+ */
 async function systemLock(path: string, file: string): Promise<number | undefined> {
 	const lock = await tryFlock(path);
 	if (lock !== "taken") return lock;
@@ -89,17 +99,18 @@ async function systemLock(path: string, file: string): Promise<number | undefine
 
 function inUse(path: string, holder: LockHolder | undefined): DiscoError {
 	const where = holder === undefined || holder.host === hostname() ? "" : ` on ${holder.host}`;
-	const who = holder === undefined ? "another agent" : `the agent with process id ${holder.pid}${where}`;
+	const who = holder === undefined ? "another agent" : `the agent with process ID ${holder.pid}${where}`;
 	return new DiscoError(
 		"DATA_FOLDER_IN_USE",
 		`data directory ${path} is in use by ${who}; stop that agent, or use another directory (-data-dir)`,
 	);
 }
 
-/** Creates the file `lock`, and returns its content. */
+/** Creates the file `lock`, replacing a stale one, and returns its content. */
 async function takeFile(path: string, file: string): Promise<string> {
 	const mine: LockHolder = { pid: process.pid, started: processStat(process.pid).started, host: hostname() };
 	const text = JSON.stringify(mine);
+
 	for (let attempt = 0; attempt < 3; attempt++) {
 		try {
 			const handle = await open(file, "wx", 0o600);
@@ -109,6 +120,7 @@ async function takeFile(path: string, file: string): Promise<string> {
 		} catch (error) {
 			if (errorCode(error) !== "EEXIST") throw error;
 		}
+
 		const holder = parseHolder(await readFile(file, "utf8").catch(() => ""));
 		if (holder !== undefined && isRunning(holder)) throw inUse(path, holder);
 		// Rename the file instead of removing it: if two agents find the stale lock, only one of them can rename it.
@@ -116,9 +128,10 @@ async function takeFile(path: string, file: string): Promise<string> {
 		await rename(file, stale).catch(() => undefined);
 		await unlink(stale).catch(() => undefined);
 	}
+
 	throw new DiscoError(
 		"DATA_FOLDER_IN_USE",
-		`data directory ${path}: another agent is starting with it; stop one of them`,
+		`another agent is starting with the same data directory ${path}; stop one of the two`,
 	);
 }
 
@@ -126,34 +139,37 @@ function releaseLock(file: string, text: string): void {
 	try {
 		if (readFileSync(file, "utf8") === text) unlinkSync(file);
 	} catch {
-		// The file was deleted with the folder, so no lock is left.
+		// The file was deleted along with the directory, so there is nothing to release.
 	}
 }
 
 function isRunning(holder: LockHolder): boolean {
 	if (holder.pid === process.pid || !isSameMachine(holder)) return false;
+
 	try {
 		process.kill(holder.pid, 0);
 	} catch (error) {
 		if (errorCode(error) !== "EPERM") return false;
 	}
+
 	const { state, started } = processStat(holder.pid);
-	// A zombie has ended, but its parent has not read its exit code yet.
+	// A zombie has exited, but its parent has not read its exit code yet.
 	if (state === "Z" || state === "X") return false;
 	return started === "" || holder.started === "" || started === holder.started;
 }
 
 /**
- * Returns whether a lock's process ID belongs to this machine. Without /proc (on a Mac) it always assumes so, because a Mac gets its host
- * name from the network, and the name may change while an agent runs. Containers, which may share a folder, have /proc.
+ * Returns whether a lock's process ID belongs to this machine. Without /proc (on a Mac) it always assumes so, because a
+ * Mac gets its host name from the network, and that name may change while an agent is running. Containers, which may
+ * share a directory, do have /proc.
  */
 function isSameMachine(holder: LockHolder): boolean {
 	return !existsSync("/proc/self/stat") || holder.host === hostname();
 }
 
 /**
- * Returns fields 3 and 22 of /proc/PID/stat (proc(5)). They are empty without /proc; a lock is then valid as long as any process has its
- * process ID.
+ * Returns the state and start time of a process: fields 3 and 22 of /proc/PID/stat (see proc(5)). Without /proc, both
+ * are empty, and a lock is valid as long as any process has its process ID.
  */
 function processStat(pid: number): { readonly state: string; readonly started: string } {
 	try {

@@ -27,18 +27,22 @@ const plan: ProbePlan = {
 };
 
 interface Dependencies {
-	/** Returns the endpoints of this server, which check no token. */
+	/** Returns this server's endpoints, which do not check tokens. */
 	readonly endpoints: () => Endpoints;
 	readonly leads: () => boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
 
-/** Checks the services of `disco routes add` while this server leads, so that their checks outlast any machine. Returns a function that stops this. */
+/**
+ * Runs the health checks for services added with `disco routes add` while this server is the leader, so that the checks
+ * do not depend on any one machine. Returns a function that stops them.
+ */
 export function checkExternalServices({ endpoints, leads, clock, logger }: Dependencies): () => void {
 	const stopped = new AbortController();
 	const { signal } = stopped;
 	setMaxListeners(2 * probesAtOnce, signal);
+
 	void (async () => {
 		for (
 			await pause(intervalMs, clock, signal);
@@ -51,26 +55,32 @@ export function checkExternalServices({ endpoints, leads, clock, logger }: Depen
 			});
 		}
 	})();
+
 	return () => stopped.abort();
 }
 
 async function checkAll({ catalog, health }: Endpoints, signal: AbortSignal): Promise<void> {
 	const { value: found } = await catalog.node(externalNode, read);
 	if (found === undefined) return;
+
 	const { node, id, address, datacenter, taggedAddresses, meta } = found.node;
 	const place = { node, id, address, datacenter, taggedAddresses, meta, skipNodeUpdate: true };
 	const known = new Map((await health.node(externalNode, read)).value.map(({ checkId, status }) => [checkId, status]));
+
 	const check = async (service: ServiceContent) => {
 		const checkId = `service:${service.id}`;
 		const probe = () => tcpCheck({ ...plan, target: hostPort(service.address, service.port) }, signal);
+
 		let outcome = await probe();
-		// One lost connection must not take a site down.
+		// Probe again before failing, because one lost connection must not take a site down.
 		if (outcome.status !== "passing" && known.get(checkId) === "passing") outcome = await probe();
 		if (outcome.status === known.get(checkId) || signal.aborted) return;
+
 		const names = { checkId, name: "Accepts connections", serviceId: service.id, serviceName: service.service };
 		await catalog.register({ ...place, checks: [{ ...serfHealth, ...names, type: "tcp", ...outcome }] }, write);
 	};
-	// An imported route that only redirects or refuses has no port.
+
+	// An imported route that only redirects or rejects requests has no port.
 	const waiting = [...found.services.values()].filter(({ port }) => port > 0).values();
 	const work = async () => {
 		for (const service of waiting) await check(service);

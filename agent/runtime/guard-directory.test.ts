@@ -32,8 +32,8 @@ async function world(registrationCount = 0) {
 		logger: createLogger({ level: "info", clock, write: (line) => lines.push(line) }),
 	});
 	ends.push(lock.release, () => rmSync(dir, { recursive: true, force: true }));
-	await guard.look();
-	return { dir, lines, calls, look: guard.look };
+	await guard.check();
+	return { dir, lines, calls, look: guard.check };
 }
 
 it("writes the files of a deleted folder again, and locks it again", async () => {
@@ -44,7 +44,7 @@ it("writes the files of a deleted folder again, and locks it again", async () =>
 	expect(readdirSync(dir)).toEqual(["lock", "node-id", "raft-id"]);
 	expect(readFileSync(join(dir, "node-id"), "utf8")).toBe("node-id\n");
 	expect(lines).toHaveLength(1);
-	expect(lines[0]).toMatch(/deleted while this agent runs.*node-id raft-id/);
+	expect(lines[0]).toMatch(/deleted while this agent was running.*node-id raft-id/);
 	await expect(lockDir(dir)).rejects.toMatchObject({ code: "DATA_FOLDER_IN_USE" });
 });
 
@@ -60,7 +60,7 @@ it("stops the agent if another one has taken the folder over, and writes nothing
 	writeFileSync(join(dir, "lock"), JSON.stringify({ pid: 7, started: "1", host: "other" }));
 	await look();
 	expect(calls).toEqual(["taken"]);
-	expect(lines[0]).toMatch(/in use by the agent with process id 7 on other/);
+	expect(lines[0]).toMatch(/in use by the agent with process ID 7 on other/);
 	expect(readdirSync(dir)).not.toContain("node-id");
 });
 

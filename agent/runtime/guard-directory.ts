@@ -5,7 +5,7 @@ import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 import type { DirectoryLock } from "./directory-lock.ts";
 
-/** Pause between two looks at the folder. */
+/** The pause between two checks of the directory. */
 const lookMs = 5_000;
 
 /** Small files that the agent writes and never deletes. Their content is kept in memory. */
@@ -16,57 +16,69 @@ const keptFiles = [
 	"cluster/identity.json",
 	"serf/local.keyring",
 	"serf/remote.keyring",
-	// With the addresses of the other agents, an agent that joined them by hand finds them again after a restart.
+	// These list the addresses of the other agents, so that an agent that was joined manually finds them again after a
+	// restart.
 	"serf/local.snapshot",
 	"serf/remote.snapshot",
 ] as const;
 
-/** Deleting or replacing any guarded file changes one of these. The snapshot is listed because it grows in place. */
+/**
+ * Deleting or replacing any guarded file changes the ctime of one of these paths. The snapshot is listed because it
+ * grows in place.
+ */
 const watchedPaths = [".", "cluster", "serf", "serf/local.snapshot", "raft", "services", "checks"];
-/** Without such a change, only one look in this many reads the files. */
+/** While none of these paths changes, only one in this many checks reads the files. */
 const looksPerReading = 12;
 
-/** Returns whether a file has a service or check (see `agent/local/local-store.ts`). */
+/** Returns whether a file name is that of a stored service or check (see `agent/local/local-store.ts`). */
 const isRegistration = (name: string) => /^[0-9a-f]{64}$/.test(name);
 
 export interface GuardDependencies {
 	readonly dir: string;
 	readonly lock: Pick<DirectoryLock, "isHeld" | "renew">;
 	readonly disk: Disk;
-	/** Writes the log's files again if some are missing, and returns their names. */
+	/** Rewrites the Raft log's files if some are missing, and returns their names. */
 	readonly restoreLog: () => Promise<readonly string[]>;
-	/** Returns the number of registrations that must be on disk, or undefined while some of them are being stored or removed. */
+	/**
+	 * Returns the number of registrations that must be on disk, or undefined while some of them are being stored or
+	 * removed.
+	 */
 	readonly registrationCount: () => number | undefined;
 	readonly saveRegistrations: () => Promise<void>;
-	/** Called when another agent uses the folder. This agent has to stop. */
+	/** Called when another agent has taken over the directory. This agent must then stop. */
 	readonly onTaken: () => void;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
 
 /**
- * Looks regularly whether files of the data folder were deleted while the agent runs, and writes them again from memory. An agent does not
- * notice such a loss by itself, because the system keeps deleted files until they are closed, and after the next start everything would be lost.
+ * Periodically checks whether files in the data directory were deleted while the agent is running, and rewrites them
+ * from memory. The agent would not notice such a loss otherwise, because the operating system keeps deleted files until
+ * they are closed, and everything would be lost at the next start.
  */
-export function guardDir(deps: GuardDependencies): { readonly look: () => Promise<void>; readonly stop: () => void } {
+export function guardDir(deps: GuardDependencies): { readonly check: () => Promise<void>; readonly stop: () => void } {
 	const { dir, lock, disk, clock, logger } = deps;
 	const contents = new Map<string, Uint8Array>();
 	let device: number | undefined;
 	let lastError = "";
-	/** Whether the last look found fewer files of registrations than there should be. */
+	/** Whether the last check found fewer registration files than expected. */
 	let wasMissing = false;
 	let timer: Timer | undefined;
 	let isStopped = false;
-	let seen = { version: "", looks: 0 };
+	let seen = { version: "", repeats: 0 };
 
-	/** Returns false if the folder's disk is not mounted. Its files are then not lost, and must not be written elsewhere. */
+	/**
+	 * Returns false if the directory's disk is not mounted. In that case, its files are not lost, and must not be written
+	 * to another disk.
+	 */
 	async function isMounted(): Promise<boolean> {
 		const found = await stat(dir).catch(() => undefined);
-		// After the deletion of the folder, the one above it shows the file system.
+		// If the directory was deleted, its parent shows which file system is mounted.
 		const now = found ?? (await stat(dirname(dir)));
 		device ??= now.dev;
 		if (device === now.dev) return true;
-		logOnce(`the disk of ${dir} is not mounted any more. Mount it again, and restart this agent`);
+
+		logOnce(`the disk that holds ${dir} is no longer mounted; mount it again and restart this agent`);
 		return false;
 	}
 
@@ -77,6 +89,7 @@ export function guardDir(deps: GuardDependencies): { readonly look: () => Promis
 
 	async function restoreKept(): Promise<string[]> {
 		const restored: string[] = [];
+
 		for (const name of keptFiles) {
 			const path = join(dir, name);
 			const content = await disk.read(path);
@@ -88,6 +101,7 @@ export function guardDir(deps: GuardDependencies): { readonly look: () => Promis
 				restored.push(name);
 			}
 		}
+
 		return restored;
 	}
 
@@ -96,10 +110,13 @@ export function guardDir(deps: GuardDependencies): { readonly look: () => Promis
 		const lists = await Promise.all(["services", "checks"].map((name) => disk.list(join(dir, name))));
 		const count = Math.min(countBefore ?? 0, deps.registrationCount() ?? 0);
 		const isMissing = lists.flat().filter(isRegistration).length < count;
-		// Registrations may have changed while the folders were listed, but hardly each time.
+
+		// Require two misses in a row: registrations may have changed while the directories were listed, but that is
+		// unlikely to happen twice.
 		const isLost = isMissing && wasMissing;
 		wasMissing = isMissing;
 		if (!isLost) return [];
+
 		await deps.saveRegistrations();
 		return ["services", "checks"];
 	}
@@ -107,37 +124,42 @@ export function guardDir(deps: GuardDependencies): { readonly look: () => Promis
 	async function look(): Promise<void> {
 		try {
 			if (!(await isMounted())) return;
+
 			if (!(await lock.isHeld())) {
 				await disk.makeDir(dir);
 				await lock.renew();
 			}
+
 			const inLog = (await deps.restoreLog()).map((name) => `raft/${name}`);
 			const restored = [...(await restoreKept()), ...inLog, ...(await restoreRegistrations())];
 			if (restored.length > 0)
 				logger.error(
-					"files of the data directory were deleted while this agent runs. It has written them again from memory. To begin with an empty data directory, stop the agent before you delete the files",
+					"files in the data directory were deleted while this agent was running, and it has restored them from memory. To start with an empty data directory, stop the agent before you delete the files",
 					{ dir, files: restored.join(" ") },
 				);
 			lastError = "";
 		} catch (error) {
 			if (errorCode(error) === "DATA_FOLDER_IN_USE") {
 				stop();
-				logger.error(`another agent uses the data directory of this one, which stops now: ${errorMessage(error)}`);
+				logger.error(`stopping, because another agent has taken over the data directory: ${errorMessage(error)}`);
 				deps.onTaken();
-			} else logOnce(`failed to look for deleted files in the data directory: ${errorMessage(error)}`);
+			} else logOnce(`failed to check for deleted files in the data directory: ${errorMessage(error)}`);
 		}
 	}
 
-	/** Reads the files twice after each change, because time stamps are coarse and lost registrations need a second look. */
+	/**
+	 * Reads the files twice after each change, because timestamps are coarse and a loss of registrations must be
+	 * confirmed by a second check.
+	 */
 	async function lookIfChanged(): Promise<void> {
 		const results = await Promise.allSettled([
 			lock.isHeld(),
 			...watchedPaths.map(async (path) => (await stat(join(dir, path))).ctimeMs),
 		]);
 		const version = results.map((result) => (result.status === "fulfilled" ? result.value : "failed")).join();
-		seen = { version, looks: version === seen.version ? seen.looks + 1 : 0 };
+		seen = { version, repeats: version === seen.version ? seen.repeats + 1 : 0 };
 
-		if (seen.looks === 1 || seen.looks % looksPerReading === 0 || wasMissing || lastError !== "") await look();
+		if (seen.repeats === 1 || seen.repeats % looksPerReading === 0 || wasMissing || lastError !== "") await look();
 	}
 
 	function again(): void {
@@ -152,5 +174,5 @@ export function guardDir(deps: GuardDependencies): { readonly look: () => Promis
 	}
 
 	timer = clock.after(0, again);
-	return { look, stop };
+	return { check: look, stop };
 }

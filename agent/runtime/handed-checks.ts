@@ -9,16 +9,17 @@ import { edgeStartOf, handedChecksFile as fileName } from "../../lib/process/edg
 import type { LocalCheck, LocalStore, RunningLocalAgent } from "../local/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 
-// A restarted agent treats its checks and containers as critical until they were tried again. After a handover or crash in disco-edge that would take healthy
-// instances out of all balancers, so each agent leaves the statuses for the next one.
+// A restarted agent treats its checks and containers as critical until they have been probed again. After a handover or
+// crash in disco-edge, that would take healthy instances out of all balancers, so each agent saves the statuses for its
+// successor.
 
 type Statuses = ReadonlyMap<string, LocalCheck["current"]["status"]>;
 
 const ageMsMax = 60_000;
-/** Changes within this time share a write. */
+/** Changes within this time are combined into one write. */
 const saveDelayMs = 100;
 
-/** In disco-edge, saves the statuses whenever they change. Returns the function that saves them for the last time. */
+/** In disco-edge, saves the statuses whenever they change. Returns a function that saves them one last time. */
 export function handChecksOver({ config, clock, logger }: AgentContext, local: RunningLocalAgent): () => Promise<void> {
 	if (edgeStartOf(process.env) === undefined) return async () => {};
 	const writes = new InOrder();
@@ -50,7 +51,10 @@ export function handChecksOver({ config, clock, logger }: AgentContext, local: R
 	};
 }
 
-/** Returns a store whose probed checks have the statuses of the last agent, and whether all containers of that agent were confirmed. */
+/**
+ * Returns a store whose probed checks start with the statuses that the previous agent saved, and whether all of that
+ * agent's containers were confirmed.
+ */
 export async function withHandedChecks(
 	context: AgentContext,
 	store: LocalStore,
@@ -60,12 +64,14 @@ export async function withHandedChecks(
 		return undefined;
 	});
 	if (statuses === undefined) return { store, isConfirmed: false };
+
 	const continued = (check: LocalCheck): LocalCheck => {
 		const status = statuses.get(check.current.checkId);
 		if (status === undefined || check.registered.kind === "ttl") return check;
 		return { ...check, current: Object.freeze({ ...check.current, status }) };
 	};
 	const load = () => store.load().then((stored) => ({ ...stored, checks: stored.checks.map(continued) }));
+
 	return {
 		store: { ...store, load },
 		isConfirmed: ![...statuses.keys()].some((id) => id.startsWith(unconfirmedPrefix)),
@@ -75,11 +81,13 @@ export async function withHandedChecks(
 async function handedStatuses({ config, clock }: AgentContext): Promise<Statuses | undefined> {
 	const start = edgeStartOf(process.env);
 	if (start === undefined) return undefined;
+
 	const path = join(config.dataDir, fileName);
 	if (start === "fresh") await rm(path, { force: true });
 	const bytes = await nodeDisk.read(path);
 	if (bytes === undefined) return undefined;
+
 	const { savedAtMs, isRunning, statuses } = JSON.parse(Buffer.from(bytes).toString());
-	// The file of an agent that has crashed was current until then, however old it is.
+	// If the agent crashed, its file was up to date until the crash, however long ago it was written.
 	return isRunning || Math.abs(clock.nowMs() - savedAtMs) < ageMsMax ? new Map(statuses) : undefined;
 }

@@ -8,14 +8,20 @@ import type { HttpListenAddress } from "../http/index.ts";
 import type { AgentTokens } from "../local/index.ts";
 import { type ConfiguredWatch, createRemoteExec, createWatches } from "../watch/index.ts";
 
-/** Runs the handlers for which the agent is a client of its own API: the configured watches, and commands sent by `disco exec`. */
+/**
+ * Runs the features for which the agent is a client of its own API: the configured watches, and commands sent by
+ * `disco exec`.
+ */
 export interface AgentHandlers {
 	/** Replaces the watches after the configuration was reloaded. */
 	replace(watches: readonly ConfiguredWatch[]): void;
 	close(): Promise<void>;
 }
 
-/** Starts the handlers. If the HTTP API is off, nothing starts, and configured watches cause a warning. */
+/**
+ * Starts the handlers. If the HTTP API is disabled, nothing starts, and a warning is logged if any watches are
+ * configured.
+ */
 export function startHandlers(parts: {
 	readonly config: RuntimeConfig;
 	readonly tokens: AgentTokens;
@@ -27,16 +33,18 @@ export function startHandlers(parts: {
 	readonly logger: Logger;
 }): AgentHandlers {
 	const { config, tokens, http, clock, random, logger } = parts;
+
 	// Prefer an address without TLS, because these requests do not leave the machine.
 	const listening = http.find(({ secure }) => secure !== true) ?? http.find((each) => "port" in each);
 	if (listening === undefined) {
 		return {
 			replace(watches) {
-				if (watches.length > 0) logger.warn("watches do not run because the HTTP API is off");
+				if (watches.length > 0) logger.warn("watches will not run because the HTTP API is disabled");
 			},
 			close: () => Promise.resolve(),
 		};
 	}
+
 	const own = { address: ownAddress(listening), ...(listening.secure === true ? { tls: ownTls(config) } : {}) };
 	const env = process.env;
 	const watches = createWatches({ ...own, env, clock, random, logger });
@@ -50,6 +58,7 @@ export function startHandlers(parts: {
 				logger,
 			})
 		: undefined;
+
 	return {
 		replace: (list) => watches.replace(list),
 		async close() {
@@ -59,19 +68,26 @@ export function startHandlers(parts: {
 }
 
 /**
- * Returns a URL at which this machine reaches the HTTP API. An address that stands for all interfaces is replaced by the loopback
- * address.
+ * Returns a URL at which the HTTP API can be reached from this machine. A wildcard address is replaced with the
+ * loopback address.
  */
 function ownAddress(listening: HttpListenAddress): string {
 	if ("path" in listening) return `unix://${listening.path}`;
+
 	const { host, port, secure } = listening;
-	const reached = host === "0.0.0.0" ? "127.0.0.1" : host === "::" ? "::1" : host;
-	return `${secure === true ? "https" : "http"}://${reached.includes(":") ? `[${reached}]` : reached}:${port}`;
+	let target = host;
+	if (host === "0.0.0.0") target = "127.0.0.1";
+	else if (host === "::") target = "::1";
+
+	const scheme = secure === true ? "https" : "http";
+	const urlHost = target.includes(":") ? `[${target}]` : target;
+	return `${scheme}://${urlHost}:${port}`;
 }
 
 /**
- * Returns the TLS options for requests to the agent's own HTTPS address. Without a configured CA, the agent's certificate is trusted
- * directly. It is checked for the first name in it, because it may not contain the IP address.
+ * Returns the TLS options for requests to the agent's own HTTPS address. Without a configured CA, the agent's
+ * certificate is trusted directly. The certificate is verified against its first DNS name, because it might not contain
+ * the IP address.
  */
 function ownTls({ tls: { https } }: RuntimeConfig) {
 	const { caFile, caFolder, certFile, keyFile } = https;
@@ -85,7 +101,10 @@ function ownTls({ tls: { https } }: RuntimeConfig) {
 	};
 }
 
-/** Returns the first DNS name of a certificate, from a text such as `DNS:server.dc1.consul, DNS:localhost, IP Address:127.0.0.1`. */
+/**
+ * Returns the first DNS name of a certificate, from a text such as
+ * `DNS:server.dc1.consul, DNS:localhost, IP Address:127.0.0.1`.
+ */
 function firstName(certFile: string): string | undefined {
 	const { subjectAltName = "" } = new X509Certificate(readFileSync(certFile));
 	return /DNS:([^,\s]+)/.exec(subjectAltName)?.[1]?.replace(/^\*/, "any");

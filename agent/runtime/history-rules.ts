@@ -6,8 +6,9 @@ import type { Endpoints } from "../endpoints/index.ts";
 import type { StateEngine } from "./state-engine.ts";
 
 /**
- * Writes the configured rules for the history of keys into the state when this server begins to lead, and after a restored snapshot, which has
- * its own rules, or none if it comes from Consul. Returns a function that writes them again.
+ * Writes the configured KV history rules to the state whenever this server becomes the leader. It also does so after a
+ * restore, because a snapshot brings its own rules (or none, if it comes from Consul). Returns a function that writes
+ * the rules again.
  */
 export function applyHistoryRules(
 	config: RuntimeConfig,
@@ -25,13 +26,14 @@ export function applyHistoryRules(
 		const hasRules = store.kvHistoryRules().length > 0;
 		const rules = config.kvHistory ?? (hasRules || config.compat ? undefined : defaultHistoryRules);
 		if (rules === undefined || leadership?.leads() === false) return;
+
 		await kv
 			.keepHistory?.(rules, { datacenter: "", token: "" })
 			.catch((error: unknown) => logger.warn("failed to apply kv_history", { error: errorMessage(error) }));
 	}
 
 	leadership?.observe(() => void apply());
-	// Observers must not write before the restore has ended.
+	// Observers must not write until the restore has finished.
 	store.observe({ restored: () => void clock.after(0, () => void apply()) });
 	return apply;
 }

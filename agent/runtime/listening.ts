@@ -2,7 +2,10 @@ import { readTlsFiles } from "../../lib/tls/index.ts";
 import type { ListenConfig, RuntimeConfig } from "../config/index.ts";
 import type { HttpConfig, HttpListenAddress, HttpTls } from "../http/index.ts";
 
-/** Returns all addresses of the HTTP API, HTTP before HTTPS. If a port is off, its Unix sockets are off, too, as in Consul. */
+/**
+ * Returns all addresses of the HTTP API, HTTP before HTTPS. Disabling a port also disables its Unix sockets, as in
+ * Consul.
+ */
 function listenAddresses({ http, https, socketPermissions }: RuntimeConfig): readonly HttpListenAddress[] {
 	const of = ({ addresses, port }: ListenConfig) =>
 		(port < 0 ? [] : addresses).map(
@@ -11,10 +14,11 @@ function listenAddresses({ http, https, socketPermissions }: RuntimeConfig): rea
 					? { path: address.slice("unix://".length), ...socketPermissions }
 					: { host: address, port },
 		);
+
 	return [...of(http), ...of(https).map((address) => ({ ...address, secure: true as const }))];
 }
 
-/** Returns all addresses of the DNS interface, or none if its port is off. */
+/** Returns all addresses of the DNS interface, or none if its port is disabled. */
 export function dnsAddresses(config: RuntimeConfig): readonly { readonly host: string; readonly port: number }[] {
 	if (config.dnsListen.port < 0) return [];
 	return config.dnsListen.addresses
@@ -22,7 +26,10 @@ export function dnsAddresses(config: RuntimeConfig): readonly { readonly host: s
 		.map((host) => ({ host, port: config.dnsListen.port }));
 }
 
-/** Reads the TLS files for the HTTPS addresses. Without `cert_file`, they use the certificate from `auto_encrypt`. Fails with `TLS_FILE_INVALID`. */
+/**
+ * Reads the TLS files for the HTTPS addresses. Without `cert_file`, they use the certificate from `auto_encrypt`. Fails
+ * with `TLS_FILE_INVALID`.
+ */
 export function httpTls({ tls, httpSettings, autoEncrypt }: RuntimeConfig): HttpTls {
 	const texts = autoEncrypt !== undefined && tls.https.certFile === "" ? tls.internalRpc.texts : undefined;
 	return {
@@ -32,7 +39,10 @@ export function httpTls({ tls, httpSettings, autoEncrypt }: RuntimeConfig): Http
 	};
 }
 
-/** Returns the part of the configuration that the HTTP API uses. The default policy of access control may change. */
+/**
+ * Returns the part of the configuration that the HTTP API uses. `defaultPolicy` is a function, because the default ACL
+ * policy can change.
+ */
 export function httpConfig(
 	config: RuntimeConfig,
 	defaultPolicy: () => "allow" | "deny",

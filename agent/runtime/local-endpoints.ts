@@ -12,10 +12,10 @@ import { protectServices } from "./protect-services.ts";
 import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { createServerEndpoints } from "./server-endpoints.ts";
 
-/** The endpoints that answer from this server's state, without checking tokens. */
+/** The endpoints that serve requests from this server's state, without checking tokens. */
 export interface LocalEndpoints {
 	current(): Endpoints;
-	/** Applies the ACL settings of another configuration. Returns whether that turned ACLs on. */
+	/** Applies the ACL settings of a new configuration. Returns whether that enabled ACLs. */
 	reconfigure(config: RuntimeConfig): boolean;
 }
 
@@ -28,14 +28,16 @@ export function openLocalEndpoints(deps: ServerDependencies, core: ServerCore, c
 			openAcl = open;
 		},
 	});
+
 	return {
 		current: () => own,
 		reconfigure(config) {
 			const next = aclSettingsOf(deps, core, config);
 			if (next === undefined) return false;
+
 			const isNew = own.acl === undefined;
 			if (isNew) own = { ...own, acl: openAcl(next) };
-			// The endpoints keep the object with the first settings.
+			// Update the original settings object in place, because the endpoints hold on to it.
 			settings = Object.assign(settings ?? next, next);
 			return isNew;
 		},
@@ -63,6 +65,7 @@ function createEndpoints(
 ): Endpoints {
 	const { config, random, metrics, logger, opened } = deps;
 	const { engine, cluster, datacenters } = core;
+
 	const protection = protectServices(engine, {
 		active: deps.active,
 		metrics,
@@ -71,6 +74,7 @@ function createEndpoints(
 		event: () => own.event,
 	});
 	opened.push(protection.close);
+
 	const own: Endpoints = createServerEndpoints({
 		...engine,
 		protection,

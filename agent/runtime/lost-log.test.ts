@@ -62,7 +62,7 @@ it("does not open the data of a secure cluster without access control", async ()
 	await start("a", "dc1", "counted");
 	await expect(start("a", "dc1")).rejects.toMatchObject({
 		code: "IDENTITY_MISSING",
-		message: expect.stringMatching(/identity.json is missing.*Bring the file back/),
+		message: expect.stringMatching(/identity.json is missing.*Restore the file/),
 	});
 	// The way out of the message.
 	rmSync(join(dir, "raft-id"));

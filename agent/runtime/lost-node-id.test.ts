@@ -15,5 +15,5 @@ it("is never guessed", () => {
 		/\/data\/node-id is missing or empty.*10\.0\.0\.9.*a \(10\.0\.0\.1:8300\), b /,
 	);
 	const twice = [...three, server("d", "10.0.0.2:8300")];
-	expect(() => ownId(twice, "10.0.0.2:8300", "node-id")).toThrow(/Write this server's id/);
+	expect(() => ownId(twice, "10.0.0.2:8300", "node-id")).toThrow(/Write this server's ID/);
 });

@@ -7,13 +7,14 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { type Server, storedServers } from "../raft/index.ts";
 
 /**
- * Returns the ID of a server that has lost its file `node-id`: the ID that it has in its Raft log. With another ID it would run, but
- * never get a vote. Returns undefined if it has no log, because it can then have a new ID.
+ * Recovers the ID of a server that has lost its `node-id` file from its Raft log. With a different ID, the server would
+ * run but never become a voter. Returns undefined if it has no log, because a new ID is safe in that case.
  *
- * Fails with `DATA_FOLDER_UNUSABLE` if the log has several servers and this one cannot be identified by its address.
+ * Fails with `DATA_FOLDER_UNUSABLE` if the log lists several servers and this one cannot be identified by its address.
  */
 export async function lostNodeId(config: RuntimeConfig, logger: Logger): Promise<string | undefined> {
 	if (!config.server || config.dev) return undefined;
+
 	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
 	const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
@@ -22,12 +23,14 @@ export async function lostNodeId(config: RuntimeConfig, logger: Logger): Promise
 
 export function ownId(servers: readonly Server[], address: string, file: string): string | undefined {
 	if (servers.length <= 1) return servers[0]?.id;
+
 	const [own, ...others] = servers.filter((server) => server.address === address);
 	if (own !== undefined && others.length === 0) return own.id;
+
 	const list = servers.map((server) => `${server.id} (${server.address})`).join(", ");
 	throw new DiscoError(
 		"DATA_FOLDER_UNUSABLE",
-		`${file} is missing or empty, and no server of the log has this server's address ${address}. Write this server's id into the file; ` +
-			`the log knows ${list}`,
+		`${file} is missing or empty, and this server cannot be identified in the Raft log by its address ${address}. Write this server's ID into the file; ` +
+			`the log lists ${list}`,
 	);
 }

@@ -19,12 +19,15 @@ export function nodeIdentity(config: RuntimeConfig, nodeId: string): NodeIdentit
 	};
 }
 
-/** Returns the configured metadata and the pairs that the agent adds. Consul adds the version since 1.16. */
+/** Returns the configured metadata plus the entries that the agent adds. Consul has added the version since 1.16. */
 export function nodeMeta({ nodeMeta: configured, compat }: RuntimeConfig): Readonly<Record<string, string>> {
 	return { ...configured, "consul-network-segment": "", ...(compat ? {} : { "consul-version": apiVersion }) };
 }
 
-/** The check that gossip updates for each member. A server with its state in memory registers it itself. The text is Consul's. */
+/**
+ * The check that gossip updates for each member. A server that keeps its state in memory registers it itself. The texts
+ * match Consul's.
+ */
 export const serfHealth: CheckContent = Object.freeze({
 	...emptyCheck,
 	checkId: "serfHealth",
@@ -33,12 +36,12 @@ export const serfHealth: CheckContent = Object.freeze({
 	output: "Agent alive and reachable",
 });
 
-/** Returns the service that every server is an instance of. Tools use it to find the servers. */
+/** Returns the `consul` service, of which every server is an instance. Tools use it to find the servers. */
 export function consulService(config: RuntimeConfig): ServiceContent {
 	return serviceOfServer({ port: config.ports.server, version: apiVersion, isVoter: true });
 }
 
-/** Returns the same service as `consulService` for another server, from its tags in gossip. */
+/** Returns the `consul` service of another server, built from its gossip tags. */
 export function serverService(tags: AgentMemberRecord["tags"]): ServiceContent {
 	const isReplica = tags["read_replica"] !== undefined || tags["nonvoter"] !== undefined;
 	const version = (tags["build"] ?? "").split(":")[0] ?? "";
@@ -79,7 +82,8 @@ function serviceOfServer({
 /** Returns this agent as a member of the gossip pool, with the tags that Consul uses. */
 export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRecord {
 	const common = {
-		// Consul's clients read only the part before the first colon. disco's servers recognise each other by the last part.
+		// Consul's clients read only the part before the first colon. Disco's servers recognize each other by the last
+		// part.
 		build: `${apiVersion}:${programVersion}:disco`,
 		dc: config.datacenter,
 		...incarnationTags(config.identity?.incarnation),
@@ -89,11 +93,13 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 		vsn_max: "3",
 		vsn_min: "2",
 	};
+
 	const { internalRpc } = config.tls;
+	const hasCa = internalRpc.caFile !== "" || internalRpc.caFolder !== "" || internalRpc.texts !== undefined;
 	const server = {
 		acls: config.acl.enabled ? "1" : "0",
 		...(config.bootstrap ? { bootstrap: "1" } : {}),
-		// A development agent has no other servers, and the same tags as Consul's.
+		// A development agent has no other servers, so it keeps the same tags as Consul.
 		...(config.dev ? {} : { disco_data: String(dataFormat) }),
 		...(config.engine === undefined ? {} : { disco_engine: "etcd" }),
 		...(config.bootstrapExpect > 0 ? { expect: String(config.bootstrapExpect) } : {}),
@@ -104,11 +110,10 @@ export function ownMember(config: RuntimeConfig, nodeId: string): AgentMemberRec
 		port: String(config.ports.server),
 		raft_vsn: "3",
 		role: "consul",
-		...(internalRpc.caFile === "" && internalRpc.caFolder === "" && internalRpc.texts === undefined
-			? {}
-			: { use_tls: "1" }),
+		...(hasCa ? { use_tls: "1" } : {}),
 		wan_join_port: String(config.ports.serfWan),
 	};
+
 	return {
 		name: config.nodeName,
 		address: config.advertiseAddress,

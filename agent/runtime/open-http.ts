@@ -27,7 +27,7 @@ import { countProblems, createJudge, incidentRecorder } from "./verdict/index.ts
 /** The parts of the agent that the HTTP API uses. */
 export interface HttpDependencies {
 	readonly datacenter: OwnDatacenter;
-	/** The datacenter's endpoints as this agent's clients get them. */
+	/** The datacenter's endpoints, as this agent's clients see them. */
 	readonly endpoints: OwnDatacenter["endpoints"];
 	readonly local: LocalAgent;
 	readonly dns: DnsServer;
@@ -38,17 +38,20 @@ export interface HttpDependencies {
 }
 
 /**
- * Opens the HTTP API, and starts the configured watches and `disco exec`, which are clients of it. Returns the addresses with their actual
- * ports.
+ * Opens the HTTP API, and starts the configured watches and `disco exec`, which are clients of it. Returns the
+ * addresses with their actual ports.
  */
 export async function openHttp(context: AgentContext, deps: HttpDependencies): Promise<readonly HttpListenAddress[]> {
 	const { config, active, tokens, clock, random, logger, opened } = context;
 	const { pool } = deps.datacenter;
+
 	const audit = config.audit && openAudit(config.audit, { clock, logger: logger.named("agent.audit") });
 	if (audit !== undefined) opened.push(audit.close);
+
 	const notifyFailures = new Map<string, string>();
 	const judge = openVerdict(context, deps, () => [...notifyFailures.values()]);
 	const notify = config.notify.length === 0 ? undefined : await import("./notify/index.ts");
+
 	const server = createHttpServer({
 		config: Object.assign(
 			httpConfig(config, () => active.current().config.acl.defaultPolicy, containerHttpAddresses(context)),
@@ -88,14 +91,18 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 		logger: logger.named("agent.http"),
 		clock,
 	});
+
 	opened.push(() => server.close());
 	deps.datacenter.server?.explainWith(server.explain);
 	active.onHttpTls((tls) => server.replaceTls(tls));
-	// Write the file before the first answer, because programs may look for it as soon as the agent answers.
+
+	// Write the PID file before serving the first request, because programs may look for it as soon as the agent
+	// responds.
 	if (config.pidFile !== "") {
 		await writeFileAtomic(config.pidFile, `${process.pid}\n`, { mode: 0o644 });
 		opened.push(() => unlinkSync(config.pidFile));
 	}
+
 	const http = await server.start();
 	const handlers = startHandlers({
 		config,
@@ -106,6 +113,7 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 		random,
 		logger: logger.named("agent.watch"),
 	});
+
 	opened.push(() => handlers.close());
 	handlers.replace(active.current().definitions.watches);
 	active.onReload(
@@ -116,11 +124,15 @@ export async function openHttp(context: AgentContext, deps: HttpDependencies): P
 	return http;
 }
 
-/** Returns the function that makes verdicts, and starts their metrics and the record of incidents on a server. */
+/**
+ * Returns the function that computes the cluster's status. On a server, it also starts the status metrics and the
+ * recording of incidents.
+ */
 function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailures: () => readonly string[]): Judge {
 	const { config, active, consumers, metrics, clock, logger, opened } = context;
 	const { server } = deps.datacenter;
 	const readKeys = ownKeys(context, deps.datacenter);
+
 	const judge = createJudge({
 		config,
 		self: () => self(context, deps),
@@ -143,6 +155,7 @@ function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailur
 		clock,
 		logger: logger.named("agent"),
 	});
+
 	const follows = () => server.engine.leadership?.leads() === false;
 	const verdict = async () => {
 		if (follows() && server.cluster.leaderAddress() !== "") return undefined;
@@ -153,14 +166,16 @@ function openVerdict(context: AgentContext, deps: HttpDependencies, notifyFailur
 		if (!follows() && consumers !== undefined) void record(made);
 		return made;
 	};
+
 	opened.push(countProblems({ verdict, metrics, clock, logger: logger.named("agent") }));
 	return judge;
 }
 
-/** Only servers have a cache, because client agents have no state to answer from. */
+/** Only servers have a cache, because client agents have no state to serve responses from. */
 function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 	if (server === undefined) return undefined;
 	const { store, log, leadership } = server.engine;
+
 	return {
 		store,
 		mayAnswer() {
@@ -176,16 +191,17 @@ function cacheOptions({ server }: OwnDatacenter): HttpServerOptions["cache"] {
 }
 
 function isLasting(permissions: ServerPermissions, token: string): boolean {
-	// The refusals of a cached answer would be counted only once.
+	// With a cached response, its denials would be counted only once.
 	if (permissions.countsOnly === true) return false;
+
 	try {
 		const found = permissions.permissionsOf(token);
 		if (!(found instanceof Promise)) return found.expiresMs === Number.POSITIVE_INFINITY;
-		// The request itself asks again, and reports the error.
+		// The request resolves the token again, and reports any error itself.
 		found.catch(() => undefined);
 		return false;
 	} catch {
-		// The token is unknown. The answer says so.
+		// The token is unknown, which the response will report.
 		return false;
 	}
 }
@@ -202,7 +218,9 @@ function uiOptions({
 	return { dir: usersDir, contentPath, users: { primaryDatacenter }, metrics };
 }
 
-/** Returns the folder with the built web UI, which is next to the program. When the sources run, it is in dist/. */
+/**
+ * Returns the directory with the built web UI, which is next to the program. When running from source, it is in dist/.
+ */
 function uiDir(): string {
 	const here = dirname(fileURLToPath(import.meta.url));
 	return basename(here) === "runtime" ? join(here, "../../dist/ui") : join(here, "ui");
@@ -212,6 +230,7 @@ function uiDir(): string {
 function self({ config, active, nodeId }: AgentContext, { datacenter, local }: HttpDependencies) {
 	const { server, pool } = datacenter;
 	const etcd = server?.engine.etcd;
+
 	return selfBody({
 		config: active.current().config,
 		nodeId,

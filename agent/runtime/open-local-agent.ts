@@ -18,10 +18,13 @@ import { handChecksOver, withHandedChecks } from "./handed-checks.ts";
 import { consulService, nodeIdentity, serfHealth } from "./node-entry.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
-/** Limits how long the start waits for the first registration of the node. */
+/** Limits how long startup waits for the node's first registration. */
 const firstSyncMsMax = 5_000;
 
-/** Reads the stored registrations. The images name their own registrator in a variable, because its version 0.3.0 did not mark containers. */
+/**
+ * Reads the stored registrations. The Docker images identify their own registrator in `DISCO_CONTAINER_OWNER`, because
+ * version 0.3.0 of it did not mark containers.
+ */
 export async function readRegistrations(context: AgentContext) {
 	const { config, logger } = context;
 	const plain =
@@ -29,6 +32,7 @@ export async function readRegistrations(context: AgentContext) {
 			? memoryStore
 			: createDiskStore(nodeDisk, config.dataDir, logger.named("agent.local"), consulRecords);
 	const { store, isConfirmed } = await withHandedChecks(context, plain);
+
 	const rule = {
 		trustsContainers: config.compat || isConfirmed,
 		containerOwner: process.env["DISCO_CONTAINER_OWNER"] || undefined,
@@ -37,8 +41,8 @@ export async function readRegistrations(context: AgentContext) {
 }
 
 /**
- * Opens the registrations of this agent: those on disk and those of the configuration, with their checks. On a single server, it also waits
- * until the catalog has this node.
+ * Opens this agent's registrations with their checks, both those on disk and those in the configuration. On a single
+ * server, it also waits until this node is in the catalog.
  */
 export async function openLocalAgent(
 	context: AgentContext,
@@ -46,7 +50,9 @@ export async function openLocalAgent(
 	stored: Awaited<ReturnType<typeof readRegistrations>>,
 ): Promise<RunningLocalAgent> {
 	const { config, active, nodeId, clock, random, logger, opened } = context;
-	// With ACLs, the agent may have no token that could write these. The leader then does it, which needs none.
+
+	// With ACLs, the agent might not have a token that can write the `consul` service and its check. The leader, which
+	// needs no token, writes them instead.
 	const registersItself = server !== undefined && server.engine.leadership === undefined && !config.acl.enabled;
 	const local = await createLocalAgent({
 		identity: nodeIdentity(config, nodeId),
@@ -65,21 +71,25 @@ export async function openLocalAgent(
 		discardOutput: config.discardCheckOutput,
 		deregisterAfterMsMin: config.deregisterAfterMsMin,
 	});
+
 	opened.push(() => local.close());
 	opened.push(handChecksOver(context, local));
+
 	await applyDefinitions(local, active.current().definitions);
 	active.onReload(
 		({ definitions }) =>
 			() =>
 				applyDefinitions(local, definitions, { dropApi: config.compat && config.dev }),
 	);
+
 	if (server?.cluster.standsAlone() === true) {
 		await bounded(server.cluster.settled(), firstSyncMsMax);
-		// Other datacenters copy the tokens from the primary one, which this server joins after its start.
+		// Other datacenters copy their tokens from the primary datacenter, which this server joins only after startup.
 		const createsTokens = config.acl.enabled && config.primaryDatacenter === config.datacenter;
 		if (createsTokens) await bounded(aclStored(server.engine.store, 1), firstSyncMsMax);
 		await bounded(local.compare(), firstSyncMsMax);
 	}
+
 	return local;
 }
 
@@ -92,6 +102,7 @@ function openChecks({ config, active, clock, random, logger, opened }: AgentCont
 		eagerStart: !config.compat,
 		logger: logger.named("agent.checks"),
 	});
+
 	opened.push(() => checks.close());
 	return checks;
 }

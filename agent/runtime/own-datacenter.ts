@@ -17,15 +17,15 @@ import type { RpcTls } from "./rpc-tls.ts";
 import { tracesTo } from "./send-telemetry.ts";
 import { type RunningServer, startServer } from "./server.ts";
 
-/** The connection of this agent with its datacenter. */
+/** This agent's connection to its datacenter. */
 export interface OwnDatacenter {
-	/** Read and write the datacenter's state: this server's own, or that of a server. */
+	/** Reads and writes the datacenter's state, either locally (on a server) or through a server. */
 	readonly endpoints: GuardedEndpoints;
-	/** The rights of tokens at this agent; undefined while ACLs are off. */
+	/** Resolves tokens to their permissions at this agent; undefined while ACLs are disabled. */
 	readonly permissions: PermissionsSource | undefined;
 	/** Undefined on a client agent. */
 	readonly server: RunningServer | undefined;
-	/** Undefined if gossip is off. */
+	/** Undefined if gossip is disabled. */
 	readonly pool: LanPool | undefined;
 	/** Returns the members of the pool, this agent first. */
 	members(): readonly AgentMemberRecord[];
@@ -33,14 +33,14 @@ export interface OwnDatacenter {
 	onUserEvent(listener: (event: UserEvent) => void): () => void;
 	/** Sets the function that is called when a server has actions for this agent. */
 	onActions(listener: () => void): void;
-	/** Removes the gossip tag that `isBehind` has set. */
+	/** Removes the gossip tag that was set because of `isBehind`. */
 	readonly caughtUp: () => void;
 }
 
 /**
- * Opens the state (on servers), the endpoints and the gossip pool. They need each other: the endpoints find the servers in the pool, and
- * the pool reports its changes to the server. `onUnusable` is called when this agent has to stop, because another
- * one has its name, or because a newer version wrote its data.
+ * Opens the state (on servers), the endpoints and the gossip pool. They depend on each other: the endpoints find the
+ * servers in the pool, and the pool reports its changes to the server. `onUnusable` is called when this agent has to
+ * stop, because another agent has the same name, or because its data was written by a newer version.
  */
 export async function openOwnDatacenter(
 	context: AgentContext,
@@ -50,7 +50,7 @@ export async function openOwnDatacenter(
 		/** Returns the registrations at this agent, or undefined while they are not loaded. */
 		readonly local: () => LocalAgent | undefined;
 		readonly onUnusable: () => void;
-		/** Whether the catalog may have old addresses of this agent's containers. */
+		/** Whether the catalog may contain outdated addresses of this agent's containers. */
 		readonly isBehind: boolean;
 	},
 ): Promise<OwnDatacenter> {
@@ -61,11 +61,13 @@ export async function openOwnDatacenter(
 	let pool: LanPool | undefined;
 	let actionsListener = () => {};
 	const onActions = () => actionsListener();
+
 	const uses = new UseLog(() => {
 		const address = requestSource();
-		// Programs on this machine use the loopback, which other machines have, too.
+		// Programs on this machine connect over loopback, which would not identify the machine.
 		return address === "127.0.0.1" || address === "::1" ? config.advertiseAddress : address;
 	}, clock.monotonicMs);
+
 	const common = {
 		uses,
 		config,
@@ -85,6 +87,7 @@ export async function openOwnDatacenter(
 			},
 		},
 	};
+
 	const server = config.server
 		? await startServer({
 				...common,
@@ -101,6 +104,7 @@ export async function openOwnDatacenter(
 		: undefined;
 	const connection = server ?? openClient(common, context);
 	const endpoints = server?.endpoints ?? countClientCalls(connection.endpoints, metrics);
+
 	let { isBehind } = parts;
 	const tagsOf = (present: RuntimeConfig) => ({
 		...ownMember(present, nodeId).tags,
@@ -108,6 +112,7 @@ export async function openOwnDatacenter(
 		...(isBehind && { [behindTag]: "1" }),
 	});
 	const self = { ...ownMember(config, nodeId), tags: tagsOf(config) };
+
 	pool = await openPool({
 		config,
 		self,
@@ -135,16 +140,20 @@ export async function openOwnDatacenter(
 		onNameConflict: parts.onUnusable,
 	});
 	opened.push(() => pool?.close());
+
 	let announced = config;
 	const announce = () => pool?.setTags(tagsOf(announced));
 	server?.capacity.onTags(announce);
 	if (JSON.stringify(tagsOf(config)) !== JSON.stringify(self.tags)) announce();
 	server?.cluster.begin();
+
 	let isReporting = false;
+
 	function report({ acl }: RuntimeConfig): void {
 		recordSources(acl.countsOnly === true);
 		if (isReporting || !observesUses(acl)) return;
 		isReporting = true;
+
 		const { acl: family } = endpoints;
 		opened.push(
 			reportUses({
@@ -165,17 +174,21 @@ export async function openOwnDatacenter(
 			}),
 		);
 	}
+
 	report(config);
-	// Other clusters change these settings with a restart of each agent.
+
+	// A reload changes these settings only in a cluster that is being secured in stages. Other clusters have to restart
+	// each agent.
 	active.onReload((next) => async () => {
 		if (next.config.identity?.stage === undefined) return;
 		connection.replaceAccess(next.config);
 		await pool?.encrypt(next.config.gossip);
-		// Consul's clients use TLS for all connections only if the tags of a server say that it has TLS.
+		// Consul's clients use TLS for all connections only if a server's tags advertise TLS.
 		announced = next.config;
 		announce();
 		report(next.config);
 	});
+
 	return {
 		endpoints,
 		get permissions() {
@@ -199,13 +212,13 @@ export async function openOwnDatacenter(
 	};
 }
 
-/** Asks the leader for the gossip key with a reference. Only agents that belong to the cluster can do this. */
+/** Fetches the gossip key for a reference from the leader. Only agents that belong to the cluster can do this. */
 async function gossipKey(
 	reference: Uint8Array,
 	{ config, tokens }: AgentContext,
 	{ enrollment }: GuardedEndpoints,
 ): Promise<Uint8Array> {
-	if (enrollment === undefined) throw new DiscoError("MEMBERSHIP_OFF", "no server can return this key");
+	if (enrollment === undefined) throw new DiscoError("MEMBERSHIP_OFF", "no server can provide this gossip key");
 	const text = Buffer.from(reference).toString("base64");
 	const key = await enrollment.gossipKey(config.nodeName, text, { datacenter: "", token: tokens.forAgent() });
 	return new Uint8Array(Buffer.from(key, "base64"));

@@ -4,10 +4,10 @@ import type { KvRecord } from "../state/index.ts";
 import type { AgentContext } from "./agent-context.ts";
 import type { OwnDatacenter } from "./own-datacenter.ts";
 
-/** Lists keys in which disco records its own state, with the agent's permissions and without a leader. */
+/** Lists the keys in which disco records its own state. It uses the agent's permissions, and works without a leader. */
 export type OwnKeys = (prefix: string, signal: ReadOptions["signal"]) => Promise<Result<readonly KvRecord[]>>;
 
-/** A server reads its own state. A client needs a token that may read the keys. */
+/** A server reads its own state directly. A client agent needs a token that may read the keys. */
 export function ownKeys(context: AgentContext, { server, endpoints, permissions }: OwnDatacenter): OwnKeys {
 	return (prefix, signal) => {
 		const token = server === undefined && permissions !== undefined ? clientToken(context) : "";

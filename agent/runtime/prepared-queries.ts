@@ -3,15 +3,17 @@ import type { PreparedQueries } from "../dns/index.ts";
 import type { Endpoints } from "../endpoints/index.ts";
 
 /**
- * Returns the prepared queries for DNS: they run on behalf of this agent's node, and each can have its own TTL. Returns undefined if the
- * agent has no endpoints for them.
+ * Returns the prepared queries for DNS: they run on behalf of this agent's node, and each can have its own TTL. Returns
+ * undefined if the agent has no endpoints for them.
  */
 export function preparedQueries({ query }: Endpoints, agentNode: string): PreparedQueries | undefined {
 	if (query === undefined) return undefined;
+
 	return {
 		async execute(nameOrId, options) {
 			const { value } = await query.execute(nameOrId, { agentNode }, options);
 			if (value === undefined) return undefined;
+
 			const ttlMs = value.dnsTtl === "" ? undefined : tryParseDurationMs(value.dnsTtl);
 			return {
 				service: value.service,

@@ -7,10 +7,13 @@ import type { ActiveConfig } from "./active-config.ts";
 import type { AgentMetricName } from "./metrics/index.ts";
 import type { StateEngine } from "./state-engine.ts";
 
-/** The user event that the leader fires when the protection of a service begins or ends. */
+/** The user event that the leader fires when the protection of a service starts or stops. */
 const eventName = "disco-protect";
 
-/** Applies `protect`, and reports each beginning and end: in the log, as a metric, and as a user event of the leader. */
+/**
+ * Applies the `protect` setting. Each time protection starts or stops, it is reported in the log, in a metric, and in a
+ * user event from the leader.
+ */
 export function protectServices(
 	{ store, leadership }: Pick<StateEngine, "store" | "leadership">,
 	parts: {
@@ -28,12 +31,13 @@ export function protectServices(
 		share: () => active.current().config.protect,
 		onChange({ service, instances }) {
 			if (instances === 0)
-				logger.info("enough instances are healthy again; answers show their real state", { service });
+				logger.info("enough instances are healthy again; responses now show their real state", { service });
 			else
-				logger.warn("most instances failed within a minute; answers still contain them (protect)", {
+				logger.warn("most instances failed within a minute; responses still include them (protect)", {
 					service,
 					instances,
 				});
+
 			if (leadership?.leads() === false) return;
 			const payload = new TextEncoder().encode(JSON.stringify({ Service: service, Instances: instances }));
 			parts
@@ -45,6 +49,7 @@ export function protectServices(
 				.catch((error: unknown) => logger.warn(`failed to fire ${eventName}: ${errorMessage(error)}`));
 		},
 	});
+
 	metrics.gauge("state.protected_services", () => protection.services().length);
 	return protection;
 }

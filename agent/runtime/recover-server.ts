@@ -14,18 +14,18 @@ const connectMsMax = 3_000;
 
 /** The result of `recoverServer`. */
 export interface RecoveredServer {
-	/** Addresses of the servers that are not in the cluster any more. */
+	/** The addresses of the servers that are no longer in the cluster. */
 	readonly lost: readonly string[];
-	/** The folder with a copy of the former log. */
+	/** The directory with a copy of the previous log. */
 	readonly copy: string;
 }
 
 /**
- * Makes a server the only one of its cluster when it starts next, after all others were lost. Its log is copied first, because it may be the last
- * copy of the data. Returns undefined if it is the only one already.
+ * Makes a server the only member of its cluster at its next start, after all other servers were lost. Its log is backed
+ * up first, because it may be the last copy of the data. Returns undefined if it is already the only server.
  *
- * Errors: `SERVER_DATA_MISSING`, `SERVERS_ALIVE` if another server can be reached (not with `force`), those of `openDataDir`, which fails while
- * the agent runs, and those of `storedServers`.
+ * Fails with `SERVER_DATA_MISSING`, with `SERVERS_ALIVE` if another server is reachable (unless `force` is set), or
+ * with any error of `storedServers` or `openDataDir`. The latter fails while the agent is running.
  */
 export async function recoverServer(
 	config: RuntimeConfig,
@@ -35,22 +35,26 @@ export async function recoverServer(
 	if (config.engine !== undefined)
 		throw new DiscoError(
 			"SERVER_DATA_MISSING",
-			"there is nothing to recover: the state is in etcd (engine), and any server can lead; run this one with disco agent",
+			"there is nothing to recover: the state is in etcd (engine), and any server can become the leader; start this one with disco agent",
 		);
+
 	const dir = join(config.dataDir, "raft");
 	const onRepaired = (text: string) => logger.error(text);
 	const dataDir = await openDataDir(config.dataDir, config.nodeId, () => lostNodeId(config, logger), logger);
+
 	try {
 		const servers = await storedServers({ disk: nodeDisk, dir, random: nodeRandom, onRepaired });
 		if (servers.length === 0)
 			throw new DiscoError(
 				"SERVER_DATA_MISSING",
-				`${config.dataDir} has no data of a server; restore a backup with disco cluster init -restore=FILE`,
+				`${config.dataDir} contains no server data; restore a backup with disco cluster init -restore=FILE`,
 			);
+
 		const id = dataDir.nodeId;
 		const others = servers.filter((each) => each.id !== id);
 		if (others.length === 0) return undefined;
 		if (!force) await requireLost(others, network);
+
 		const copy = await copyOf(dir);
 		const own = { id, address: hostPort(config.advertiseAddress, config.ports.server), non_voter: false };
 		await nodeDisk.writeAtomic(join(dir, "peers.json"), new TextEncoder().encode(JSON.stringify([own])));
@@ -60,16 +64,17 @@ export async function recoverServer(
 	}
 }
 
-/** Fails if a server can be reached, because the others may then still have a majority, and newer data. */
+/** Fails if any of the servers is reachable, because they may then still have a quorum and newer data. */
 async function requireLost(servers: readonly Server[], network: Pick<Network, "connect">): Promise<void> {
 	const [first] = await reachableServers(
 		servers.map(({ address }) => address),
 		network,
 	);
 	if (first === undefined) return;
+
 	throw new DiscoError(
 		"SERVERS_ALIVE",
-		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster continues when a majority runs. If that server has lost its data, or if another program answers there, use -force`,
+		`the server at ${first} can be reached, and may have newer data. Start this server normally; the cluster resumes once a quorum of servers is running. If that server has lost its data, or if another program is listening on that address, use -force`,
 	);
 }
 
@@ -87,10 +92,11 @@ export async function reachableServers(
 			return connection === undefined ? [] : [address];
 		}),
 	);
+
 	return alive.flat();
 }
 
-/** Copies the folder next to itself, and returns the copy's path. */
+/** Copies the directory to a timestamped sibling, and returns the copy's path. */
 async function copyOf(dir: string): Promise<string> {
 	const copy = `${dir}-before-recovery-${new Date(nodeClock.nowMs()).toISOString().replaceAll(/[:.]/g, "-")}`;
 	const partial = `${dir}-before-recovery.partial`;

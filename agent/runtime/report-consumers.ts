@@ -7,32 +7,38 @@ import type { Endpoints } from "../endpoints/index.ts";
 import type { AgentMemberRecord } from "../local/index.ts";
 
 const tickMs = 1_000;
-/** Changes of tools are reported after this time, because people wait for them. */
+/** Changes to tools are reported after this short delay, because people are waiting to see them. */
 const toolsDelayMs = 100;
-/** A tick can be this early, and still repeats a report. */
+/** A tick that comes this much too early still repeats a report. */
 const toleranceMs = 100;
 const urgentRepeatMs = 2_000;
-/** Up to this number, the clients are part of every report. A longer list is left out while its pause lasts, so that it does not delay the tools. */
+/**
+ * Lists of up to this many clients are part of every report. A longer list is omitted until its pause is over, so that
+ * it does not delay reports about tools.
+ */
 const shortListMax = 200;
 /** An unchanged list is reported again after this time, because the leader forgets it after 90 s. */
 const repeatMs = 30_000;
 /** How often old entries are removed. */
 const pruneMs = 10_000;
-/** Time between reports of changes for each entry in the list, so that long lists do not keep the leader busy. */
+/**
+ * The pause between reports of changes grows by this much for each entry in the list, so that long lists do not keep
+ * the leader busy.
+ */
 const pauseMsPerEntry = 3;
-/** Pause after another failure, such as a missing permission. */
+/** The pause after an unexpected failure, such as a missing permission. */
 const retryMs = 5_000;
-/** Pause after a server did not know the request, because it runs an older disco or Consul. */
+/** The pause after a server did not recognize the request, because it runs Consul or an older disco. */
 const unsupportedMs = 10 * 60 * 1000;
 
-/** Servers of Consul would log an error for each report. */
+/** Reports are sent only if a disco server is known, because Consul's servers would log an error for each one. */
 function isDiscoServer({ tags }: Pick<AgentMemberRecord, "tags">): boolean {
 	return tags["role"] === "consul" && tags["build"]?.endsWith(":disco") === true;
 }
 
 /**
- * Reports the programs that use this agent to the leader, shortly after a change and then regularly. Returns a function that ends the
- * reports.
+ * Reports the programs that use this agent to the leader, shortly after each change and then periodically. Returns a
+ * function that stops reporting.
  */
 export function reportConsumers(parts: {
 	readonly log: ConsumerLog;
@@ -45,16 +51,17 @@ export function reportConsumers(parts: {
 }): () => void {
 	const { log, node, endpoints, members, token, clock, logger } = parts;
 	const startMs = clock.monotonicMs();
-	/** The last report of the clients, and the last one of the tools. */
+
+	/** The last report about clients, and the last report about tools. */
 	let clients = { version: 0, count: 0, atMs: startMs };
 	let tools = { version: 0, atMs: startMs };
 	let prunedAtMs = startMs;
 	let notBeforeMs = 0;
 	let hasEnded = false;
-	/** Extends the last report. It is not used for a while after a leader has refused one. */
+	/** A short message that extends the last report. It is not used for a while after a leader has rejected one. */
 	let renewal = "";
 	let noRenewalUntilMs = 0;
-	/** Whether the next tick is soon, or one is running. */
+	/** Whether the next tick is scheduled early, or a tick is running. */
 	let isHurried = false;
 	let timer = clock.after(tickMs, next);
 
@@ -72,6 +79,7 @@ export function reportConsumers(parts: {
 			prunedAtMs = nowMs;
 			log.prune();
 		}
+
 		const present = log.tools();
 		const toolsRepeatMs = repeatMsOf(present);
 		const maySendClients = nowMs - clients.atMs >= Math.min(clients.count * pauseMsPerEntry, repeatMs);
@@ -79,6 +87,7 @@ export function reportConsumers(parts: {
 		const areToolsDue = log.toolsVersion !== tools.version || nowMs - tools.atMs >= toolsRepeatMs - toleranceMs;
 		const isDue =
 			log.version > 0 && nowMs >= notBeforeMs && (areClientsDue || areToolsDue) && members().some(isDiscoServer);
+
 		const withClients = maySendClients || clients.count <= shortListMax;
 		const { toolsVersion } = log;
 		const mayRenew = !areClientsDue && toolsVersion === tools.version && renewal !== "" && nowMs >= noRenewalUntilMs;
@@ -97,7 +106,7 @@ export function reportConsumers(parts: {
 		timer = clock.after(isHurried ? toolsDelayMs : untilBeatMs(tickMs, clock), next);
 	}
 
-	/** Returns false if the leader needs the whole report. */
+	/** Extends the last report. Returns false if the leader needs a full report instead. */
 	async function renew(nowMs: number): Promise<boolean> {
 		try {
 			await endpoints.consumers?.report(node, renewal, { datacenter: "", token: token() });
@@ -105,7 +114,7 @@ export function reportConsumers(parts: {
 			return true;
 		} catch (error) {
 			noRenewalUntilMs = nowMs + repeatMs;
-			logger.debug("failed to renew the report of this agent's tools; sending all of it", {
+			logger.debug("failed to renew the report of this agent's tools; sending a full report", {
 				error: errorMessage(error),
 			});
 			return false;
@@ -116,6 +125,7 @@ export function reportConsumers(parts: {
 		const { version, toolsVersion } = log;
 		const list = withClients ? log.report() : { Node: node, SentMs: clock.nowMs(), Tools: log.tools() };
 		if ("Clients" in list) clients = { ...clients, count: list.Clients.length, atMs: nowMs };
+
 		try {
 			const encoded = JSON.stringify({ ...list, ToolsValidMs: validMs });
 			await endpoints.consumers?.report(node, encoded, { datacenter: "", token: token() });
@@ -124,8 +134,9 @@ export function reportConsumers(parts: {
 			tools = { version: toolsVersion, atMs: nowMs };
 		} catch (error) {
 			const message = errorMessage(error);
-			const pauseMs =
-				errorCode(error) === "NO_LEADER" ? tickMs : message.includes("rpc: can't find") ? unsupportedMs : retryMs;
+			const isUnsupported = message.includes("rpc: can't find");
+			const failurePauseMs = isUnsupported ? unsupportedMs : retryMs;
+			const pauseMs = errorCode(error) === "NO_LEADER" ? tickMs : failurePauseMs;
 			notBeforeMs = clock.monotonicMs() + pauseMs;
 			logger.debug("failed to report the programs that use this agent; trying again", { error: message });
 		}
@@ -137,7 +148,10 @@ export function reportConsumers(parts: {
 	};
 }
 
-/** Returns the time after which unchanged tools are reported again. A new leader needs routes and problems quickly, and few agents have them. */
+/**
+ * Returns the interval at which unchanged tools are reported again. It is short for tools with routes or problems,
+ * because a new leader needs those quickly and few agents have any.
+ */
 function repeatMsOf(tools: readonly Tool[]): number {
 	const isUrgent = tools.some(
 		({ Routes, Ready, Problems = [] }) => Routes !== undefined || !Ready || Problems.length > 0,

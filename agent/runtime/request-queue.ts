@@ -4,15 +4,17 @@ import type { Metrics } from "../../lib/metrics/index.ts";
 import { FairQueue } from "../util/fair-queue/index.ts";
 import type { AgentMetricName } from "./metrics/index.ts";
 
-/** Minimum time between two log lines about refused requests. */
+/** Minimum time between two log lines about rejected requests. */
 const logEveryMs = 10_000;
 
-/** Minimum time between two measurements of the used time, because one costs as much as half of a small request. */
+/**
+ * Minimum time between two measurements of CPU time, because a measurement costs as much as half of a small request.
+ */
 const measureEveryMs = 10;
 
-/** Creates the queue for the requests of all clients and agents. Refused requests are counted and logged. */
+/** Creates the queue for the requests of all clients and agents. Rejected requests are counted and logged. */
 export function createRequestQueue(parts: {
-	/** Whether to answer every request, however late, as Consul does. */
+	/** Whether to handle every request, however late, as Consul does. */
 	readonly compat: boolean;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly clock: Clock;
@@ -22,6 +24,7 @@ export function createRequestQueue(parts: {
 	let refused = 0;
 	let logged = 0;
 	let nextLogMs = Number.NEGATIVE_INFINITY;
+
 	const queue = new FairQueue(clock, {
 		refusesSlow: !parts.compat,
 		usedMs: createUsedTime(clock, () => {
@@ -32,7 +35,8 @@ export function createRequestQueue(parts: {
 			refused++;
 			const nowMs = clock.monotonicMs();
 			if (nowMs < nextLogMs) return;
-			logger.warn("refusing requests, because more arrive than this agent can answer", {
+
+			logger.warn("refusing requests, because more are arriving than this agent can handle", {
 				client: client || "local socket",
 				refused: refused - logged,
 			});
@@ -40,22 +44,26 @@ export function createRequestQueue(parts: {
 			nextLogMs = nowMs + logEveryMs;
 		},
 	});
+
 	metrics.gauge("agent.requests_refused_total", () => refused);
 	metrics.gauge("agent.requests_waiting", () => queue.length);
 	return queue;
 }
 
 /**
- * Returns a clock that runs while this process uses the processor, but never faster than the real time. Otherwise requests would seem to wait
- * several times longer while the thread pool or the garbage collector is busy, because `processMs` includes all threads.
+ * Returns a clock that advances while this process uses the CPU, but never faster than real time. `processMs` includes
+ * all threads, so without that cap, requests would seem to wait several times longer while the thread pool or the
+ * garbage collector is busy.
  */
 export function createUsedTime(clock: Clock, processMs: () => number): () => number {
 	let usedMs = 0;
 	let lastMs = clock.monotonicMs();
 	let lastProcessMs = processMs();
+
 	return () => {
 		const nowMs = clock.monotonicMs();
 		if (nowMs - lastMs < measureEveryMs) return usedMs;
+
 		const nowProcessMs = processMs();
 		usedMs += Math.min(nowMs - lastMs, nowProcessMs - lastProcessMs);
 		lastMs = nowMs;

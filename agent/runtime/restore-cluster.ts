@@ -12,9 +12,9 @@ import type { SnapshotRecord } from "../state/index.ts";
 import { serfHealth } from "./node-entry.ts";
 
 /**
- * Writes the data of the first server of a new cluster from a snapshot, before its first start. Whatever an interrupted attempt has written is
- * replaced. With `keepsAgents`, the agents of the former cluster belong to the new one, except its servers, which are lost: if one of them started
- * again, it would have other data.
+ * Initializes the first server of a new cluster from a snapshot, before its first start. Anything left by an
+ * interrupted attempt is replaced. With `keepsAgents`, the previous cluster's agents remain members, except for its
+ * servers, which count as lost: if one of them started again, it would have different data.
  */
 export async function restoreCluster(
 	{ dataDir, advertiseAddress, ports }: RuntimeConfig,
@@ -26,6 +26,7 @@ export async function restoreCluster(
 ): Promise<void> {
 	const dir = join(dataDir, "raft");
 	await rm(dir, { recursive: true, force: true });
+
 	await beginWithState(
 		{ disk: nodeDisk, dir, random: nodeRandom },
 		{
@@ -38,16 +39,21 @@ export async function restoreCluster(
 	);
 }
 
-/** Returns the records without the former authority and join tokens, and without the tokens of agents that do not belong to the new cluster. */
+/**
+ * Drops the previous CA and join tokens from the records, and the tokens of agents that do not belong to the new
+ * cluster.
+ */
 function recordsOfNewCluster(records: readonly SnapshotRecord[], keepsAgents: boolean): readonly SnapshotRecord[] {
 	const lost = new Set<string>();
 	for (const { kind, value } of records)
 		if (kind === "admission" && (!keepsAgents || value.kind === "server" || value.isRemoved))
 			for (const id of value.accessorIds) lost.add(id);
+
 	return records.flatMap((record): readonly SnapshotRecord[] => {
 		const { kind, value } = record;
 		if (kind === "membership" || kind === "join-token" || (kind === "acl-token" && lost.has(value.accessorId)))
 			return [];
+
 		if (kind !== "admission") return [record];
 		if (!keepsAgents) return [];
 		return [{ kind, value: { ...value, isRemoved: value.isRemoved || value.kind === "server" } }];
@@ -55,8 +61,8 @@ function recordsOfNewCluster(records: readonly SnapshotRecord[], keepsAgents: bo
 }
 
 /**
- * Marks the nodes of agents that cannot return as failed, and frees the internal names that stayed with their containers. Otherwise, a name such as
- * `db.internal` would lead to a dead machine.
+ * Marks the nodes of agents that cannot return as failed, and releases the internal names that were pinned to their
+ * containers. Otherwise, a name such as `db.internal` would point to a dead machine.
  */
 export function withLostNodesFailed(
 	records: readonly SnapshotRecord[],

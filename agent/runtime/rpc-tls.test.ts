@@ -263,7 +263,7 @@ describe("TLS between agents", () => {
 		await raft.write(Buffer.from("\u0001hello"));
 		await expect(textOf(raft)).rejects.toMatchObject({ code: "CONNECTION_LOST" });
 		expect(server.raft).toEqual([]);
-		expect(server.lines.join("\n")).toMatch(/does not name server\.dc1\.consul/);
+		expect(server.lines.join("\n")).toMatch(/is not valid for server\.dc1\.consul/);
 		expect(await client.ping()).toEqual({});
 	});
 

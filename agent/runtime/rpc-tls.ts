@@ -16,36 +16,40 @@ import type { RuntimeConfig } from "../config/index.ts";
 import { type AdmittedConnection, firstBytes, nativeProtocols } from "../rpc/index.ts";
 import { bindingBytes, bindingLabel, joinProtocol } from "../security/identity/index.ts";
 
-/** The first byte of a TLS record with a handshake (RFC 8446, 5.1). A connection that begins with it uses native TLS. */
+/** The first byte of a TLS handshake record (RFC 8446, 5.1). A connection that begins with it uses native TLS. */
 const tlsRecord = 0x16;
 /**
- * The share of the server port's time-out that a TLS handshake may take. It is below 1, so that the handshake fails first and its reason
- * is logged.
+ * The fraction of the server port's timeout that a TLS handshake may take. It is below 1, so that the handshake fails
+ * first and its reason is logged.
  */
 const handshakePart = 0.98;
-/** A server that refuses our certificate closes the connection within this time. If it closes later, it is shutting down. */
+/**
+ * A server that rejects our certificate closes the connection within this time. If it closes later, it is shutting
+ * down.
+ */
 const refusalMsMax = 2_000;
-/** The same line about the same peer is logged once in this time. */
+/** The same warning about the same peer is logged at most once in this time. */
 const quietMs = 10_000;
-/** Number of lines that are remembered for this. */
+/** The maximum number of warnings that are remembered to suppress duplicates. */
 const quietMax = 1_000;
 
 /** TLS between agents, as configured in `tls.internal_rpc`. */
 export interface RpcTls {
 	/**
-	 * Returns the network for connections to servers of a datacenter, which use TLS with `verify_outgoing`. All connections to server ports
-	 * must use it. `connect` fails like `Network.connect`.
+	 * Returns the network for connections to a datacenter's servers. These use TLS if `verify_outgoing` is set. All
+	 * connections to server ports must use this network. `connect` fails with the same errors as `Network.connect`.
 	 */
 	networkTo(datacenter: string): Network;
 	/** Implements `admit` and `onRefused` of `ServerPortOptions`. */
 	admit(connection: Connection): Promise<AdmittedConnection>;
 	onRefused(from: Address, error: DiscoError): void;
 	/**
-	 * Sets a function that says why a certificate is refused although the authority has signed it; undefined if it is not. Returns a function
-	 * that asks it again about all open connections, and closes those that are refused now.
+	 * Sets an additional check for certificates that the CA has signed. The check returns the reason to reject a
+	 * certificate, or undefined to accept it. Returns a function that repeats the check for all open connections, and
+	 * closes those that now fail it.
 	 */
 	judge(refusalOf: (certificate: X509Certificate) => string | undefined): () => void;
-	/** Resolves when all connections to servers that were opened with former settings are closed. */
+	/** Resolves when all connections to servers that were opened with previous settings are closed. */
 	replaced(): Promise<unknown>;
 	/** Returns the addresses of agents that are connected to the server port without TLS. */
 	plainPeers(): readonly string[];
@@ -53,12 +57,12 @@ export interface RpcTls {
 	certificate(): string | undefined;
 	/** Returns the settings that a client agent needs to verify this server. */
 	verification(): { readonly authorities: readonly string[]; readonly verifyServerHostname: boolean };
-	/** Also accepts agents whose certificates these authorities (PEM) have signed. None of them can act as a server. */
+	/** Also accepts agents whose certificates were signed by these CAs (PEM). Such agents cannot act as servers. */
 	acceptClientsOf(caCerts: readonly string[]): void;
 	/**
-	 * Reads the files again and returns a function that activates them for new connections. Connections to servers are
-	 * replaced one by one if this agent has another certificate, begins to use TLS, or does not trust an authority any more; all others stay open.
-	 * Fails with `TLS_FILE_INVALID`.
+	 * Reads the files again, and returns a function that activates them for new connections. Existing connections to
+	 * servers are replaced one by one if this agent has a new certificate, starts using TLS, or no longer trusts one of
+	 * the CAs. All other connections stay open. Fails with `TLS_FILE_INVALID`.
 	 */
 	prepare(config: RuntimeConfig): () => void;
 }
@@ -70,11 +74,13 @@ interface Current {
 	readonly context: SecureContext;
 	readonly datacenter: string;
 	readonly domain: string;
-	/** Only servers of a cluster with an authority of its own admit new agents. */
+	/** Only the servers of a cluster with its own CA admit new agents. */
 	readonly admitsAgents: boolean;
 }
 
-/** Fails with `TLS_FILE_INVALID`. */
+/**
+ * Loads the TLS files, and secures this agent's connections to and from server ports. Fails with `TLS_FILE_INVALID`.
+ */
 export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	let current = read(config);
 	let clientAuthorities: readonly X509Certificate[] = [];
@@ -83,14 +89,18 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 		handshakeTimeoutMs: Math.ceil(config.cluster.serverPort.handshakeTimeoutMs * handshakePart),
 	});
 	const warn = warnRarely(logger);
+
 	let refusalOf: Parameters<RpcTls["judge"]>[0] = () => undefined;
 	const listeners: (() => Promise<unknown>)[] = [];
 	let replaced: Promise<unknown> = Promise.resolve();
 	const plain = new Set<Connection>();
-	/** The open connections of other agents that use TLS, with their certificates. */
+	/** The open TLS connections from other agents, with their certificates. */
 	const secured = new Map<Connection, X509Certificate>();
 
-	/** Returns the files for incoming connections. `ca` is present even if it is empty, because Node would otherwise trust the public authorities. */
+	/**
+	 * Returns the files for incoming connections. `ca` is set even if it is empty, because Node would otherwise trust the
+	 * public CAs.
+	 */
 	function accepting({ ca = [], ...files }: TlsFiles): TlsFiles {
 		return { ...files, ca: [...ca, ...clientAuthorities.map(String)] };
 	}
@@ -99,6 +109,7 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 		const { tls, context, domain } = current;
 		const plain = await nodeNetwork.connect(to, options);
 		if (!tls.verifyOutgoing) return plain;
+
 		const server = `${to.host}:${to.port}`;
 		try {
 			await plain.write(Uint8Array.of(firstBytes.tls));
@@ -118,12 +129,12 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 	}
 
 	/**
-	 * Returns the error for a connection that the server closed without an answer. With TLS 1.3, a server checks our certificate only after
-	 * the handshake has succeeded on our side.
+	 * Returns the error for a connection that the server closed without replying. With TLS 1.3, a server checks our
+	 * certificate only after the handshake has succeeded on our side.
 	 */
 	function silentEnd(server: string, untilMs: number): DiscoError {
 		const why =
-			"it closed the connection after the handshake: it is shutting down, or it refuses our certificate (see its log)";
+			"it closed the connection after the handshake: it is shutting down, or it rejected our certificate (see its log)";
 		if (nodeClock.monotonicMs() < untilMs) warn("failed to connect to a server over TLS", { server }, why);
 		return new DiscoError("CONNECTION_LOST", `${server}: ${why}`, { retryable: true });
 	}
@@ -139,24 +150,29 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 			const first = await firstByteOf(connection);
 			const isNative = first === tlsRecord;
 			const isWithoutCertificate = first === firstBytes.tlsWithoutCertificate;
+
 			if (first !== firstBytes.tls && !isNative && !isWithoutCertificate) {
 				if (tls.verifyIncoming && first !== undefined)
 					throw refused("it does not use TLS, which verify_incoming requires; set verify_outgoing = true there");
 				plain.add(connection);
 				return { connection, onEnd: () => plain.delete(connection) };
 			}
+
 			if (files.cert === undefined)
 				throw refused("it uses TLS, but this agent has no certificate; set cert_file and key_file here");
+
 			const peer = await acceptor.accept(connection, { skipBytes: isNative ? 0 : 1 });
 			try {
 				if (isWithoutCertificate) return { connection: peer.connection, isWithoutCertificate };
 				if (peer.protocol === joinProtocol) {
-					if (!current.admitsAgents) throw refused("it asks to join, but this cluster has no authority of its own");
+					if (!current.admitsAgents) throw refused("it wants to join, but this cluster does not have its own CA");
 					return { connection: peer.connection, joinBinding: peer.exportKey(bindingBytes, bindingLabel) };
 				}
+
 				const refusal = peer.certificate === undefined ? undefined : refusalOf(peer.certificate);
 				if (refusal !== undefined) throw refused(refusal);
-				const result = admitted(current, peer, { isNative, clientAuthorities });
+
+				const result = admitted(current, peer, { isNative, clientCas: clientAuthorities });
 				if (peer.certificate !== undefined) secured.set(peer.connection, peer.certificate);
 				return { ...result, onEnd: () => secured.delete(peer.connection) };
 			} catch (error) {
@@ -193,7 +209,8 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 				const before = current;
 				current = ready;
 				acceptor.replace(accepting(ready.files));
-				// Servers may refuse the former certificate soon, and their own ones may come from an authority that was stolen.
+
+				// Servers may soon reject our previous certificate, and their own certificates may come from a compromised CA.
 				const isOther = leafOf(before.files) !== leafOf(ready.files) || trustsLess(before.files, ready.files);
 				if (before.tls.verifyOutgoing !== ready.tls.verifyOutgoing || (ready.tls.verifyOutgoing && isOther))
 					replaced = Promise.all(listeners.map((listener) => listener()));
@@ -204,34 +221,39 @@ export function createRpcTls(config: RuntimeConfig, logger: Logger): RpcTls {
 }
 
 /**
- * Decides what an accepted connection may be used for. Native TLS always requires a certificate, as in Consul. Fails with `TLS_REFUSED`.
+ * Decides what an accepted connection may be used for. Native TLS always requires a certificate, as in Consul. Fails
+ * with `TLS_REFUSED`.
  */
 function admitted(
 	{ tls, ...current }: Current,
 	accepted: AcceptedTls,
 	{
 		isNative,
-		clientAuthorities,
-	}: { readonly isNative: boolean; readonly clientAuthorities: readonly X509Certificate[] },
+		clientCas: clientAuthorities,
+	}: { readonly isNative: boolean; readonly clientCas: readonly X509Certificate[] },
 ): AdmittedConnection {
 	const { connection, certificate, fault, protocol = "" } = accepted;
 	if (certificate === undefined && (tls.verifyIncoming || isNative)) throw refused(fault);
+
 	const name = serverName(current.datacenter, current.domain);
 	const mayBeServer =
 		!tls.verifyIncoming ||
 		!tls.verifyServerHostname ||
 		certificate?.checkHost(name, { subject: "never" }) !== undefined;
-	const isOfClient =
+	const isClientCertificate =
 		certificate !== undefined &&
 		clientAuthorities.some((each) => certificate.checkIssued(each) && certificate.verify(each.publicKey));
-	const raft = !mayBeServer
-		? { raftRefusal: `it acts as a server, but its certificate does not name ${name}` }
-		: isOfClient
-			? { raftRefusal: "it acts as a server, but its certificate comes from auto_encrypt, which is for client agents" }
-			: {};
+
+	let raft: { readonly raftRefusal?: string } = {};
+	if (!mayBeServer) raft = { raftRefusal: `it acts as a server, but its certificate is not valid for ${name}` };
+	else if (isClientCertificate)
+		raft = {
+			raftRefusal: "it acts as a server, but its certificate comes from auto_encrypt, which is for client agents",
+		};
 	if (!isNative) return { connection, ...raft };
+
 	const firstByte = Object.hasOwn(nativeProtocols, protocol) ? nativeProtocols[protocol] : undefined;
-	if (firstByte === undefined) throw refused("it offers none of the protocols of this port (ALPN)");
+	if (firstByte === undefined) throw refused("it does not offer any protocol that this port supports (ALPN)");
 	return { connection, firstByte, ...raft };
 }
 
@@ -242,7 +264,7 @@ function read({ tls, datacenter, dns, identity }: RuntimeConfig): Current {
 	return { tls: tls.internalRpc, files, context, datacenter, domain: dns.domain, admitsAgents };
 }
 
-/** Returns this agent's certificate without those of the authorities, which follow it in the same text. */
+/** Returns this agent's certificate without the CA certificates that follow it in the same PEM text. */
 function leafOf({ cert = "" }: TlsFiles): string {
 	return cert.slice(0, cert.indexOf("-----END "));
 }
@@ -262,12 +284,15 @@ function refused(why: string): DiscoError {
 
 type WarnRarely = (text: string, peer: Readonly<Record<string, string>>, why: string) => void;
 
-/** Returns a function that logs warnings but drops repeated ones, so that peers that keep trying cannot fill the log. */
+/**
+ * Returns a function that logs warnings but drops duplicates, so that peers that keep retrying cannot flood the log.
+ */
 function warnRarely(logger: Logger): WarnRarely {
 	const quiet = new Set<string>();
 	return (text, peer, why) => {
 		const line = `${text} ${JSON.stringify(peer)} ${why}`;
 		if (quiet.has(line) || quiet.size >= quietMax) return;
+
 		quiet.add(line);
 		setTimeout(() => quiet.delete(line), quietMs).unref();
 		logger.warn(text, { ...peer, why });

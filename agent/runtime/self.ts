@@ -16,28 +16,29 @@ export interface SelfDependencies {
 	readonly local: LocalAgent;
 	/** Undefined on a client agent. */
 	readonly logState: (() => LogState) | undefined;
-	/** Return `host:port` of the leader, if this server knows it, and of Raft's servers. */
+	/** These return `host:port` of the leader (if this server knows it) and of the Raft servers. */
 	readonly leaderAddress?: (() => string) | undefined;
 	readonly peerAddresses?: (() => readonly string[]) | undefined;
 	/** Only on servers whose log is in etcd. */
 	readonly etcd?: (() => EtcdFigures) | undefined;
-	/** Returns the number of servers that this agent can ask. */
+	/** Returns the number of servers that this agent can send requests to. */
 	readonly knownServerCount: () => number;
 	/** Only on servers: the number of known datacenters, and the members of the WAN pool. */
 	readonly knownDatacenterCount?: (() => number) | undefined;
 	readonly wanMembers?: (() => readonly AgentMemberRecord[]) | undefined;
 	/** Only on servers: how often the leader changed in the last ten minutes. */
 	readonly leaderChangeCount?: (() => number) | undefined;
-	/** Returns the names that two agents of the pool used recently. */
+	/** Returns the node names that two agents in the pool have recently used at the same time. */
 	readonly nameConflicts: () => readonly string[];
-	/** Returns why this agent could not join others, or undefined if it could. */
+	/** Returns why this agent failed to join other agents, or undefined if it has not failed. */
 	readonly joinFailure: () => { readonly code: string; readonly text: string; readonly advice: string } | undefined;
 }
 
-/** Returns the body of `/v1/agent/self`, which `disco info` prints, too. The names and texts are those of the API. */
+/** Returns the body of `/v1/agent/self`, which `disco info` also prints. The names and texts are part of the API. */
 export function selfBody(deps: SelfDependencies) {
 	const { config, nodeId, local } = deps;
 	const [member] = local.members();
+
 	return {
 		Config: {
 			Datacenter: config.datacenter,
@@ -72,14 +73,15 @@ export function selfBody(deps: SelfDependencies) {
 
 /** Returns the part of the configuration that `disco doctor` checks, without secrets. */
 function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
-	const listening = (scheme: string, { addresses, port }: RuntimeConfig["http"]) =>
-		port < 0
-			? []
-			: addresses.map((address) =>
-					address.startsWith("unix://")
-						? address
-						: `${scheme}://${address.includes(":") ? `[${address}]` : address}:${port}`,
-				);
+	const listening = (scheme: string, { addresses, port }: RuntimeConfig["http"]) => {
+		if (port < 0) return [];
+		return addresses.map((address) => {
+			if (address.startsWith("unix://")) return address;
+			const host = address.includes(":") ? `[${address}]` : address;
+			return `${scheme}://${host}:${port}`;
+		});
+	};
+
 	return {
 		ClientAddrs: config.clientAddresses,
 		DNSAddrs: [...listening("tcp", config.dnsListen), ...listening("udp", config.dnsListen)],
@@ -91,7 +93,7 @@ function debugConfig(config: RuntimeConfig): Readonly<Record<string, unknown>> {
 		DevMode: config.dev,
 		DisableRemoteExec: !config.remoteExec,
 		AllowWriteHTTPFrom: config.httpSettings.allowWriteFrom,
-		// `consul debug` reads this. If it is false, it does not ask for the profiles of a Go program.
+		// `consul debug` reads this. If it is false, the command does not request Go profiles.
 		EnableDebug: false,
 		EnableLocalScriptChecks: config.scriptChecks.file,
 		EnableRemoteScriptChecks: config.scriptChecks.api,
@@ -119,6 +121,7 @@ function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<
 	const checks = [...local.checks().values()];
 	const acl = config.acl.enabled ? "enabled" : "disabled";
 	const failure = deps.joinFailure();
+
 	const serf = (members: readonly AgentMemberRecord[]) => {
 		const inState = (wanted: string) => String(members.filter(({ status }) => status === wanted).length);
 		return {
@@ -128,6 +131,7 @@ function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<
 			members: String(members.length),
 		};
 	};
+
 	return {
 		agent: {
 			check_monitors: String(checks.filter(({ registered }) => registered.kind === "script").length),
@@ -169,7 +173,10 @@ function stats(deps: SelfDependencies): Readonly<Record<string, Readonly<Record<
 	};
 }
 
-/** An address that the machine never had is not lost: behind NAT, no interface has the advertised one. */
+/**
+ * Returns whether the machine had this address at startup and no longer has it. An address that it never had does not
+ * count, because behind NAT, no interface has the advertised address.
+ */
 function hasLostAddress(address: string): boolean {
 	return addressesAtStart.includes(address) && !ownAddresses().includes(address);
 }

@@ -11,10 +11,14 @@ import { startTelemetry } from "../../lib/telemetry/start.ts";
 import type { AgentContext } from "./agent-context.ts";
 import { metricFilter } from "./metrics/index.ts";
 
-/** Sends the agent's metrics to StatsD, DogStatsD and OTLP, if it is configured. Returns a function that stops it. */
+/**
+ * Starts sending the agent's metrics to the configured StatsD, DogStatsD and OTLP receivers. Returns a function that
+ * stops sending.
+ */
 export function sendMetrics({ config, metrics, clock, logger }: AgentContext): Promise<() => Promise<void>> {
 	const { destinations: configured, metricsPrefix, filter } = config.telemetry;
 	const isShown = metricFilter(filter);
+
 	return startTelemetry(process.env, {
 		name: "disco",
 		configured,
@@ -34,13 +38,18 @@ export function sendMetrics({ config, metrics, clock, logger }: AgentContext): P
 	});
 }
 
-/** Returns a function that sends traces to the configured OTLP receivers. Without any, it loads no code. */
+/**
+ * Returns a function that sends traces to the configured OTLP receivers. If there are none, the sender's code is never
+ * loaded.
+ */
 export function tracesTo({ config, clock, logger, opened }: AgentContext): (traces: readonly Trace[]) => Promise<void> {
 	const destinations = [...config.telemetry.destinations, ...destinationsIn(process.env)];
 	if (!destinations.some(({ kind }) => kind === "otlp")) return async () => {};
+
 	const end = new AbortController();
 	opened.push(() => end.abort());
 	const world = { clock, logger: logger.named("agent"), signal: end.signal };
+
 	let send: ((traces: readonly Trace[]) => Promise<void>) | undefined;
 	return async (traces) => {
 		send ??= (await import("../../lib/telemetry/index.ts")).createTraceSender(destinations, world);

@@ -82,5 +82,7 @@ it("refuses a part of a busy client's requests, but none of another client's, an
 	expect(refused[0]).toMatchObject({ status: 429, retryAfter: "1" });
 	await Promise.all(load);
 	expect(await ask("GET", "/v1/kv/modest", { from: busy })).toMatchObject({ status: 200 });
-	expect(agent.output()).toContain(`refusing requests, because more arrive than this agent can answer: client=${busy}`);
+	expect(agent.output()).toContain(
+		`refusing requests, because more are arriving than this agent can handle: client=${busy}`,
+	);
 });

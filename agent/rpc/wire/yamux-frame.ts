@@ -12,13 +12,16 @@ export interface FrameHeader {
 	readonly flags: number;
 	readonly stream: number;
 	/**
-	 * For `data`, the number of bytes that follow; for `window`, the bytes by which it grows; for `ping`, its value; for `go-away`,
-	 * the reason.
+	 * Depends on the type: the number of bytes that follow (`data`), the increase of the window (`window`), the ping's
+	 * value (`ping`), or the reason (`go-away`).
 	 */
 	readonly length: number;
 }
 
-/** Uses no DataView, because V8 would move the small array out of its heap for one, which takes longer than the rest of the frame. */
+/**
+ * Encodes a frame header. It avoids a DataView, for which V8 would move the small array off its heap; that takes longer
+ * than encoding the frame.
+ */
 export function encodeFrame({ type, flags: set, stream, length }: FrameHeader): Uint8Array {
 	const bytes = new Uint8Array(frameHeaderBytes);
 	writeUint32(bytes, 0, (frameTypes.indexOf(type) << 16) | set);
@@ -35,8 +38,9 @@ export function decodeFrame(bytes: Uint8Array, offset = 0): FrameHeader {
 	if (version !== 0 || type === undefined)
 		throw new DiscoError(
 			"YAMUX_INVALID",
-			`a frame of version ${version} and type ${typeNumber}, which yamux does not know`,
+			`received an unsupported yamux frame (version ${version}, type ${typeNumber})`,
 		);
+
 	return { type, flags: first & 0xffff, stream: readUint32(bytes, offset + 4), length: readUint32(bytes, offset + 8) };
 }
 

@@ -1,7 +1,10 @@
 import type { Address, Connection } from "../../../lib/env/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 
-/** Limits the bytes that a stream may send before the reader grants more, and therefore the bytes that the reader has to buffer. */
+/**
+ * Limits how many bytes a stream may send before the reader grants more, and therefore how many the reader has to
+ * buffer.
+ */
 export const windowBytes = 256 * 1024;
 
 /** The functions of a session that its streams use. */
@@ -13,7 +16,7 @@ export interface StreamSession {
 	forget(stream: number): void;
 }
 
-/** One stream of a yamux session. To its users it is a `Connection`. */
+/** One stream of a yamux session. Callers use it as a `Connection`. */
 export class YamuxStream implements Connection {
 	readonly id: number;
 	readonly remote: Address;
@@ -22,11 +25,12 @@ export class YamuxStream implements Connection {
 	#wake: () => void = () => undefined;
 	#sendWindow = windowBytes;
 	#whenGranted: (() => void)[] = [];
-	/** The number of bytes that the peer may still send, and the number of bytes that were read since the peer was last granted more. */
+	/** The number of bytes that the peer may still send. */
 	#receiveWindow = windowBytes;
+	// The number of bytes read since the peer's window was last increased.
 	#readBytes = 0;
 	#sentFin = false;
-	/** True if this side has closed the stream: data that still arrives is dropped. */
+	/** True once this side has closed the stream. Data that still arrives is dropped. */
 	#deaf = false;
 	#receivedFin = false;
 	#broken: DiscoError | undefined;
@@ -50,8 +54,8 @@ export class YamuxStream implements Connection {
 	}
 
 	/**
-	 * The reason why nothing more will arrive: the peer has ended its direction, or the stream has broken or was closed. Chunks that
-	 * have already arrived can still be taken.
+	 * The reason why nothing more will arrive: the peer has stopped sending, or the stream has failed or was closed.
+	 * Chunks that have already arrived can still be taken.
 	 */
 	get ending(): DiscoError | undefined {
 		if (this.#broken !== undefined) return this.#broken;
@@ -59,14 +63,14 @@ export class YamuxStream implements Connection {
 	}
 
 	/**
-	 * Calls the listener whenever data has arrived or the stream has ended. A new listener replaces the last one. It cannot be
-	 * combined with `incoming`.
+	 * Calls the listener whenever data arrives or the stream ends. A new listener replaces the previous one. Do not
+	 * combine this with `incoming`.
 	 */
 	onReadable(listener: () => void): void {
 		this.#wake = listener;
 	}
 
-	/** Resolves when the peer's window has had room for all bytes. */
+	/** Sends the bytes as the peer's window allows, and resolves when all of them have been handed to the session. */
 	async write(bytes: Uint8Array): Promise<void> {
 		for (let at = 0; at < bytes.length; ) {
 			this.#assertOpen();
@@ -75,20 +79,25 @@ export class YamuxStream implements Connection {
 				await new Promise<void>((resolve) => this.#whenGranted.push(resolve));
 				continue;
 			}
+
 			this.#sendWindow -= size;
 			this.#session.data(this.id, bytes.subarray(at, at + size));
 			at += size;
 		}
+
 		this.#assertOpen();
 	}
 
-	/** Calls the listener once, when the peer has ended its direction or the stream has broken. A new listener replaces the last one. */
+	/**
+	 * Calls the listener once, when the peer has stopped sending or the stream has failed. A new listener replaces the
+	 * previous one.
+	 */
 	onPeerEnd(listener: () => void): void {
 		if (this.#receivedFin || this.#broken !== undefined) listener();
 		else this.#whenPeerEnds = listener;
 	}
 
-	/** Ends our direction, and drops everything that the peer still sends. */
+	/** Stops sending, and drops everything that the peer still sends. */
 	async close(): Promise<void> {
 		this.closeWrite();
 		this.#deaf = true;
@@ -96,7 +105,7 @@ export class YamuxStream implements Connection {
 		this.#wake();
 	}
 
-	/** Ends only our direction; the stream can still be read. */
+	/** Stops sending. The stream can still be read. */
 	closeWrite(): void {
 		if (this.#sentFin || this.#broken !== undefined) return;
 		this.#sentFin = true;
@@ -104,20 +113,25 @@ export class YamuxStream implements Connection {
 		if (this.#receivedFin) this.#session.forget(this.id);
 	}
 
-	/** Called by the session. Fails with `YAMUX_INVALID` if the peer sends more than its window allows. */
+	/**
+	 * Called by the session when data arrives. Fails with `YAMUX_INVALID` if the peer sends more than its window allows.
+	 */
 	received(bytes: Uint8Array): void {
 		this.#receiveWindow -= bytes.length;
-		if (this.#receiveWindow < 0) throw new DiscoError("YAMUX_INVALID", `stream ${this.id} sends beyond its window`);
+		if (this.#receiveWindow < 0)
+			throw new DiscoError("YAMUX_INVALID", `stream ${this.id} sent more data than its window allows`);
 		if (this.#deaf) this.#consumed(bytes.length);
 		else this.#chunks.push(bytes);
 		this.#wake();
 	}
 
+	/** Called by the session when the peer increases the send window. */
 	granted(bytes: number): void {
 		this.#sendWindow += bytes;
 		for (const resume of this.#whenGranted.splice(0)) resume();
 	}
 
+	/** Called by the session when the peer has stopped sending (FIN). */
 	finished(): void {
 		this.#receivedFin = true;
 		this.#wake();
@@ -125,7 +139,8 @@ export class YamuxStream implements Connection {
 		if (this.#sentFin) this.#session.forget(this.id);
 	}
 
-	broke(error: DiscoError): void {
+	/** Called by the session when the stream is reset or the session ends. */
+	fail(error: DiscoError): void {
 		this.#broken ??= error;
 		this.#wake();
 		this.#peerEnded();
@@ -145,6 +160,7 @@ export class YamuxStream implements Connection {
 				yield chunk;
 				continue;
 			}
+
 			if (this.#broken !== undefined) throw this.#broken;
 			if (this.#receivedFin || this.#deaf) return;
 			await new Promise<void>((resolve) => {
@@ -169,5 +185,5 @@ export class YamuxStream implements Connection {
 }
 
 function peerEnded(): DiscoError {
-	return new DiscoError("CONNECTION_LOST", "the peer ended the stream", { retryable: true });
+	return new DiscoError("CONNECTION_LOST", "the peer closed the stream", { retryable: true });
 }

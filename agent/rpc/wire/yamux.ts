@@ -6,21 +6,23 @@ import { windowBytes, YamuxStream } from "./yamux-stream.ts";
 
 const pingEveryMs = 30_000;
 const pingTimeoutMs = 10_000;
-/** A client that has received nothing for this long after it sent something sends a ping. */
+/** A client sends a ping if it has received nothing for this long after sending data. */
 const silenceMs = 1_000;
 /**
- * After that ping, the client waits this many times `silenceMs` and then gives up. By default, Raft also waits that long for a silent
- * server.
+ * After that ping, the client waits for this many intervals of `silenceMs` before it gives up. That equals Raft's
+ * default timeout for an unresponsive server.
  */
 const probeParts = 5;
-/** Limits the open streams of a session. If the peer opens another one, it is reset. */
+/** Limits the open streams of a session. Any additional stream that the peer opens is reset. */
 const streamsMax = 16_384;
 const closedByUs = () => new DiscoError("CONNECTION_LOST", "the session was closed", { retryable: true });
 
 /**
- * Carries many streams over one connection (HashiCorp's yamux, version 0). Each stream has a window of 256 KiB in each direction. A
- * ping is sent every 30 s, and a session whose ping is not answered within 10 s is given up. A client notices sooner that a server's
- * packets are lost: if nothing has arrived within a second after it sent something, it sends a ping immediately and waits for 5 s.
+ * Multiplexes many streams over one connection (HashiCorp's yamux, version 0). Each stream has a window of 256 KiB in
+ * each direction.
+ *
+ * A ping is sent every 30 s, and the session is closed if no reply arrives within 10 s. A client detects packet loss
+ * sooner: if nothing arrives within a second after it sent data, it sends a ping immediately and waits 5 s for a reply.
  */
 export class YamuxSession {
 	readonly #connection: Connection;
@@ -29,7 +31,10 @@ export class YamuxSession {
 	readonly #onEnd: () => void;
 	readonly #streams = new Map<number, YamuxStream>();
 	#nextId: number;
-	/** The frames for the next write, which happens at the end of this turn of the event loop or after the write in progress. */
+	/**
+	 * The frames for the next write, which happens at the end of this turn of the event loop or after the write in
+	 * progress.
+	 */
 	#outbox: Uint8Array[] = [];
 	#flushTimer: Timer | undefined;
 	#isWriting = false;
@@ -38,7 +43,7 @@ export class YamuxSession {
 	#pings = 0;
 	#retirement: { readonly value: number; readonly resolve: () => void } | undefined;
 	readonly #expectsReplies: boolean;
-	/** Runs after something was sent, until something has arrived after it. */
+	/** Starts when data is sent, and keeps running until something has been received since the last send. */
 	#silence: Timer | undefined;
 	#heard = false;
 	#sentSinceHeard = false;
@@ -59,6 +64,7 @@ export class YamuxSession {
 		this.#onEnd = options.onEnd ?? (() => undefined);
 		this.#nextId = options.side === "client" ? 1 : 2;
 		this.#expectsReplies = options.side === "client";
+
 		this.#schedulePing();
 		void this.#run();
 	}
@@ -82,8 +88,8 @@ export class YamuxSession {
 	}
 
 	/**
-	 * Asks the peer to use this session for nothing new, and resolves when it has read this. The streams in use can still be finished. Call it
-	 * once.
+	 * Asks the peer not to open new streams on this session, and resolves when the peer has read that request. Streams in
+	 * use can still finish. Call it only once.
 	 */
 	retire(): Promise<void> {
 		if (this.#ended !== undefined) return Promise.resolve();
@@ -95,7 +101,7 @@ export class YamuxSession {
 		});
 	}
 
-	/** Notifies the peer and ends all streams with this error. Idempotent. */
+	/** Notifies the peer and fails all streams with this error. Idempotent. */
 	async close(reason = closedByUs()): Promise<void> {
 		if (this.#ended !== undefined) return;
 		this.#send({ type: "go-away", flags: 0, stream: 0, length: 0 });
@@ -119,8 +125,8 @@ export class YamuxSession {
 	}
 
 	/**
-	 * Sends a frame after all earlier ones. The frames of one turn of the event loop are written together, and so are those that are
-	 * sent during a write: under load, one write serves many callers.
+	 * Queues a frame for sending. Frames from one turn of the event loop are written together, as are those queued during
+	 * a write. Under load, one write therefore serves many callers.
 	 */
 	#send(header: FrameHeader, body?: Uint8Array): void {
 		if (this.#ended !== undefined) return;
@@ -130,11 +136,12 @@ export class YamuxSession {
 		if (!this.#isWriting) this.#flushTimer ??= this.#clock.after(0, () => void this.#flush());
 	}
 
-	/** Writes the waiting frames. Never throws: an error ends the session. */
+	/** Writes the queued frames. Never throws: an error closes the session. */
 	async #flush(): Promise<void> {
 		this.#flushTimer?.cancel();
 		this.#flushTimer = undefined;
 		if (this.#isWriting) return;
+
 		this.#isWriting = true;
 		try {
 			while (this.#outbox.length > 0 && this.#ended === undefined) {
@@ -149,7 +156,8 @@ export class YamuxSession {
 	}
 
 	async #run(): Promise<void> {
-		// A stream gets the body of a frame in one piece, because each attempt to parse an incomplete message costs an exception.
+		// Collect the body of a frame and pass it on in one piece, because each attempt to parse an incomplete message
+		// costs an exception.
 		const body: Uint8Array[] = [];
 		const frames = new FrameReader({
 			onHeader: (header) => this.#begun(header),
@@ -159,6 +167,7 @@ export class YamuxSession {
 				this.#received(header);
 			},
 		});
+
 		try {
 			const chunks = this.#connection.incoming[Symbol.asyncIterator]();
 			while (this.#ended === undefined) {
@@ -174,7 +183,7 @@ export class YamuxSession {
 		}
 	}
 
-	/** Returns how many bytes of data follow. */
+	/** Checks a frame's header, accepts a new stream, and returns the number of data bytes that follow. */
 	#begun({ type, flags: set, stream, length }: FrameHeader): number {
 		if (type === "data" && length > windowBytes)
 			throw new DiscoError("YAMUX_INVALID", `a frame of ${length} bytes is larger than any window`);
@@ -193,6 +202,7 @@ export class YamuxSession {
 			this.#send({ type: "ping", flags: flags.ack, stream: 0, length });
 			return;
 		}
+
 		if (this.#retirement?.value === length) this.#retirement.resolve();
 		if (this.#pinged?.value !== length) return;
 		this.#pinged.timer.cancel();
@@ -205,20 +215,23 @@ export class YamuxSession {
 		if (stream === undefined) return;
 		if (type === "window" && length > 0) stream.granted(length);
 		if ((set & flags.fin) !== 0) stream.finished();
+
 		if ((set & flags.rst) === 0) return;
 		this.#streams.delete(id);
-		stream.broke(new DiscoError("CONNECTION_LOST", "the peer reset the stream", { retryable: true }));
+		stream.fail(new DiscoError("CONNECTION_LOST", "the peer reset the stream", { retryable: true }));
 	}
 
 	#accept(id: number): void {
 		if (this.#ended !== undefined) return;
+
 		const ours = id % 2 === this.#nextId % 2;
 		if (ours || this.#streams.has(id))
-			throw new DiscoError("YAMUX_INVALID", `stream ${id} cannot be opened by the peer`);
+			throw new DiscoError("YAMUX_INVALID", `the peer is not allowed to open stream ${id}`);
 		if (this.#streams.size >= streamsMax) {
 			this.#send({ type: "window", flags: flags.rst, stream: id, length: 0 });
 			return;
 		}
+
 		const stream = this.#addStream(id);
 		this.#send({ type: "window", flags: flags.ack, stream: id, length: 0 });
 		this.#onStream(stream);
@@ -239,20 +252,21 @@ export class YamuxSession {
 	}
 
 	/**
-	 * Sends a ping and waits. Any data that arrives proves that the peer is alive. The time is counted in parts: if this process
-	 * itself was blocked, the data that arrived meanwhile is read before the next part is over.
+	 * Sends a ping and waits. Any data that arrives proves that the peer is alive. The wait is split into intervals, so
+	 * that if this process itself was blocked, the data that arrived in the meantime is read before the next interval
+	 * ends.
 	 */
 	#probe(partsLeft = probeParts): void {
 		if (partsLeft === probeParts) this.#send({ type: "ping", flags: flags.syn, stream: 0, length: this.#pings++ });
 		this.#silence = this.#clock.after(silenceMs, () => {
 			this.#silence = undefined;
 			if (this.#heard) {
-				// This forgets that the peer has answered, so the countdown must end here.
+				// The countdown must stop here, because `#watchSilence` forgets that the peer has replied.
 				if (this.#sentSinceHeard) this.#watchSilence();
 				return;
 			}
 			if (partsLeft > 1) this.#probe(partsLeft - 1);
-			else this.#end(new DiscoError("CONNECTION_LOST", "the peer has fallen silent", { retryable: true }));
+			else this.#end(new DiscoError("CONNECTION_LOST", "the peer has stopped responding", { retryable: true }));
 		});
 	}
 
@@ -260,7 +274,7 @@ export class YamuxSession {
 		this.#pingTimer = this.#clock.after(pingEveryMs, () => {
 			const value = this.#pings++;
 			const timer = this.#clock.after(pingTimeoutMs, () =>
-				this.#end(new DiscoError("CONNECTION_LOST", "the peer does not answer pings", { retryable: true })),
+				this.#end(new DiscoError("CONNECTION_LOST", "the peer does not reply to pings", { retryable: true })),
 			);
 			this.#pinged = { value, timer };
 			this.#send({ type: "ping", flags: flags.syn, stream: 0, length: value });
@@ -271,12 +285,14 @@ export class YamuxSession {
 	#end(error: DiscoError): void {
 		if (this.#ended !== undefined) return;
 		this.#ended = error;
+
 		this.#pingTimer?.cancel();
 		this.#flushTimer?.cancel();
 		this.#pinged?.timer.cancel();
 		this.#silence?.cancel();
 		this.#retirement?.resolve();
-		for (const stream of this.#streams.values()) stream.broke(error);
+
+		for (const stream of this.#streams.values()) stream.fail(error);
 		this.#streams.clear();
 		void this.#connection.close();
 		this.#onEnd();
@@ -292,11 +308,13 @@ function asLost(error: unknown): DiscoError {
 function joined(parts: readonly Uint8Array[]): Uint8Array {
 	const [first] = parts;
 	if (first !== undefined && parts.length === 1) return first;
+
 	const whole = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
 	let at = 0;
 	for (const part of parts) {
 		whole.set(part, at);
 		at += part.length;
 	}
+
 	return whole;
 }
