@@ -22,7 +22,7 @@ export type AclPolicyRequest = Partial<Omit<AclPolicy, Filled>>;
 export type AclRoleRequest = Partial<Omit<AclRole, Filled>>;
 /** The fields to send for a token. `AccessorID` and `SecretID` can be set when you create it. */
 export type AclTokenRequest = Partial<Omit<AclToken, "Hash" | "CreateTime" | "CreateIndex" | "ModifyIndex">> & {
-	/** A Go duration after which the token is gone. */
+	/** A Go duration, such as `1h`, after which the token expires. */
 	readonly ExpirationTTL?: string;
 };
 export type AclAuthMethodRequest = Partial<Omit<AclAuthMethod, "CreateIndex" | "ModifyIndex">>;
@@ -31,24 +31,27 @@ type Filled = "ID" | "Hash" | "CreateIndex" | "ModifyIndex";
 
 /** Selects tokens that match all given fields. */
 export type AclTokenFilter = ReadOptions & {
-	/** ID of a policy of the token. */
+	/** Only tokens that have the policy with this ID. */
 	readonly policy?: string;
-	/** ID of a role of the token. */
+	/** Only tokens that have the role with this ID. */
 	readonly role?: string;
-	/** Name of the auth method that created the token. */
+	/** Only tokens that were created by the auth method with this name. */
 	readonly authMethod?: string;
-	/** Name of a service whose identity the token has. Consul has this since 1.16. */
+	/** Only tokens that have a service identity for this service. Consul has supported this since 1.16. */
 	readonly serviceName?: string;
 };
 
 /**
- * `/v1/acl`: access control. Calls fail with `HTTP_STATUS` 401 if the agent has no access control, and with 403 if the token lacks the
- * permission or the policy or token does not exist.
+ * `/v1/acl`: access control. Calls fail with `HTTP_STATUS` 401 if ACLs are disabled on the agent, and with 403 if the
+ * token lacks the permission or the policy or token does not exist.
  */
 export interface AclClient {
-	/** Creates the first token, which can do everything. Works once in a cluster; later calls fail with `HTTP_STATUS` 403. */
+	/**
+	 * Creates the first token, which has all permissions. Works only once per cluster; later calls fail with
+	 * `HTTP_STATUS` 403.
+	 */
 	bootstrap(options?: CallOptions & { readonly secretId?: string }): Promise<AclToken>;
-	/** Returns how far this datacenter has copied the rules of the primary datacenter. */
+	/** Returns the status of ACL replication from the primary datacenter to this one. */
 	replication(options?: CallOptions): Promise<AclReplication>;
 	/** Returns a token in exchange for a credential that the auth method trusts, such as a JWT. */
 	login(
@@ -59,17 +62,18 @@ export interface AclClient {
 		},
 		options?: CallOptions,
 	): Promise<AclToken>;
-	/** Deletes the token of this call, which `login` must have created. */
+	/** Deletes the token that this call is made with. The token must have been created by `login`. */
 	logout(options?: CallOptions): Promise<void>;
-	/** Returns for each question, in order, whether the token of this call has the permission. */
+	/** Returns whether the caller's token has each of the given permissions, in order. */
 	authorize(questions: readonly AclAuthorizationRequest[], options?: CallOptions): Promise<readonly AclAuthorization[]>;
 	/**
-	 * disco only: says which rules allow or deny a request, and what would allow it. The request is not carried out. Explaining the token of
-	 * another caller needs `acl:read`.
+	 * disco only: explains which rules allow or deny a request, and what would allow it. The request is not executed.
+	 * Explaining another caller's token requires `acl:read`.
 	 */
 	explain(question: AclExplainRequest, options?: CallOptions): Promise<AclExplanation>;
 	/**
-	 * disco only: lists what tokens do although no rule allows it, while the default policy is `allow`. With `deny`, these requests would fail.
+	 * disco only: lists the requests that tokens make without a rule that allows them, while the default policy is
+	 * `allow`. With `deny`, these requests would fail.
 	 */
 	uses(options?: CallOptions): Promise<readonly AclTokenUses[]>;
 
@@ -81,17 +85,17 @@ export interface AclClient {
 	/** Replaces the whole policy: missing fields become empty. */
 	updatePolicy(id: string, policy: AclPolicyRequest, options?: CallOptions): Promise<AclPolicy>;
 	deletePolicy(id: string, options?: CallOptions): Promise<void>;
-	/** Returns the policies that are built in, by name. Consul has them since 1.17. */
+	/** Returns the built-in templated policies by name. Consul has supported this since 1.17. */
 	templatedPolicies(options?: CallOptions): Promise<Readonly<Record<string, AclTemplatedPolicy>>>;
-	/** Returns undefined if it does not exist. */
+	/** Returns a templated policy, or undefined if it does not exist. */
 	templatedPolicy(name: string, options?: CallOptions): Promise<AclTemplatedPolicy | undefined>;
-	/** Returns the policy that a templated policy makes for these variables. */
+	/** Returns the policy that a templated policy generates for these variables. */
 	previewTemplatedPolicy(name: string, variables: AclTemplateVariables, options?: CallOptions): Promise<AclPolicy>;
 
 	roles(options?: ReadOptions & { readonly policy?: string }): Promise<ReadResult<readonly AclRole[]>>;
-	/** Returns undefined if it does not exist. */
+	/** Returns a role, or undefined if it does not exist. */
 	role(id: string, options?: ReadOptions): Promise<ReadResult<AclRole | undefined>>;
-	/** Returns undefined if it does not exist. */
+	/** Returns a role, or undefined if it does not exist. */
 	roleByName(name: string, options?: ReadOptions): Promise<ReadResult<AclRole | undefined>>;
 	createRole(role: AclRoleRequest, options?: CallOptions): Promise<AclRole>;
 	updateRole(id: string, role: AclRoleRequest, options?: CallOptions): Promise<AclRole>;
@@ -100,7 +104,7 @@ export interface AclClient {
 	tokens(options?: AclTokenFilter): Promise<ReadResult<readonly AclToken[]>>;
 	/** Returns a token by its accessor ID. `expanded` adds its effective policies and roles. */
 	token(accessorId: string, options?: ReadOptions & { readonly expanded?: boolean }): Promise<ReadResult<AclToken>>;
-	/** Returns the token of this call. */
+	/** Returns the caller's own token. */
 	selfToken(options?: ReadOptions): Promise<ReadResult<AclToken>>;
 	createToken(token: AclTokenRequest, options?: CallOptions): Promise<AclToken>;
 	updateToken(accessorId: string, token: AclTokenRequest, options?: CallOptions): Promise<AclToken>;
@@ -109,7 +113,7 @@ export interface AclClient {
 	deleteToken(accessorId: string, options?: CallOptions): Promise<void>;
 
 	authMethods(options?: ReadOptions): Promise<ReadResult<readonly AclAuthMethod[]>>;
-	/** Returns undefined if it does not exist. */
+	/** Returns an auth method, or undefined if it does not exist. */
 	authMethod(name: string, options?: ReadOptions): Promise<ReadResult<AclAuthMethod | undefined>>;
 	createAuthMethod(method: AclAuthMethodRequest, options?: CallOptions): Promise<AclAuthMethod>;
 	updateAuthMethod(name: string, method: AclAuthMethodRequest, options?: CallOptions): Promise<AclAuthMethod>;
@@ -118,7 +122,7 @@ export interface AclClient {
 	bindingRules(
 		options?: ReadOptions & { readonly authMethod?: string },
 	): Promise<ReadResult<readonly AclBindingRule[]>>;
-	/** Returns undefined if it does not exist. */
+	/** Returns a binding rule, or undefined if it does not exist. */
 	bindingRule(id: string, options?: ReadOptions): Promise<ReadResult<AclBindingRule | undefined>>;
 	createBindingRule(rule: AclBindingRuleRequest, options?: CallOptions): Promise<AclBindingRule>;
 	updateBindingRule(id: string, rule: AclBindingRuleRequest, options?: CallOptions): Promise<AclBindingRule>;
@@ -133,6 +137,7 @@ export function createAclClient(requester: Requester): AclClient {
 	const put = <T>(path: string, json: unknown, options?: CallOptions) =>
 		writeJson<T>(requester, path, options, { json });
 	const remove = (path: string, options?: CallOptions) => write(requester, path, options, { method: "DELETE" });
+
 	return {
 		bootstrap: (options) =>
 			put(

@@ -31,12 +31,12 @@ test.each(["ftp://x", "a b", "host:99999", "host:0", "host:x", "unix://", "http:
 	"%s is refused, and the error shows the correct form",
 	(text) => {
 		expect(() => parseAgentAddress(text)).toThrow(expect.objectContaining({ code: "ADDRESS_INVALID" }));
-		expect(() => parseAgentAddress(text)).toThrow(/write host:port/);
+		expect(() => parseAgentAddress(text)).toThrow(/expected host:port/);
 	},
 );
 
 test.each([
-	["::1:8500", "write an IPv6 address in brackets: [::1]:8500"],
+	["::1:8500", "an IPv6 address must be in brackets: [::1]:8500"],
 	["http://user:secret@host", "set CONSUL_HTTP_AUTH=USER:PASSWORD"],
 	["user:secret@host:8500", "set CONSUL_HTTP_AUTH=USER:PASSWORD"],
 ])("%s is refused with advice", (text, advice) => {

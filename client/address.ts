@@ -4,26 +4,26 @@ import { quoteText } from "../lib/text/index.ts";
 /** The address of an agent's HTTP API. */
 export interface AgentAddress {
 	readonly protocol: "http" | "https";
-	/** A name or an IP address without brackets; empty for a Unix socket. */
+	/** A hostname or an IP address, without brackets. Empty for a Unix socket. */
 	readonly host: string;
 	/** 0 for a Unix socket. */
 	readonly port: number;
 	readonly socketPath?: string;
 	/** The path before `/v1` if a proxy adds one, such as `/consul`; otherwise empty. */
 	readonly pathPrefix: string;
-	/** For messages: `http://127.0.0.1:8500`, `unix:///run/disco.sock`. */
+	/** The address as shown in messages, such as `http://127.0.0.1:8500` or `unix:///run/disco.sock`. */
 	readonly text: string;
 }
 
 /** The default address of an agent. */
 export const defaultAddress = "127.0.0.1:8500";
 
-/** The port of an address that names only a host. */
+/** The port to use if an address specifies only a host. */
 const defaultPort = 8500;
 
 /**
- * Parses `host:port`, `host`, `http://host:port/prefix`, `https://...` or `unix:///path`. With `tls`, an address without a scheme or
- * with `http://` uses HTTPS, as in Consul's programs.
+ * Parses `host:port`, `host`, `http://host:port/prefix`, `https://...` or `unix:///path`. With `tls`, an address
+ * without a scheme or with `http://` uses HTTPS, as in Consul's programs.
  *
  * Error: `ADDRESS_INVALID`.
  */
@@ -34,14 +34,17 @@ export function parseAgentAddress(given: string, options: { readonly tls?: boole
 	if (scheme !== undefined && scheme !== "http" && scheme !== "https") {
 		throw invalid(text, `unknown scheme ${scheme}://`);
 	}
+
 	const protocol = scheme === "https" || options.tls === true ? "https" : "http";
 	const address = scheme === undefined ? text : text.slice(scheme.length + 3);
 	if (/^[^/?#]*@/.test(address))
-		throw invalid(text, "an address has no user and password; set CONSUL_HTTP_AUTH=USER:PASSWORD instead");
+		throw invalid(text, "it must not contain a user or password; set CONSUL_HTTP_AUTH=USER:PASSWORD instead");
+
 	// A host name cannot consist of digits only, so `8500` is a port.
 	const rest = scheme === undefined && /^\d{1,5}$/.test(address) ? `:${address}` : address;
 	const parts = /^(\[[0-9a-f:.%]+\]|[^:/?#\s@]*)(?::(\d*))?(\/[^?#\s]*)?$/i.exec(rest);
 	if (parts === null) return bareIpv6(rest, protocol) ?? fail(text);
+
 	const host = (parts[1] ?? "").replace(/^\[|\]$/g, "") || "127.0.0.1";
 	const schemePort = scheme === undefined ? defaultPort : scheme === "https" ? 443 : 80;
 	const port = parts[2] === undefined || parts[2] === "" ? schemePort : Number(parts[2]);
@@ -51,14 +54,14 @@ export function parseAgentAddress(given: string, options: { readonly tls?: boole
 
 function socketAddress(text: string): AgentAddress {
 	const socketPath = text.slice("unix://".length);
-	if (socketPath === "") throw invalid(text, "the path of the socket is missing");
+	if (socketPath === "") throw invalid(text, "the socket path is missing");
 	return { protocol: "http", host: "", port: 0, socketPath, pathPrefix: "", text };
 }
 
 function bareIpv6(rest: string, protocol: "http" | "https"): AgentAddress | undefined {
-	// Such a text is a valid IPv6 address, but it was certainly meant as an address with a port.
+	// A string such as `::1:8500` is a valid IPv6 address, but was almost certainly meant as an address plus a port.
 	const [, host, port] = /^(::1|::):(\d{4,5})$/.exec(rest) ?? [];
-	if (host !== undefined) throw invalid(rest, `write an IPv6 address in brackets: [${host}]:${port}`);
+	if (host !== undefined) throw invalid(rest, `an IPv6 address must be in brackets: [${host}]:${port}`);
 	return /^[0-9a-f]*:[0-9a-f:.]+$/i.test(rest) ? tcpAddress(protocol, rest, defaultPort, "") : undefined;
 }
 
@@ -68,7 +71,7 @@ function tcpAddress(protocol: "http" | "https", host: string, port: number, path
 }
 
 function fail(text: string): never {
-	throw invalid(text, "it is not an address");
+	throw invalid(text, "invalid format");
 }
 
 function invalid(text: string, reason: string): DiscoError {
@@ -76,6 +79,6 @@ function invalid(text: string, reason: string): DiscoError {
 	const shown = quoteText(text.replace(/^([a-z0-9+.-]+:\/\/)?[^/]*@/i, "$1...@"));
 	return new DiscoError(
 		"ADDRESS_INVALID",
-		`agent address ${shown}: ${reason}; write host:port, http://host:port, https://host:port or unix:///path`,
+		`agent address ${shown}: ${reason}; expected host:port, http://host:port, https://host:port or unix:///path`,
 	);
 }

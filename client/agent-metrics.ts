@@ -3,7 +3,7 @@ interface Metric {
 	readonly Labels: Readonly<Record<string, string>>;
 }
 
-/** Statistics of the values in an interval. */
+/** Statistics about the values that were recorded during one interval. */
 export interface SampledMetric extends Metric {
 	readonly Count: number;
 	/** Sum per second. */
@@ -15,7 +15,7 @@ export interface SampledMetric extends Metric {
 	readonly Stddev: number;
 }
 
-/** `/v1/agent/metrics`: the metrics of ten seconds. */
+/** `/v1/agent/metrics`: the metrics for one ten-second interval. */
 export interface AgentMetrics {
 	/** Start of the interval. */
 	readonly Timestamp: string;

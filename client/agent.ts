@@ -17,7 +17,7 @@ import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/re
 import { streamOf } from "./http/stream.ts";
 import { write, writeJson } from "./http/write.ts";
 
-/** `/v1/agent/self`. */
+/** The response of `/v1/agent/self`. */
 export interface AgentSelf {
 	readonly Config: {
 		readonly Datacenter: string;
@@ -35,22 +35,22 @@ export interface AgentSelf {
 	readonly DebugConfig?: Readonly<Record<string, unknown>>;
 }
 
-/** `/v1/agent/version`. */
+/** The response of `/v1/agent/version`. */
 export interface AgentVersion {
 	readonly SHA: string;
 	readonly BuildDate: string;
-	/** Such as `1.14.4`. */
+	/** The version number, such as `1.14.4`. */
 	readonly HumanVersion: string;
 	readonly FIPS: string;
 }
 
-/** A certificate of the agent and how long it is valid. */
+/** One of the agent's certificates, with its remaining validity. */
 export interface AgentCertificate {
 	readonly id: string;
 	readonly name: string;
 	readonly subject: string;
 	readonly issuer: string;
-	/** RFC 3339. */
+	/** The expiry time, in RFC 3339 format. */
 	readonly not_after: string;
 	readonly days_remaining: number;
 	readonly severity: "CRITICAL" | "WARNING" | "INFO";
@@ -64,21 +64,21 @@ export interface AgentServiceHealth {
 	readonly Checks: readonly AgentCheck[];
 }
 
-/** A member, and whether it acknowledged a message of gossip. */
+/** A member, and whether it acknowledged a gossip message. */
 export interface MemberReachability {
 	readonly Name: string;
 	readonly Addr: string;
 	readonly Port: number;
-	/** As in `AgentMember`. Members that failed or left are not expected to answer. */
+	/** The same as in `AgentMember`. Members that have failed or left are not expected to reply. */
 	readonly Status: number;
-	/** Milliseconds since the question; null when no answer came in time. */
+	/** Milliseconds until the acknowledgement arrived, or null if it did not arrive in time. */
 	readonly AckMs: number | null;
 }
 
-/** `/v1/agent/reachability`. */
+/** The response of `/v1/agent/reachability`. */
 export interface AgentReachability {
 	readonly Members: readonly MemberReachability[];
-	/** Names of agents that answered but are not in the pool. */
+	/** Names of agents that replied but are not in the pool. */
 	readonly Unknown: readonly string[];
 }
 
@@ -93,7 +93,7 @@ export type AgentTokenName =
 
 type Filter = CallOptions & { readonly filter?: string };
 
-/** The levels of an agent's log: the general one, and those of modules such as `agent.raft`. */
+/** An agent's log levels: the global level, and overrides for modules such as `agent.raft`. */
 export interface LogLevels {
 	readonly Level: string;
 	readonly Modules: Readonly<Record<string, string>>;
@@ -104,23 +104,26 @@ export interface AgentClient {
 	self(options?: CallOptions): Promise<AgentSelf>;
 	/** Lists the members of the gossip pool; with `wan`, the servers of all datacenters. */
 	members(options?: Filter & { readonly wan?: boolean }): Promise<readonly AgentMember[]>;
-	/** Returns the version. Consul has this since 1.16. */
+	/** Returns the agent's version. Consul has supported this since 1.16. */
 	version(options?: CallOptions): Promise<AgentVersion>;
-	/** disco only: returns the answer of the agent's DNS server. The domain may be missing from the name (`web.service`). */
+	/**
+	 * disco only: returns the answer that the agent's DNS server gives for a name. The domain may be omitted, as in
+	 * `web.service`.
+	 */
 	dnsAnswer(name: string, options?: CallOptions & { readonly type?: DnsQuestionType }): Promise<DnsAnswer>;
 	/** Returns the agent's services by ID. */
 	services(options?: Filter): Promise<Readonly<Record<string, AgentService>>>;
-	/** Returns a service of this agent, or undefined if it has none with this ID. */
+	/** Returns one of this agent's services, or undefined if no service has this ID. */
 	service(id: string, options?: CallOptions): Promise<AgentService | undefined>;
-	/** Returns each instance of a service of this agent with its worst status. */
+	/** Returns this agent's instances of a service, each with its worst check status. */
 	serviceHealth(name: string, options?: CallOptions): Promise<readonly AgentServiceHealth[]>;
-	/** Returns one instance with its worst status, or undefined if the agent does not have it. */
+	/** Returns one instance with its worst check status, or undefined if the agent does not have it. */
 	instanceHealth(id: string, options?: CallOptions): Promise<AgentServiceHealth | undefined>;
 	/** Returns the agent's checks by ID. */
 	checks(options?: Filter): Promise<Readonly<Record<string, AgentCheck>>>;
 	/**
-	 * Registers a service, or replaces the one with the same ID. `replaceExistingChecks` removes its checks that the registration does
-	 * not contain.
+	 * Registers a service, or replaces the one with the same ID. `replaceExistingChecks` removes any existing checks of
+	 * the service that are not in the registration.
 	 */
 	registerService(
 		registration: AgentServiceRegistration,
@@ -133,32 +136,33 @@ export interface AgentClient {
 	passCheck(id: string, options?: CallOptions & { readonly note?: string }): Promise<void>;
 	warnCheck(id: string, options?: CallOptions & { readonly note?: string }): Promise<void>;
 	failCheck(id: string, options?: CallOptions & { readonly note?: string }): Promise<void>;
-	/** Reports the result of a TTL check with an output, which can be longer than a note. */
+	/** Reports the result of a TTL check together with its output, which can be longer than a note. */
 	updateCheck(
 		id: string,
 		update: { readonly status: CheckStatus; readonly output?: string },
 		options?: CallOptions,
 	): Promise<void>;
-	/** Switches maintenance on or off for the node with all its services. */
+	/** Enables or disables maintenance mode for the node and all its services. */
 	maintenance(enabled: boolean, options?: CallOptions & { readonly reason?: string }): Promise<void>;
 	serviceMaintenance(id: string, enabled: boolean, options?: CallOptions & { readonly reason?: string }): Promise<void>;
 	/**
-	 * disco only: takes an instance out of service gently. It gets no new clients for `forMs` (default: 10 s) and then becomes
-	 * critical.
+	 * disco only: gracefully takes an instance out of service. It gets no new clients for `forMs` (default: 10 s) and
+	 * then becomes critical.
 	 */
 	drain(id: string, options?: CallOptions & { readonly forMs?: number }): Promise<void>;
 	/**
-	 * disco only: asks all members through gossip which of them answer within `forMs` (default: by the size of the pool, 3.2 s for up
-	 * to nine members). With `wan`, it asks the servers of all datacenters.
+	 * disco only: sends a gossip message to all members and reports which of them reply within `forMs`. The default
+	 * depends on the size of the pool: 3.2 s for up to nine members. With `wan`, the message goes to the servers of all
+	 * datacenters.
 	 */
 	reachability(
 		options?: CallOptions & { readonly forMs?: number | undefined; readonly wan?: boolean },
 	): Promise<AgentReachability>;
-	/** Returns facts about the machine: memory, processors, disk, and operating system. */
+	/** Returns information about the machine: memory, CPUs, disk and operating system. */
 	host(options?: CallOptions): Promise<Readonly<Record<string, unknown>>>;
-	/** Returns the metrics of the last ten seconds. */
+	/** Returns the metrics for the last ten seconds. */
 	metrics(options?: CallOptions): Promise<AgentMetrics>;
-	/** Lists the agent's own certificates with the time for which they are valid. Consul has this since 2.0. */
+	/** Lists the agent's own certificates with their remaining validity. Consul has supported this since 2.0. */
 	certificates(options?: CallOptions): Promise<readonly AgentCertificate[]>;
 	/** Returns the metrics in Prometheus' text format. The agent needs `telemetry { prometheus_retention_time }`. */
 	metricsText(options?: CallOptions): Promise<string>;
@@ -166,15 +170,18 @@ export interface AgentClient {
 	monitor(
 		options?: CallOptions & { readonly level?: string; readonly json?: boolean },
 	): AsyncGenerator<string, void, undefined>;
-	/** disco only: returns the levels of the agent's log. */
+	/** disco only: returns the agent's log levels. */
 	logLevels(options?: CallOptions): Promise<LogLevels>;
-	/** disco only: changes the given levels until the next reload or restart. An empty text removes a module's level. */
+	/**
+	 * disco only: changes the given log levels until the next reload or restart. An empty string removes a module's
+	 * level.
+	 */
 	setLogLevels(levels: Partial<LogLevels>, options?: CallOptions): Promise<LogLevels>;
 	/** disco only: sends a sample message to the receivers in the agent's `DISCO_NOTIFY`. */
 	notifyTest(options?: CallOptions): Promise<readonly NotifyResult[]>;
 	/** Sets a token that the agent uses itself. */
 	setToken(name: AgentTokenName, token: string, options?: CallOptions): Promise<void>;
-	/** Makes the agent read its configuration files again. */
+	/** Makes the agent reload its configuration files. */
 	reload(options?: CallOptions): Promise<void>;
 	/** Makes the agent leave its cluster and stop. */
 	leave(options?: CallOptions): Promise<void>;
@@ -190,12 +197,16 @@ export function createAgentClient(requester: Requester): AgentClient {
 	) => write(requester, path, options, content);
 	const get = async <T>(path: string, options: ReadOptions = {}, query: Readonly<Record<string, QueryValue>> = {}) =>
 		(await read<T>(requester, path, options, query)).value;
-	/** Returns the body of the answer for every health status; undefined if the service or instance does not exist. */
+
+	/**
+	 * Returns the response body regardless of the health status, or undefined if the service or instance does not exist.
+	 */
 	async function health<T>(path: string, options: CallOptions = {}): Promise<T | undefined> {
 		const response = await requester.request({ path, ...callOptions(options) });
 		if (![200, 404, 429, 503].includes(response.status)) throw statusError(requester.address, "GET", path, response);
 		return response.status === 404 ? undefined : parseJson<T>(response.body.toString("utf8"), path);
 	}
+
 	return {
 		self: (options) => get(v1("agent", "self"), options),
 		version: (options) => get(v1("agent", "version"), options),
@@ -208,14 +219,14 @@ export function createAgentClient(requester: Requester): AgentClient {
 				)
 			).certificates,
 		members: (options) =>
-			// Agents that are not servers answer `null` for the servers of all datacenters.
+			// Client agents return `null` for the WAN pool.
 			get<readonly AgentMember[] | null>(v1("agent", "members"), options, {
 				wan: options?.wan === true ? "1" : undefined,
 			}).then((members) => members ?? []),
 		services: (options) => get(v1("agent", "services"), options),
 		service: async (id, options) =>
 			(await readOptional<AgentService>(requester, v1("agent", "service", id), options)).value,
-		// The status code also shows the worst status: 429 for warning, 503 for critical.
+		// The status code also reflects the worst status: 429 for warning, 503 for critical.
 		serviceHealth: async (name, options) =>
 			(await health<readonly AgentServiceHealth[] | null>(v1("agent", "health", "service", "name", name), options)) ??
 			[],
@@ -249,7 +260,7 @@ export function createAgentClient(requester: Requester): AgentClient {
 		reachability: (options = {}) =>
 			get(
 				v1("agent", "reachability"),
-				// The agent answers only when the time is over.
+				// The agent responds only after the time has elapsed.
 				{ ...options, timeoutMs: options.timeoutMs ?? (options.forMs ?? 0) + 60_000 },
 				{
 					timeout: options.forMs === undefined ? undefined : `${options.forMs}ms`,

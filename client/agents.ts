@@ -2,11 +2,11 @@ import { type CallOptions, type QueryValue, type Requester, v1 } from "./http/re
 import { write } from "./http/write.ts";
 
 /**
- * `/v1/disco/agents`: what `AgentClient` does, but at the agent of another node. Only disco has this. The calls resolve when that agent has done
- * it.
+ * `/v1/disco/agents` (disco only): the same operations as in `AgentClient`, but on another node's agent. Each call
+ * resolves once that agent has completed it.
  */
 export interface AgentsClient {
-	/** Switches maintenance on or off for a node with all its services. */
+	/** Enables or disables maintenance mode for a node and all its services. */
 	maintenance(node: string, enabled: boolean, options?: CallOptions & { readonly reason?: string }): Promise<void>;
 	serviceMaintenance(
 		node: string,
@@ -14,7 +14,7 @@ export interface AgentsClient {
 		enabled: boolean,
 		options?: CallOptions & { readonly reason?: string },
 	): Promise<void>;
-	/** Takes an instance out of service gently, as `AgentClient.drain` does. */
+	/** Gracefully takes an instance out of service, like `AgentClient.drain`. */
 	drain(node: string, id: string, options?: CallOptions & { readonly forMs?: number }): Promise<void>;
 	deregisterService(node: string, id: string, options?: CallOptions): Promise<void>;
 }
@@ -22,6 +22,7 @@ export interface AgentsClient {
 export function createAgentsClient(requester: Requester): AgentsClient {
 	const put = (path: readonly string[], options?: CallOptions, query: Readonly<Record<string, QueryValue>> = {}) =>
 		write(requester, v1("disco", "agents", ...path), options, { query });
+
 	return {
 		maintenance: (node, enabled, options) =>
 			put([node, "maintenance"], options, { enable: String(enabled), reason: options?.reason }),

@@ -8,30 +8,35 @@ import { HttpStatusError, isHttpStatus } from "./errors.ts";
 import type { Requester } from "./http/request.ts";
 import type { AnnouncedTool } from "./options.ts";
 
-/** How often the tool looks whether its state has changed. */
+/** How often the tool checks whether its state has changed. */
 const checkMs = 200;
-/** A large state is looked at less often, so that this takes at most one part in this many of the tool's time. */
+/**
+ * The pause between checks is this many times as long as a check takes, so that a large state uses only a small share
+ * of the tool's time.
+ */
 const pauseFactor = 50;
-/** An unchanged state is renewed after this time, or at the next beat of an idle tool. */
+/** An unchanged state is renewed after this time, or on the next heartbeat if the tool is idle. */
 const repeatMs = 1_500;
 const idleBeatMs = 2_000;
-/** The whole state is sent this often, because the agent compares the clocks with it. */
+/** How often the full state is sent instead of a renewal, because the agent uses it to compare clocks. */
 const wholeMs = 60_000;
-/** The agent treats the tool as gone after this time. */
+/** The agent considers the tool gone after this long without an announcement. */
 const validMs = 5_000;
 const timeoutMs = 5_000;
-/** Pause while the agent is away, so that it has the state again soon after its start. */
+/**
+ * The retry delay while the agent is unavailable. It is short, so that a restarted agent gets the state back quickly.
+ */
 const reconnectMs = 500;
-/** Pause after the agent has refused an announcement. */
+/** The retry delay after the agent has rejected an announcement. */
 const retryMs = 5_000;
-/** The pause after the token was refused doubles up to this, because the agent logs each refusal. */
+/** After the token is denied, the retry delay doubles up to this limit, because the agent logs every denial. */
 const deniedMsMax = 60_000;
-/** The agent refuses announcements above 256 KiB. */
+/** The agent rejects announcements larger than 256 KiB. */
 const bytesMax = 250_000;
 
 /**
- * Adds the tool's name to each request, and announces its state while the agent accepts that. The agent says so in its answers, so Consul and
- * older agents get no further requests.
+ * Adds the tool's name to each request, and announces the tool's state for as long as the agent accepts announcements.
+ * The agent advertises this in a response header, so Consul and older agents get no additional requests.
  */
 export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Requester {
 	const { name } = tool;
@@ -43,6 +48,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		StartedAt: new Date().toISOString(),
 	};
 	const header = `${name};${process.pid};${host.replaceAll(/[^!-~]|;/g, "")}`;
+
 	let timer: NodeJS.Timeout | undefined;
 	let unsubscribe: (() => void) | undefined;
 	let encoded: { readonly rest: string; readonly routes: unknown; readonly body: string } | undefined;
@@ -56,6 +62,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		...options,
 		headers: { "x-disco-client": header, ...options.headers },
 	});
+
 	const noticed = <Response extends { readonly headers: Readonly<Record<string, unknown>> }>(
 		response: Response,
 	): Response => {
@@ -68,7 +75,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		if (!isOver) timer = setTimeout(() => void announce(), pauseMs).unref();
 	}
 
-	/** Routes can be many, so they are encoded only when they have changed. */
+	/** Encodes an announcement. There can be many routes, so the previous encoding is reused if nothing has changed. */
 	function encode(announcement: Announcement): string {
 		const { Routes: routes, ...others } = announcement;
 		const rest = JSON.stringify(others);
@@ -83,13 +90,13 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		confirmedAtMs = nowMs;
 
 		if (sent?.body === body && sent.isRenewable && nowMs - sent.atMs < wholeMs) {
-			// A renewal can be repeated like a read. An agent that has lost the state refuses it.
+			// A renewal is safe to retry, like a read. An agent that has lost the state rejects it.
 			const query = { renew: `${own.ID}-${Date.parse(own.StartedAt)}` };
 			const { status } = await requester.request(named({ ...request, query, body: "", isRead: true }));
 			if (status === 200) return;
 		}
 
-		// The agent needs the time to compare this clock with its own.
+		// Include the current time, so that the agent can compare this clock with its own.
 		const timed = `${body.slice(0, -1)},"Clock":${Date.now()}}`;
 		const { headers } = await requester.call(named({ ...request, body: timed }));
 		sent = { body, atMs: nowMs, isRenewable: headers["x-disco-renewable"] !== undefined };
@@ -105,7 +112,7 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 			const body = encode({ ...own, Version: version, ValidMs: validMs, ...state });
 			const pauseMs = Math.min(Math.max(checkMs, pauseFactor * (performance.now() - startMs)), repeatMs);
 
-			// Problems can end without an event.
+			// A problem can clear without an event, so a tool with problems is never idle.
 			const isIdle = () => tool.activity?.isIdle === true && state.Ready && !state.Problems?.length;
 			let hadEvent = false;
 			unsubscribe = tool.activity?.onNextEvent(() => {
@@ -120,10 +127,10 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 		} catch (error) {
 			// The tool works without its announcements, and the verdict reports that they are missing.
 			sent = undefined;
-			// Consul may have taken the agent's place, so wait for an answer that asks for announcements.
+			// Consul may have replaced the agent, so wait for a response that asks for announcements again.
 			if (isHttpStatus(error, 404)) timer = undefined;
 			else if (isHttpStatus(error, 403)) {
-				// An agent that is starting may refuse a token that it accepts a moment later.
+				// An agent that is starting up may deny a token that it accepts a moment later.
 				next(denials.nextMs());
 			} else next(error instanceof HttpStatusError ? retryMs : reconnectMs);
 		}
@@ -143,16 +150,20 @@ export function withAnnouncements(requester: Requester, tool: AnnouncedTool): Re
 	};
 }
 
-/** Agents up to 0.3.0 drop `Problems`, so a tool that has one also says so in the fields that they pass on. */
+/**
+ * Agents up to 0.3.0 drop `Problems`, so a problem is also reported through `Ready` and `Summary`, which they do pass
+ * on.
+ */
 function forOlderAgents(state: ReturnType<AnnouncedTool["state"]>): typeof state {
-	// A crashing container does not keep the registrator from working.
+	// A crashing container does not stop the registrator from working.
 	const problem = state.Problems?.find(({ Code }) => Code !== "crash-loop" && Code !== "container-crashed");
 	return problem === undefined || !state.Ready ? state : { ...state, Ready: false, Summary: problem.Text };
 }
 
 /**
- * Returns an announcement as JSON. If it is too large, it loses the changed lines of files, then the data that the files use and the times of
- * changes, then the instances of routes without problems, and then its last routes.
+ * Encodes an announcement as JSON within the size limit. If it is too large, parts are dropped in this order: the diffs
+ * of files; the data that the files use, and the times of changes; the instances of healthy routes; and finally the
+ * last routes in the list.
  */
 function shortened(whole: Announcement): string {
 	const steps: readonly ((announcement: Announcement) => Announcement)[] = [
@@ -164,20 +175,23 @@ function shortened(whole: Announcement): string {
 			...(Routes && { Routes: Routes.map((route) => (route.State === "ok" ? { ...route, Instances: [] } : route)) }),
 		}),
 	];
+
 	let announcement = whole;
 	for (const step of steps) {
 		announcement = step(announcement);
-		// Thousands of routes are not encoded only to find out that they are too many.
+		// Avoid encoding thousands of routes only to find that they do not fit.
 		if (fitting(announcement.Routes ?? [], bytesMax) < (whole.Routes?.length ?? 0)) continue;
+
 		const text = JSON.stringify(announcement);
 		if (Buffer.byteLength(text) <= bytesMax || (step === steps.at(-1) && whole.Routes === undefined)) return text;
 	}
+
 	const { Routes: routes = [], ...rest } = announcement;
 	const count = fitting(routes, bytesMax - Buffer.byteLength(JSON.stringify(rest)));
 	return JSON.stringify({ ...rest, Routes: routes.slice(0, count), RoutesLeftOut: routes.length - count });
 }
 
-/** Returns how many of the first items fit into a list of JSON with this size. */
+/** Returns how many items, counted from the start, fit into a JSON array of `roomBytes`. */
 function fitting(items: readonly object[], roomBytes: number): number {
 	let bytes = 0;
 	for (const [at, item] of items.entries()) {

@@ -1,7 +1,7 @@
 import { type ReadOptions, type ReadResult, read } from "./http/read.ts";
 import { type Requester, v1 } from "./http/request.ts";
 
-/** A certificate that clients trust. Certificates are PEM, times are RFC 3339. */
+/** A root certificate that clients trust. Certificates are in PEM format, and times in RFC 3339 format. */
 export interface AuthorityRoot {
 	/** SHA-1 of the certificate. */
 	readonly ID: string;
@@ -17,12 +17,12 @@ export interface AuthorityRoot {
 
 export interface AuthorityRoots {
 	readonly ActiveRootID: string;
-	/** The host of the URIs in certificates. */
+	/** The host part of the URIs in certificates. */
 	readonly TrustDomain: string;
 	readonly Roots: readonly AuthorityRoot[];
 }
 
-/** A certificate of a service, with its key. */
+/** A service's certificate, with its private key. */
 export interface ServiceCertificate {
 	readonly SerialNumber: string;
 	readonly CertPEM: string;
@@ -35,12 +35,12 @@ export interface ServiceCertificate {
 	readonly ModifyIndex: number;
 }
 
-/** `/v1/connect/ca` and `/v1/agent/connect/ca`: the certificate authority of the datacenter. */
+/** `/v1/connect/ca` and `/v1/agent/connect/ca`: the CA of the datacenter. */
 export interface AuthorityClient {
 	roots(options?: ReadOptions): Promise<ReadResult<AuthorityRoots>>;
 	/**
-	 * Returns a certificate for a service, with its key. The agent renews it after half of its lifetime; with `index`, the call waits
-	 * for the new one.
+	 * Returns a certificate for a service, with its private key. The agent renews it halfway through its lifetime; with
+	 * `index`, the call waits for the new one.
 	 */
 	serviceCertificate(service: string, options?: ReadOptions): Promise<ReadResult<ServiceCertificate>>;
 }

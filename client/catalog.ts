@@ -30,16 +30,19 @@ export interface CatalogClient {
 	nodes(options?: ReadOptions): Promise<ReadResult<readonly NodeRecord[]>>;
 	/** Returns the names of all services with their tags. */
 	services(options?: ReadOptions): Promise<ReadResult<Readonly<Record<string, readonly string[]>>>>;
-	/** Lists the services that have changed after `index`, or `all`. Only disco has this. */
+	/** disco only: lists the services that have changed since `index`, or every service if `all` is set. */
 	serviceChanges(options?: ReadOptions & { readonly all?: boolean }): Promise<ReadResult<ServiceChanges>>;
-	/** Lists the instances of a service, also unhealthy ones. `tags` selects those that have all of these tags. */
+	/**
+	 * Lists the instances of a service, including unhealthy ones. `tags` selects the instances that have all of these
+	 * tags.
+	 */
 	service(
 		name: string,
 		options?: ReadOptions & { readonly tags?: readonly string[] },
 	): Promise<ReadResult<readonly CatalogServiceEntry[]>>;
 	/** Returns a node with its services, or undefined if it does not exist. */
 	node(name: string, options?: ReadOptions): Promise<ReadResult<CatalogNode | undefined>>;
-	/** Like `node`, but with the services as a list, so that `filter` can select some. */
+	/** Like `node`, but returns the services as a list, so that `filter` can be applied to them. */
 	nodeServices(name: string, options?: ReadOptions): Promise<ReadResult<CatalogNodeServices>>;
 	register(registration: CatalogRegistration, options?: CallOptions): Promise<void>;
 	deregister(deregistration: CatalogDeregistration, options?: CallOptions): Promise<void>;

@@ -20,7 +20,7 @@ import { streamError } from "./http/stream.ts";
 import { kvPath } from "./kv-path.ts";
 import { asDiscoError, retryDelayMs, type WatchOptions, watch } from "./watch.ts";
 
-/** A new state of the followed data. A slow reader misses states in between, but never the last one. */
+/** A new state of the watched data. A slow reader may skip intermediate states, but always gets the latest one. */
 export interface Change<T> {
 	readonly value: T;
 	readonly index: number;
@@ -34,9 +34,11 @@ export interface ChangesOptions extends Partial<WatchOptions> {
 }
 
 /**
- * Follows data: `for await (const { value } of client.changes.service("web", { passing: true })) ...` yields the current state and then
- * each new one, until you leave the loop or abort `signal`. disco sends the changes over one stream, Consul answers blocking queries.
- * The loop reconnects until it succeeds, unless `onError` decides otherwise, and ends with errors that a retry cannot fix.
+ * Watches data for changes. `for await (const { value } of client.changes.service("web", { passing: true })) ...`
+ * yields the current state and then each new one, until you leave the loop or abort `signal`. With disco, the changes
+ * arrive over a single stream; with Consul, the client uses blocking queries.
+ *
+ * The loop keeps reconnecting unless `onError` decides otherwise, and throws errors that a retry cannot fix.
  */
 export interface Changes {
 	/** Follows the instances of a service with their checks. */
@@ -45,12 +47,12 @@ export interface Changes {
 		options?: ChangesOptions & { readonly passing?: boolean; readonly tags?: readonly string[] },
 	): AsyncGenerator<Change<readonly ServiceEntry[]>, void, undefined>;
 	checks(service: string, options?: ChangesOptions): AsyncGenerator<Change<readonly HealthCheck[]>, void, undefined>;
-	/** Returns all checks in this state. */
+	/** Follows all checks that are in this state. */
 	state(
 		state: CheckStatus | "any",
 		options?: ChangesOptions,
 	): AsyncGenerator<Change<readonly HealthCheck[]>, void, undefined>;
-	/** Follows the user events that this agent has received lately, oldest first. */
+	/** Follows the user events that this agent has received recently, oldest first. */
 	events(
 		options?: ChangesOptions & { readonly name?: string },
 	): AsyncGenerator<Change<readonly UserEvent[]>, void, undefined>;
@@ -73,6 +75,7 @@ export function createChanges(requester: Requester, event: EventClient): Changes
 	const follow = <T>(path: string, options: ChangesOptions = {}, query: Query = {}, parse = parseJson<T>) =>
 		changes<T>(requester, { path, query: { ...query, filter: options.filter }, parse }, options);
 	const pairs = (text: string, path: string) => parseWithFlags<readonly KvPair[]>(text, path);
+
 	return {
 		service: (name, options) =>
 			follow(v1("health", "service", name), options, {
@@ -108,13 +111,17 @@ interface Followed<T> {
 interface StreamState {
 	index: string;
 	failures: number;
-	/** The last answer that was yielded. */
+	/** The raw data that was last yielded. */
 	data: string | undefined;
 }
 
-/** The agent sends a comment at least every 30 s, so a stream that is silent for longer is broken. */
+/** The agent sends a comment at least every 30 s, so a stream that stays silent for this long is broken. */
 const silenceMsMax = 90_000;
 
+/**
+ * Yields changes from an event stream, and reconnects after failures. Falls back to blocking queries if the agent does
+ * not support streams.
+ */
 async function* changes<T>(
 	requester: Requester,
 	followed: Followed<T>,
@@ -124,6 +131,7 @@ async function* changes<T>(
 	const signal = options.signal ?? new AbortController().signal;
 	const loop: WatchOptions = { ...options, clock, random, signal };
 	const state: StreamState = { index: "", failures: 0, data: undefined };
+
 	while (!signal.aborted) {
 		try {
 			if ((yield* streamed(requester, followed, loop, state)) === "no stream") {
@@ -142,7 +150,10 @@ async function* changes<T>(
 	}
 }
 
-/** Yields the changes of one stream. Returns "no stream" if the agent does not support streams. Fails when the stream ends. */
+/**
+ * Yields the changes from one stream. Returns "no stream" if the agent does not support streams. Throws when the stream
+ * ends.
+ */
 async function* streamed<T>(
 	requester: Requester,
 	{ path, query, parse }: Followed<T>,
@@ -154,6 +165,7 @@ async function* streamed<T>(
 	options.signal?.addEventListener("abort", abort, { once: true });
 	if (options.signal?.aborted === true) abort();
 	let silence = options.clock.after(silenceMsMax, abort);
+
 	try {
 		const response = await requester.stream({
 			path,
@@ -163,6 +175,7 @@ async function* streamed<T>(
 			signal: ending.signal,
 		});
 		const openedAtMs = options.clock.monotonicMs();
+
 		try {
 			if (response.status >= 400 && response.status !== 404) throw await streamError(requester, path, response);
 			if (!/^text\/event-stream\b/.test(response.headers["content-type"] ?? "")) return "no stream";
@@ -170,11 +183,13 @@ async function* streamed<T>(
 				silence.cancel();
 				silence = options.clock.after(silenceMsMax, abort);
 				if (event === "error")
-					throw new DiscoError("STREAM_FAILED", `the stream of ${path}: ${data}`, { retryable: true });
+					throw new DiscoError("STREAM_FAILED", `the stream for ${path} failed: ${data}`, { retryable: true });
 				if (event !== "snapshot") continue;
+
 				state.failures = 0;
 				state.index = id;
-				// The index also changes when something changes that is not part of this answer.
+
+				// The index also advances for changes that do not affect this result.
 				if (data === state.data) continue;
 				state.data = data;
 				const value = parse(data, path);
@@ -183,14 +198,18 @@ async function* streamed<T>(
 		} finally {
 			response.cancel();
 
-			// A proxy that cuts off quiet streams must not cause a growing pause.
+			// Do not let the backoff grow just because a proxy cuts off idle streams.
 			const hasLasted = options.clock.monotonicMs() - openedAtMs >= quietMsMin;
 			if (response.status === 200 && hasLasted) state.failures = 0;
 		}
-		throw new DiscoError("STREAM_ENDED", `the stream of ${path} has ended`, { retryable: true });
+
+		throw new DiscoError("STREAM_ENDED", `the stream for ${path} ended`, { retryable: true });
 	} catch (thrown) {
 		if (ending.signal.aborted && options.signal?.aborted !== true) {
-			throw new DiscoError("STREAM_SILENT", `the stream of ${path} was silent`, { cause: thrown, retryable: true });
+			throw new DiscoError("STREAM_SILENT", `the stream for ${path} stopped sending data`, {
+				cause: thrown,
+				retryable: true,
+			});
 		}
 		throw thrown;
 	} finally {
@@ -208,6 +227,7 @@ async function* polled<T>(
 		const response = await readResponse(requester, path, { ...callOptions(options), ...wait }, query, 404);
 		return result(response, response.status === 404 ? "[]" : response.body.toString("utf8"));
 	}, options);
+
 	let last: string | undefined;
 	for await (const { value: text, index } of responses) {
 		if (text === last) continue;

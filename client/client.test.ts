@@ -224,7 +224,7 @@ test.each([
 	const { client } = await serve((_, response) => response.writeHead(status).end(text), { token: "secret" });
 	const error = await client.catalog.nodes().catch((thrown: unknown) => thrown);
 	expect(error).toMatchObject({ code: "HTTP_STATUS", status, body: text, retryable });
-	expect(String(error)).toContain(`answered ${status} to GET /v1/catalog/nodes: ${text.replace("\n", " ")}`);
+	expect(String(error)).toContain(`responded with ${status} to GET /v1/catalog/nodes: ${text.replace("\n", " ")}`);
 	expect(String(error)).not.toContain("secret");
 });
 

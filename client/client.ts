@@ -26,7 +26,7 @@ import { createSummariesClient, type SummariesClient } from "./summaries.ts";
 import { createTimelineClient, type TimelineClient } from "./timeline.ts";
 import { createTxnClient, type TxnClient } from "./txn.ts";
 
-/** The HTTP API of an agent, with one field for each part of the API. `request` reaches everything else. */
+/** The HTTP API of an agent, with one field for each part of the API. Use `request` for any other endpoint. */
 export interface Client extends Requester, Locks {
 	readonly changes: Changes;
 	readonly acl: AclClient;
@@ -51,20 +51,23 @@ export interface Client extends Requester, Locks {
 }
 
 /**
- * Creates a client for the agent at `options.address`. It opens connections when it needs them; `close()` closes them.
+ * Creates a client for the agent at `options.address`. It opens connections on demand; `close()` closes them.
  *
- * A call fails with `AGENT_UNREACHABLE` or `REQUEST_TIMEOUT` (both can be retried), `REQUEST_ABORTED`, `TLS_FAILED`,
- * `TLS_FILE_UNREADABLE`, `ANSWER_INVALID`, `ANSWER_TOO_LARGE`, or `HTTP_STATUS` (an `HttpStatusError` with status and text).
+ * A call can fail with `AGENT_UNREACHABLE` or `REQUEST_TIMEOUT` (both can be retried), `REQUEST_ABORTED`, `TLS_FAILED`,
+ * `TLS_FILE_UNREADABLE`, `ANSWER_INVALID`, `ANSWER_TOO_LARGE`, or `HTTP_STATUS` (an `HttpStatusError` with the status
+ * and body).
  *
- * This function itself fails with `ADDRESS_INVALID`, `TOKEN_FILE_UNREADABLE` and `TOKEN_INVALID`.
+ * This function itself can fail with `ADDRESS_INVALID`, `TOKEN_FILE_UNREADABLE` or `TOKEN_INVALID`.
  */
 export function createClient(options: ClientOptions = {}): Client {
 	const nameless = createRequester(options);
 	const plain = options.tool === undefined ? nameless : withAnnouncements(nameless, options.tool);
 	const requester = options.retry === undefined ? plain : withRetries(plain, options.retry);
+
 	const kv = createKvClient(requester);
 	const event = createEventClient(requester);
 	const session = createSessionClient(requester);
+
 	return {
 		...requester,
 		...createLocks({ kv, session }),

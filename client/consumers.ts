@@ -11,9 +11,9 @@ import type {
 } from "../lib/api/index.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 
-/** `/v1/disco`: the programs that use the registry. Only disco has this. */
+/** `/v1/disco` (disco only): the programs that use the registry. */
 export interface ConsumersClient {
-	/** Lists the programs that depend on a service, a node, a key, or the keys that begin with a text. */
+	/** Lists the programs that depend on a service, a node, a key, or a key prefix. */
 	of(
 		subject:
 			| { readonly service: string }
@@ -22,13 +22,19 @@ export interface ConsumersClient {
 			| { readonly prefix: string },
 		options?: CallOptions,
 	): Promise<readonly Consumer[]>;
-	/** Lists the tools whose announcements are valid, and the balancers and registrators that have recently stopped reporting. */
+	/**
+	 * Lists the tools whose announcements are valid, and the balancers and registrators that have recently stopped
+	 * reporting.
+	 */
 	tools(options?: CallOptions): Promise<readonly Tool[]>;
-	/** Lists the last changes of a service, newest first, with the time of each step until programs used them. */
+	/**
+	 * Lists the most recent changes to a service, newest first, with the time that each step took until programs picked
+	 * them up.
+	 */
 	traces(service: string, options?: CallOptions & { readonly limit?: number }): Promise<readonly Trace[]>;
-	/** Reports the state of a tool. Repeat it within its `ValidMs`, by default within 30 seconds. */
+	/** Reports the state of a tool. Call it again within the announcement's `ValidMs` (default: 30 seconds). */
 	announce(announcement: Announcement, options?: CallOptions): Promise<void>;
-	/** Lists the failed and refused requests of all balancers. `RequestLogQuestion` describes the options. */
+	/** Lists the failed and rejected requests of all balancers. `RequestLogQuestion` describes the options. */
 	requests(
 		options?: CallOptions & {
 			readonly address?: string;
@@ -38,9 +44,9 @@ export interface ConsumersClient {
 			readonly limit?: number;
 		},
 	): Promise<RequestLog>;
-	/** Reads the traffic of some routes or services from all balancers. The default view is `counts`. */
+	/** Reads the traffic of the given routes or services from all balancers. The default view is `counts`. */
 	traffic(question: Partial<TrafficQuestion>, options?: CallOptions): Promise<TrafficReport>;
-	/** Sends a balancer's answer to a reader of `requests`, and waits a few seconds for the next question. */
+	/** Sends a balancer's response to a caller of `requests`, and then waits a few seconds for the next query. */
 	balancerTurn(turn: BalancerTurn, options?: CallOptions): Promise<BalancerQuestion | null>;
 }
 
@@ -49,6 +55,7 @@ export function createConsumersClient(requester: Requester): ConsumersClient {
 		const { body } = await requester.call({ ...options, path, query });
 		return JSON.parse(body.toString("utf8")) as readonly Item[];
 	};
+
 	return {
 		of: (subject, options) => list<Consumer>(v1("disco", "consumers"), options, subject),
 		tools: (options) => list<Tool>(v1("disco", "tools"), options),

@@ -11,18 +11,18 @@ export interface NodeCoordinateUpdate {
 	readonly Coord: Coordinate;
 }
 
-/** The servers of a datacenter with their positions. */
+/** The servers of a datacenter with their network coordinates. */
 export interface DatacenterCoordinates {
 	readonly Datacenter: string;
 	readonly AreaID: string;
 	readonly Coordinates: readonly NodeCoordinate[] | null;
 }
 
-/** `/v1/coordinate`. */
+/** `/v1/coordinate`: network coordinates, which are used to estimate round-trip times between nodes. */
 export interface CoordinateClient {
 	nodes(options?: ReadOptions): Promise<ReadResult<readonly NodeCoordinate[]>>;
 	node(name: string, options?: ReadOptions): Promise<ReadResult<readonly NodeCoordinate[]>>;
-	/** Sets the position of a node without an agent. */
+	/** Sets the coordinate of a node that has no agent. */
 	update(coordinate: NodeCoordinateUpdate, options?: CallOptions): Promise<void>;
 	datacenters(options?: CallOptions): Promise<readonly DatacenterCoordinates[]>;
 }

@@ -1,14 +1,14 @@
 import { isClientError, isHttpStatus } from "./errors.ts";
 
-/** A blocking query that fails sooner than this has not been idle for long enough to meet a proxy's timeout. */
+/** A blocking query that fails sooner than this cannot have hit a proxy's idle timeout. */
 export const quietMsMin = 500;
 
 /** Proxies send these statuses when they give up on a response. 524 is Cloudflare's. */
 const proxyStatuses = [408, 502, 503, 504, 524];
 
 /**
- * Returns whether a proxy may have cut off a blocking query because it was quiet. The caller then repeats the read without
- * blocking, which shows whether the agent has really failed.
+ * Returns whether a proxy may have cut off a blocking query because it was idle. The caller then retries the read
+ * without blocking, which shows whether the agent has really failed.
  */
 export function mayBeCutOff(error: unknown, index: number, elapsedMs: number): boolean {
 	if (index === 0 || elapsedMs < quietMsMin) return false;

@@ -5,13 +5,15 @@ import { trustProfile } from "./profile.ts";
 import { checkedToken, readTokenFile } from "./token.ts";
 
 /**
- * Reads the variables of Consul's programs (`CONSUL_HTTP_ADDR`, `_TOKEN`, `_TOKEN_FILE`, `_AUTH`, `_SSL`, `_SSL_VERIFY`,
- * `CONSUL_CACERT`, `_CAPATH`, `_CLIENT_CERT`, `_CLIENT_KEY`, `_TLS_SERVER_NAME`). The same names with `DISCO_` have priority. Empty
- * variables are ignored, and a token file has priority over a token.
+ * Reads the environment variables that Consul's programs use (`CONSUL_HTTP_ADDR`, `_TOKEN`, `_TOKEN_FILE`, `_AUTH`,
+ * `_SSL`, `_SSL_VERIFY`, `CONSUL_CACERT`, `_CAPATH`, `_CLIENT_CERT`, `_CLIENT_KEY`, `_TLS_SERVER_NAME`). The same names
+ * with the prefix `DISCO_` take precedence. Empty variables are ignored, and a token file takes precedence over a
+ * token.
  *
- * With HTTPS, the agents of the cluster in the user's profile (`disco cluster init`) are trusted, too.
+ * With HTTPS, the client also trusts the agents of the cluster in the user's profile (`disco cluster init`).
  *
- * `followsTokenFile` returns the path of the token file (`tokenFile`) instead of its token, for programs that run for a long time.
+ * With `followsTokenFile`, the result contains the path of the token file (`tokenFile`) instead of its token. This is
+ * meant for long-running programs.
  *
  * Errors: `TOKEN_FILE_UNREADABLE`, `TOKEN_INVALID`, `ENVIRONMENT_INVALID`, `PROFILE_INVALID`.
  */
@@ -21,20 +23,23 @@ export function clientOptionsFromEnvironment(
 ): ClientOptions {
 	const variable = (name: string) => {
 		for (const full of [`DISCO_${name}`, `CONSUL_${name}`]) {
-			// When a shell reads a file with Windows line ends, the variable ends with a carriage return.
+			// If a shell read the value from a file with Windows line endings, it ends with a carriage return.
 			const value = env[full]?.replace(/[\r\n]+$/, "");
 			if (value !== undefined && value !== "") return { name: full, value };
 		}
 		return undefined;
 	};
+
 	const text = (name: string) => variable(name)?.value;
 	const bool = (name: string) => {
 		const found = variable(name);
 		return found === undefined ? undefined : requiredBool(found.name, found.value);
 	};
+
 	const file = variable("HTTP_TOKEN_FILE");
 	const fileToken = tokenFromFile(file);
 	const follows = followsTokenFile && fileToken !== undefined;
+
 	const options = defined<ClientOptions>({
 		address: text("HTTP_ADDR"),
 		token: follows ? undefined : (fileToken ?? tokenFromVariable(variable("HTTP_TOKEN"))),
@@ -53,7 +58,7 @@ export function clientOptionsFromEnvironment(
 	return trustProfile(options, env);
 }
 
-/** Splits `user:password`, or returns undefined for undefined. */
+/** Splits `user:password` into its parts. Returns undefined if `text` is undefined. */
 export function parseBasicAuth(text: string | undefined): ClientOptions["basicAuth"] {
 	if (text === undefined) return undefined;
 	const colon = text.indexOf(":");

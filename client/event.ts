@@ -10,23 +10,26 @@ export interface EventFireOptions extends CallOptions {
 	readonly tag?: string | undefined;
 }
 
-/** `/v1/event`. */
+/** `/v1/event`: user events, which are distributed through gossip. */
 export interface EventClient {
 	fire(name: string, options?: EventFireOptions): Promise<UserEvent>;
 	/**
-	 * Lists the events that this agent has received lately, oldest first. The index comes from the last event's ID and can go
-	 * backwards.
+	 * Lists the events that this agent has received recently, oldest first. The index is derived from the last event's
+	 * ID, so it can go backwards.
 	 */
 	list(options?: EventListOptions): Promise<ReadResult<readonly UserEvent[]>>;
 }
 
 export type EventListOptions = ReadOptions & { readonly name?: string };
 
-/** Maximum number of exact indexes that are kept; each waiting watch needs one. */
+/** Maximum number of exact indexes to keep. Each pending watch needs one. */
 const exactIndexesMax = 1_024;
 
 export function createEventClient(requester: Requester): EventClient {
-	/** Exact indexes by the rounded number that was returned. Event indexes use all 64 bits, but a number has only 53. */
+	/**
+	 * Maps the rounded index that the caller got back to the exact one. Event indexes use all 64 bits, but a JavaScript
+	 * number holds only 53.
+	 */
 	const exactIndexes = new BoundedMap<number, string>({ entriesMax: exactIndexesMax });
 
 	async function list({ name, ...options }: EventListOptions = {}): Promise<ReadResult<readonly UserEvent[]>> {
@@ -36,6 +39,7 @@ export function createEventClient(requester: Requester): EventClient {
 			name,
 			...(exact === undefined ? {} : { index: exact }),
 		});
+
 		const found = result(response, parseJson<readonly UserEvent[]>(response.body.toString("utf8"), path));
 		const index = response.headers["x-consul-index"];
 		if (typeof index === "string" && !Number.isSafeInteger(found.index)) {

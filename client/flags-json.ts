@@ -2,19 +2,21 @@ import { DiscoError } from "../lib/errors.ts";
 import { parseJson } from "./http/read.ts";
 
 /**
- * Parses JSON without rounding the `Flags` of entries: they are numbers up to 2^53 and bigints above.
+ * Parses JSON without rounding the `Flags` of KV entries: they become numbers up to 2^53, and bigints above that.
  *
- * Inside a JSON string each quote follows a backslash, so `"Flags":` without one is the field. Error: `ANSWER_INVALID`.
+ * Inside a JSON string every quote is escaped with a backslash, so an unescaped `"Flags":` is always the field. Error:
+ * `ANSWER_INVALID`.
  */
 export function parseWithFlags<T>(text: string, path: string): T {
 	if (!/"Flags":\s*\d{16}/.test(text)) return parseJson<T>(text, path);
+
 	const quoted = text.replace(/(?<!\\)("Flags":\s*)(\d{16,20})/g, '$1"$2"');
 	try {
 		return JSON.parse(quoted, (key, value: unknown) =>
 			key === "Flags" && typeof value === "string" ? wholeNumber(value) : value,
 		) as T;
 	} catch (error) {
-		throw new DiscoError("ANSWER_INVALID", `the answer to ${path} is not JSON`, { cause: error });
+		throw new DiscoError("ANSWER_INVALID", `the response to ${path} is not JSON`, { cause: error });
 	}
 }
 

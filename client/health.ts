@@ -16,7 +16,7 @@ export interface HealthClient {
 	/** Lists the checks of all instances of a service. */
 	checks(service: string, options?: ReadOptions): Promise<ReadResult<readonly HealthCheck[]>>;
 	service(name: string, options?: HealthServiceOptions): Promise<ReadResult<readonly ServiceEntry[]>>;
-	/** Lists the instances of up to 64 services, in the order of their names. Never waits for a change. Only disco has this. */
+	/** disco only: lists the instances of up to 64 services, in the order of their names. Never waits for a change. */
 	services(
 		names: readonly string[],
 		options?: CallOptions & Pick<HealthServiceOptions, "consistency" | "passing">,

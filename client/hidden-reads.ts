@@ -6,39 +6,46 @@ import type { Client } from "./client.ts";
 import { isHttpStatus } from "./errors.ts";
 import { callOptions, type ReadOptions, type ReadResult } from "./http/read.ts";
 
-/** Client agents use the rights of a token for 30 s by default, while servers already hide entries by its new rights. */
+/**
+ * By default, client agents cache a token's permissions for 30 s, while the servers already filter entries by its new
+ * permissions.
+ */
 const cachedPermissionsMs = 35_000;
-/** Maximum number of reads whose past is kept. */
+/** Maximum number of reads whose history is kept. */
 const readsMax = 20_000;
 
-/** A right to read. It is enough to have it for one of the names; errors show the first one. */
+/** A read permission. Having it for any one of the names is enough. Errors show the first name. */
 interface Right {
 	readonly resource: "service" | "node" | "key";
 	readonly names: readonly string[];
 }
 
-/** The rights that a read needs. */
+/** The permissions that a read requires. */
 interface Needs {
-	/** The right for the service or node that the read names. */
+	/** The permission for the service or node that the read asks for. */
 	readonly named?: Right;
-	/** The right for the entries of the answer. Its first name is the prefix that covers all of them. */
+	/** The permission for the entries in the result. Its first name is the prefix that covers all of them. */
 	readonly entries?: Right;
-	/** Set if the token only needs the right for the entries that exist, such as the nodes of a service. */
+	/** Set if the token only needs permission for the entries that exist, such as the nodes of a service. */
 	readonly isIncidental?: true;
 }
 
 /** The history of one read. */
 interface Past {
-	/** An entry of the last answer that had any. A token that may still read it does not need the right for the whole prefix. */
+	/**
+	 * An entry from the last non-empty result. A token that can still read it does not need permission for the whole
+	 * prefix.
+	 */
 	seen?: string;
-	/** Since when the agent hides all entries although it says that the token may read them. */
+	/** When the agent started hiding all entries, even though it reports that the token may read them. */
 	hiddenSinceMs?: number;
 	wasRefused?: boolean;
 }
 
 /**
- * Returns a client whose lists of services, nodes and keys are not empty merely because of the token. If an agent that denies by default sends an
- * empty answer, the client asks whether the token may read it. If not, the read fails with `READ_DENIED`, which names the missing right.
+ * Wraps a client so that its lists of services, nodes and keys are never empty merely because the token lacks
+ * permission. If an agent whose default policy is deny returns an empty result, the client asks whether the token may
+ * read that data. If not, the read fails with `READ_DENIED`, which names the missing permission.
  */
 export function refuseHiddenReads(
 	client: Client,
@@ -52,24 +59,29 @@ export function refuseHiddenReads(
 		return past;
 	}
 
-	/** Returns why an empty answer cannot be used, or undefined if it can. */
+	/** Returns the reason why an empty result cannot be trusted, or undefined if it can. */
 	async function objection(needs: Needs, past: Past, isFiltered: boolean, options: ReadOptions) {
-		// Agents say that they have left out entries, but only to callers that send a token.
+		// Agents report that they have filtered out entries, but only to callers that send a token.
 		const isComplete = hasToken && !isFiltered;
 		const { named, entries } = needs;
 		const permissions: Right[] = named === undefined ? [] : [named];
 		if (entries !== undefined && !(isComplete && needs.isIncidental)) {
 			permissions.push({ ...entries, names: past.seen === undefined ? entries.names : [...entries.names, past.seen] });
 		}
+
 		const missing = await missingPermissions(client, permissions, isComplete, options);
 		if (missing.length > 0) return denialText(missing, hasToken);
+
 		if (!isFiltered || past.seen === undefined) return undefined;
 		past.hiddenSinceMs ??= clock.monotonicMs();
 		if (clock.monotonicMs() - past.hiddenSinceMs >= cachedPermissionsMs) return undefined;
 		return `all entries are now hidden from the token, which may have lost the permission ${permissions.map(rightText).join(" or ")}`;
 	}
 
-	/** Sends a read. `firstOf` returns the name of an entry of the answer, or undefined if it is empty. */
+	/**
+	 * Performs a read, and verifies an empty result. `firstEntryName` returns the name of an entry in the result, or
+	 * undefined if it is empty.
+	 */
 	async function checked<Options extends ReadOptions, Value>(
 		id: string,
 		needs: Needs,
@@ -79,17 +91,21 @@ export function refuseHiddenReads(
 	): Promise<ReadResult<Value>> {
 		const response = await read(options);
 		if (response.deniesByDefault !== true) return response;
+
 		const past = pastOf(`${id} ${options.datacenter ?? ""}`);
 		const first = firstOf(response.value);
 		if (first !== undefined) {
 			Object.assign(past, { seen: first, hiddenSinceMs: undefined, wasRefused: false });
 			return response;
 		}
+
 		const why = await objection(needs, past, response.filteredByAcls === true, options);
 		const { wasRefused = false } = past;
 		past.wasRefused = why !== undefined;
 		if (why !== undefined) throw new DiscoError("READ_DENIED", why);
-		// The token may have got the right between the read and the question.
+
+		// The token may have been granted the permission between the read and the check, so read again after an earlier
+		// denial.
 		return wasRefused ? checked(id, needs, { ...options, index: 0 }, read, firstOf) : response;
 	}
 
@@ -108,12 +124,14 @@ export function refuseHiddenReads(
 				firstOf,
 			);
 	};
+
 	return {
 		...client,
 		health: {
 			...health,
 			service: instances("health", health.service, (value) => value[0]?.Node.Node),
-			// Empty lists in this answer are not checked. Callers read these services again with `service`, which needs their past.
+			// Empty lists in this result are not checked. Callers read those services again with `service`, which relies on
+			// the history recorded here.
 			async services(names, options = {}) {
 				const response = await health.services(names, options);
 				for (const { Service, Instances } of response.deniesByDefault === true ? response.value : []) {
@@ -163,13 +181,19 @@ function every(resource: Right["resource"]): Right {
 	return { resource, names: [""] };
 }
 
-/** Templates write `ls "app"` for the keys that policies call `key_prefix "app/"`. */
+/**
+ * Returns the permission for listing a prefix. Templates use `ls "app"` for the keys that policies describe as
+ * `key_prefix "app/"`.
+ */
 function keysBelow(prefix: string): Right {
 	const path = prefix.replace(/^\/+/, "");
 	return { resource: "key", names: path === "" || path.endsWith("/") ? [path] : [`${path}/`, path] };
 }
 
-/** Asks the agent which of the rights the token lacks. `isComplete`: the empty answer is known to hide nothing. */
+/**
+ * Asks the agent which of the permissions the token lacks. `isComplete` means that the empty result is known to hide
+ * nothing.
+ */
 async function missingPermissions(
 	client: Client,
 	permissions: readonly Right[],
@@ -179,6 +203,7 @@ async function missingPermissions(
 	const questions = permissions.flatMap(({ resource, names }) =>
 		names.map((name): AclAuthorizationRequest => ({ Resource: resource, Access: "read", Segment: name })),
 	);
+
 	try {
 		const responses = await client.acl.authorize(questions, callOptions(options));
 		return permissions.filter(
@@ -188,11 +213,12 @@ async function missingPermissions(
 		// Agents report their default policy even while access control is off.
 		if (isHttpStatus(error, 401) && error.body.includes("ACL support disabled")) return [];
 		if (!(error instanceof DiscoError) || error.code !== "HTTP_STATUS" || error.retryable) throw error;
-		// A proxy in front of the agent may pass on only reads.
+
+		// A proxy in front of the agent may only forward reads.
 		if (isComplete) return [];
 		throw new DiscoError(
 			"READ_DENIED",
-			`the answer is empty, and it is unknown whether the token has the permission ${permissions.map(rightText).join(" and ")}: ${errorMessage(error)}`,
+			`the result is empty, and the client failed to check whether the token has the permission ${permissions.map(rightText).join(" and ")}: ${errorMessage(error)}`,
 			{ cause: error },
 		);
 	}

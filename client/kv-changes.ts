@@ -6,16 +6,16 @@ import { type KvOriginOptions, originQuery } from "./kv.ts";
 import { kvPath } from "./kv-path.ts";
 
 export interface KvChangeOptions extends CallOptions, KvOriginOptions {
-	/** Changes nothing, and returns what would change. */
+	/** Returns what would change, without changing anything. */
 	readonly dry?: boolean;
 }
 
 export interface KvCopyOptions extends KvChangeOptions {
-	/** Copies all keys that start with `from`. A `from` that ends in `/` always includes them. */
+	/** Copies all keys that start with `from`. This is implied if `from` ends in `/`. */
 	readonly recurse?: boolean;
-	/** Deletes the keys that were copied. */
+	/** Deletes the source keys after copying them. */
 	readonly move?: boolean;
-	/** Without it, the call fails with status 409 if a key exists with another value. */
+	/** Overwrites existing keys. Without it, the call fails with status 409 if a key exists with a different value. */
 	readonly overwrite?: boolean;
 }
 
@@ -24,28 +24,28 @@ export interface KvPageOptions extends ReadOptions {
 	readonly search?: string;
 	/** Searches the values, too. */
 	readonly values?: boolean;
-	/** The `Next` of the page before. */
+	/** The `Next` value of the previous page. */
 	readonly after?: string;
-	/** At most 1,000, which is also the default. */
+	/** The page size: at most 1,000, which is also the default. */
 	readonly limit?: number;
 }
 
-/** disco only: pages of names, and changes of several keys, which happen completely or not at all. */
+/** disco only: paginated key listings, and atomic changes to several keys. */
 export interface KvChangesClient {
-	/** Lists the keys and folders directly below a prefix, or searches all keys below it. */
+	/** Lists the keys and directories directly below a prefix, or searches all keys below it. */
 	page(prefix: string, options?: KvPageOptions): Promise<ReadResult<KvPage>>;
-	/** Copies a key, or everything below a folder, with flags. */
+	/** Copies a key, or everything below a prefix, including the flags. */
 	copy(from: string, to: string, options?: KvCopyOptions): Promise<KvChanges>;
-	/** Writes entries as `list` returns them, with a prefix in front of their names. */
+	/** Writes entries in the form that `list` returns, optionally adding a prefix to their keys. */
 	import(
 		entries: readonly Pick<KvPair, "Key" | "Value" | "Flags">[],
 		options?: KvChangeOptions & { readonly prefix?: string; readonly overwrite?: boolean },
 	): Promise<KvChanges>;
 	/** Deletes keys. A name that ends in `/` includes everything below it. */
 	deleteAll(names: readonly string[], options?: KvChangeOptions): Promise<KvChanges>;
-	/** Restores all keys that were written at an index to their state before. */
+	/** Restores all keys that were written at an index to their previous state. */
 	undo(index: number, options?: KvChangeOptions): Promise<KvChanges>;
-	/** Finds mistakes in a value. Nothing is written. */
+	/** Checks a value for syntax errors. Nothing is written. */
 	check(
 		value: string | Uint8Array,
 		as: "json" | "yaml" | "hcl" | "toml",
@@ -53,7 +53,7 @@ export interface KvChangesClient {
 	): Promise<readonly KvSyntaxError[]>;
 }
 
-/** The flags are inserted as text, because `JSON.stringify` does not support bigints. */
+/** Encodes an entry as JSON by hand, because `JSON.stringify` does not support bigint flags. */
 function entryText({ Key, Value, Flags }: Pick<KvPair, "Key" | "Value" | "Flags">): string {
 	return `{"key":${JSON.stringify(Key)},"flags":${Flags},"value":${JSON.stringify(Value ?? "")}}`;
 }
@@ -68,6 +68,7 @@ export function createKvChangesClient(requester: Requester): KvChangesClient {
 		const response = await requester.call({ method: "PUT", path, ...callOptions(options), ...request, query });
 		return JSON.parse(response.body.toString("utf8")) as KvChanges;
 	}
+
 	return {
 		async page(prefix, options = {}) {
 			const { search, values, after, limit } = options;

@@ -1,4 +1,7 @@
-/** Returns a key as agents store it: without a leading slash, double slashes, `.` and `..`. `a//b` and `a/b` are the same key. */
+/**
+ * Normalizes a key the way agents store it: without a leading slash, double slashes, `.` or `..`. For example, `a//b`
+ * and `a/b` are the same key.
+ */
 export function cleanKey(key: string): string {
 	const kept: string[] = [];
 	for (const part of key.split("/")) {
@@ -8,7 +11,7 @@ export function cleanKey(key: string): string {
 	return kept.join("/") + (key.endsWith("/") && kept.length > 0 ? "/" : "");
 }
 
-/** Returns the path of a key below `/v1/`. */
+/** Returns the URL path of a key, under `/v1/`. */
 export function kvPath(key: string, family = "kv"): string {
 	return `/v1/${family}/${cleanKey(key).split("/").map(encodeURIComponent).join("/")}`;
 }

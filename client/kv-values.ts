@@ -3,19 +3,19 @@ import type { ReadOptions, ReadResult } from "./http/read.ts";
 import type { CallOptions } from "./http/request.ts";
 import { type KvClient, kvText } from "./kv.ts";
 
-/** Number of attempts after which `update` fails, because other programs were faster each time. */
+/** How many times `update` tries before it fails because other writers keep getting there first. */
 const attemptsMax = 100;
 
 type Value = string | Uint8Array | undefined;
 
-/** Keys, and values that are JSON or depend on their former value. */
+/** The KV client, with helpers for JSON values and for read-modify-write updates. */
 export interface KvValuesClient extends KvClient {
-	/** Returns the value of a key as JSON, or undefined if the key does not exist. Error: `KV_VALUE_INVALID`. */
+	/** Returns the value of a key parsed as JSON, or undefined if the key does not exist. Error: `KV_VALUE_INVALID`. */
 	getJson<T = unknown>(key: string, options?: ReadOptions): Promise<ReadResult<T | undefined>>;
 	/**
-	 * Changes a value without overwriting the changes of others: calls `change` with the current text (undefined if the key does not
-	 * exist), writes what it returns, and repeats both if somebody else wrote the key in between. Writes nothing if `change` returns
-	 * undefined. Returns whether it wrote. Error: `KV_BUSY` after 100 attempts.
+	 * Changes a value without overwriting concurrent changes. Calls `change` with the current text (undefined if the key
+	 * does not exist), writes the result, and retries both steps if another client wrote the key in between. Writes
+	 * nothing if `change` returns undefined. Returns whether it wrote the key. Error: `KV_BUSY` after 100 attempts.
 	 */
 	update(
 		key: string,
@@ -36,12 +36,14 @@ export function withValues(kv: KvClient): KvValuesClient {
 				const pair = (await kv.get(key, { ...options, consistency: "consistent" })).value;
 				const next = await change(pair && kvText(pair));
 				if (next === undefined) return false;
+
 				const condition = { cas: pair?.ModifyIndex ?? 0, ...(pair === undefined ? {} : { flags: pair.Flags }) };
 				if (await kv.put(key, next, { ...options, ...condition })) return true;
 			}
+
 			throw new DiscoError(
 				"KV_BUSY",
-				`key ${key} was changed by others ${attemptsMax} times in a row; try again later`,
+				`key ${key} was changed by other clients ${attemptsMax} times in a row; try again later`,
 				{
 					retryable: true,
 				},

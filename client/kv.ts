@@ -5,7 +5,7 @@ import { callOptions, type ReadOptions, type ReadResult, readOptional, readRespo
 import type { CallOptions, QueryValue, Requester } from "./http/request.ts";
 import { cleanKey, kvPath } from "./kv-path.ts";
 
-/** disco only: says in the key's history who changed it, and why. */
+/** disco only: records in the key's history who changed it, and why. */
 export interface KvOriginOptions {
 	readonly note?: string | undefined;
 	/** Name of the author. With access control, the description of the token is stored instead. */
@@ -15,7 +15,7 @@ export interface KvOriginOptions {
 export interface KvPutOptions extends CallOptions, KvOriginOptions {
 	/** A number from 0 to 2^64-1 for your own use. */
 	readonly flags?: number | bigint;
-	/** Writes only if the key still has this `ModifyIndex`; 0: only if the key does not exist. */
+	/** Writes only if the key still has this `ModifyIndex`. With 0, writes only if the key does not exist. */
 	readonly cas?: number;
 	/** Locks the key for this session. */
 	readonly acquire?: string;
@@ -37,11 +37,16 @@ export interface KvClient {
 	raw(key: string, options?: ReadOptions): Promise<ReadResult<Buffer | undefined>>;
 	/** Lists all entries whose keys start with `prefix`, sorted by key. */
 	list(prefix: string, options?: ReadOptions): Promise<ReadResult<readonly KvPair[]>>;
-	/** Lists only the keys. `separator` cuts them after its first appearance behind the prefix, like folders. */
+	/**
+	 * Lists only the keys. With `separator`, each key is cut off after the first separator that follows the prefix, like
+	 * a directory listing.
+	 */
 	keys(prefix: string, options?: ReadOptions & { readonly separator?: string }): Promise<ReadResult<readonly string[]>>;
-	/** disco only: lists former values, oldest first, if the agent keeps the history of this key (`kv_history`). */
+	/** disco only: lists previous values, oldest first, if the agent keeps the history of this key (`kv_history`). */
 	history(key: string, options?: ReadOptions): Promise<ReadResult<readonly KvRevision[]>>;
-	/** Writes a key. Returns false if the condition (`cas`, `acquire` or `release`) was not met. Error: `KV_KEY_EMPTY`. */
+	/**
+	 * Writes a key. Returns false if the condition (`cas`, `acquire` or `release`) was not met. Error: `KV_KEY_EMPTY`.
+	 */
 	put(key: string, value: string | Uint8Array, options?: KvPutOptions): Promise<boolean>;
 	/** Deletes a key. Returns false only if `cas` was not met. */
 	delete(key: string, options?: KvDeleteOptions): Promise<boolean>;
@@ -52,6 +57,7 @@ export function createKvClient(requester: Requester): KvClient {
 		readOptional<readonly KvPair[]>(requester, kvPath(prefix), options, query, (text) =>
 			parseWithFlags<readonly KvPair[]>(text, kvPath(prefix)),
 		);
+
 	return {
 		async get(key, options) {
 			const response = await pairs(required(key), {}, options);
@@ -99,7 +105,7 @@ export function originQuery({ note, author }: KvOriginOptions): Readonly<Record<
 	return { note, author };
 }
 
-/** Returns the value of an entry as bytes. In the entry it is base64. */
+/** Returns the value of an entry as bytes. The entry itself holds it in base64. */
 export function kvBytes(pair: KvPair): Buffer {
 	return Buffer.from(pair.Value ?? "", "base64");
 }
@@ -122,6 +128,6 @@ async function change(
 
 function required(key: string): string {
 	if (cleanKey(key) === "")
-		throw new DiscoError("KV_KEY_EMPTY", "KV key is empty; give a path such as service/api/prod");
+		throw new DiscoError("KV_KEY_EMPTY", "KV key is empty; specify a path such as service/api/prod");
 	return key;
 }

@@ -10,9 +10,15 @@ import type { SessionClient } from "./session.ts";
 const lockFlags = 3304740253564472344n;
 const semaphoreFlags = 16210313421097356768n;
 
-/** Time-to-live of the session, which is renewed after half of it. If the holder fails, the lock becomes free after this time. */
+/**
+ * The session's TTL. The session is renewed at half this interval. If the holder fails, the lock is freed after this
+ * time.
+ */
 const sessionTtlMs = 15_000;
-/** Pause before the next attempt while a key cannot be locked, because its holder's session has just ended (lock-delay). */
+/**
+ * The delay between attempts while a key cannot be locked because its previous holder's session has just ended
+ * (lock-delay).
+ */
 const retryMs = 1_000;
 const waitMs = 15_000;
 
@@ -24,7 +30,10 @@ export interface LockingClient {
 
 /** A lock or semaphore that this process holds. */
 export interface HeldLock {
-	/** Aborted when the lock is lost: its session ended, or the agent could not be reached for too long. Stop your work then. */
+	/**
+	 * Aborted when the lock is lost, because its session ended or the agent was unreachable for too long. Stop your work
+	 * when that happens.
+	 */
 	readonly lost: AbortSignal;
 	/** Releases the lock. */
 	release(): Promise<void>;
@@ -36,21 +45,24 @@ export interface LockOptions {
 	readonly client: LockingClient;
 	/** The lock is the key `.lock` below this prefix. */
 	readonly prefix: string;
-	/** Number of processes that can hold it at the same time. */
+	/** Number of processes that can hold the lock at the same time. */
 	readonly holders: number;
 	/** Name of the session. */
 	readonly name: string;
-	/** Number of failed requests in a row after which the lock counts as lost. */
+	/** Number of consecutive failed requests after which the lock is considered lost. */
 	readonly monitorRetries: number;
 	/** Stops waiting for the lock. */
 	readonly signal: AbortSignal;
+	/** Receives progress messages while waiting for the lock. */
 	readonly tell: (text: string) => void;
 }
 
-/** Waits for a lock. Returns undefined if `signal` was aborted first. Most programs use `client.lock` instead. Error: `LOCK_CONFLICT`. */
+/**
+ * Waits for a lock. Returns undefined if `signal` was aborted first. Most programs use `client.lock` instead. Error:
+ * `LOCK_CONFLICT`.
+ */
 export async function acquireLock(options: LockOptions): Promise<HeldLock | undefined> {
-	const { client, name, holders } = options;
-	const { signal } = options;
+	const { client, name, holders, signal } = options;
 	const wanted = {
 		Name: name,
 		TTL: `${sessionTtlMs / 1000}s`,
@@ -58,13 +70,15 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 	};
 	const session = await client.session.create(wanted, { signal }).catch((error: unknown) => {
 		if (!signal.aborted) throw error;
-		// If the agent has created the session nevertheless, it ends after its time-to-live.
+		// If the agent created the session anyway, it expires after its TTL.
 		return undefined;
 	});
 	if (session === undefined) return undefined;
+
 	const renewing = new AbortController();
 	const lost = new AbortController();
 	const renew = renewSession(client, session, options, renewing.signal, lost);
+
 	const prefix = cleanKey(options.prefix);
 	const key = `${prefix}/.lock`;
 	const taking: Taking = { ...options, prefix, key, session, contender: `${prefix}/${session}` };
@@ -77,8 +91,10 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 		if (!held) await endSession(taking, renewing, renew);
 	}
 	if (!held) return undefined;
+
 	const monitoring = new AbortController();
 	void monitor(taking, monitoring.signal, lost);
+
 	let released: Promise<void> | undefined;
 	const release = () => {
 		released ??= (async () => {
@@ -87,8 +103,7 @@ export async function acquireLock(options: LockOptions): Promise<HeldLock | unde
 				if (holders === 1) await client.kv.put(key, "", { flags: lockFlags, release: session });
 				else await leaveSemaphore(taking);
 			} finally {
-				// If the release failed, the lock becomes free with the end of its session, at the latest after the
-				// time-to-live.
+				// If the release failed, the lock is freed when its session ends, at the latest after the TTL.
 				await endSession(taking, renewing, renew);
 			}
 		})();
@@ -115,6 +130,7 @@ async function renewSession(
 	while (!signal.aborted) {
 		await pause(failures > 0 ? retryMs : sessionTtlMs / 2, nodeClock, signal);
 		if (signal.aborted) return;
+
 		try {
 			if ((await client.session.renew(session, { signal })) === undefined) {
 				lost.abort();
@@ -151,16 +167,18 @@ async function takeLock({ client, key, session, signal, tell }: Taking): Promise
 			index = 0;
 			continue;
 		}
+
 		if (pair !== undefined && BigInt(pair.Flags) !== lockFlags) throw conflict(key, "a lock");
 		if (pair?.Session !== undefined && pair.Session !== "") {
-			if (index === 0) tell("Another one holds the lock, waiting ...");
+			if (index === 0) tell("Another process holds the lock, waiting ...");
 			index = seen;
 			refused = false;
 			continue;
 		}
+
 		index = 0;
-		// The key is free, but the last attempt was refused: probably because of the lock-delay. After the first refusal,
-		// another program may just have been faster.
+		// The key is free but our last attempt was refused, probably because of the lock-delay, so pause. There is no pause
+		// right after a refusal, because another program may simply have been faster.
 		if (refused) await pause(retryMs, nodeClock, signal);
 		if (await client.kv.put(key, "", { flags: lockFlags, acquire: session, signal })) return true;
 		refused = true;
@@ -168,7 +186,7 @@ async function takeLock({ client, key, session, signal, tell }: Taking): Promise
 	return false;
 }
 
-/** The value of a semaphore's key, which contains its holders. */
+/** The value of a semaphore's key, which lists its holders. */
 interface SemaphoreState {
 	readonly Limit: number;
 	readonly Holders: Readonly<Record<string, boolean>>;
@@ -177,6 +195,7 @@ interface SemaphoreState {
 async function takeSemaphore(taking: Taking): Promise<boolean> {
 	const { client, key, session, contender, holders, signal, prefix, tell } = taking;
 	await client.kv.put(contender, "", { flags: semaphoreFlags, acquire: session, signal });
+
 	let index = 0;
 	while (!signal.aborted) {
 		const { value: pairs, index: seen } = await client.kv
@@ -187,23 +206,26 @@ async function takeSemaphore(taking: Taking): Promise<boolean> {
 			index = 0;
 			continue;
 		}
+
 		const pair = pairs?.find((each) => each.Key === key);
 		if (pair !== undefined && BigInt(pair.Flags) !== semaphoreFlags) throw conflict(key, "a semaphore");
 		const state = parseState(pair?.Value ?? null, holders);
 		if (state.Limit !== holders) {
 			throw new DiscoError(
 				"LOCK_CONFLICT",
-				`semaphore ${prefix} is for ${state.Limit} holders, not ${holders}; give -n=${state.Limit}`,
+				`semaphore ${prefix} has a limit of ${state.Limit} holders, not ${holders}; use -n=${state.Limit}`,
 			);
 		}
+
 		// A holder is alive only if its contender key still exists.
 		const alive = new Set((pairs ?? []).filter((each) => each.Session).map((each) => each.Session));
 		const current = Object.keys(state.Holders).filter((holder) => alive.has(holder));
 		if (current.length >= holders) {
-			if (index === 0) tell(`${holders} others hold the semaphore, waiting ...`);
+			if (index === 0) tell(`${holders} other processes hold the semaphore, waiting ...`);
 			index = seen;
 			continue;
 		}
+
 		const next = { Limit: holders, Holders: Object.fromEntries([...current, session].map((id) => [id, true])) };
 		const cas = pair?.ModifyIndex ?? 0;
 		if (await client.kv.put(key, JSON.stringify(next), { flags: semaphoreFlags, cas, signal })) return true;
@@ -218,14 +240,19 @@ async function leaveSemaphore({ client, key, session, contender, holders }: Taki
 		if (pair === undefined) break;
 		const state = parseState(pair.Value, holders);
 		if (state.Holders[session] === undefined) break;
+
 		const rest = Object.fromEntries(Object.entries(state.Holders).filter(([id]) => id !== session));
 		const value = JSON.stringify({ Limit: state.Limit, Holders: rest });
 		if (await client.kv.put(key, value, { flags: semaphoreFlags, cas: pair.ModifyIndex })) break;
 	}
+
 	await client.kv.delete(contender);
 }
 
-/** Removes the key if it is free. If another program locks it at this moment, the index changes, so that this does nothing. */
+/**
+ * Deletes the key if it is free. If another program locks it at the same moment, its index changes and the delete has
+ * no effect.
+ */
 async function removeIfUnused({ client, key, prefix, holders }: Taking): Promise<void> {
 	try {
 		const pairs = (await client.kv.list(`${prefix}/`, { consistency: "consistent" })).value;
@@ -234,16 +261,17 @@ async function removeIfUnused({ client, key, prefix, holders }: Taking): Promise
 		if (holders > 1 && pairs.some((each) => (each.Session ?? "") !== "")) return;
 		await client.kv.delete(key, { cas: pair.ModifyIndex });
 	} catch {
-		// The key stays empty, which does not affect its next user.
+		// The empty key is left behind, which does not affect its next user.
 	}
 }
 
-/** Checks the key while we hold it. */
+/** Watches the key while we hold the lock, and aborts `lost` if the session no longer owns it. */
 async function monitor(taking: Taking, signal: AbortSignal, lost: AbortController): Promise<void> {
 	const { client, key, session, contender, holders, monitorRetries } = taking;
 	const watched = holders === 1 ? key : contender;
 	let index = 0;
 	let failures = 0;
+
 	while (!signal.aborted && !lost.signal.aborted) {
 		try {
 			const response = await client.kv.get(watched, { signal, index, waitMs, consistency: "consistent" });
@@ -272,7 +300,10 @@ function parseState(value: string | null, limit: number): SemaphoreState {
 	}
 }
 
-/** Returns the error handler of a blocking query that starts now. An abort or a proxy's timeout gives an empty result. */
+/**
+ * Returns an error handler for a blocking query that starts now. It turns an abort or a proxy timeout into an empty
+ * result.
+ */
 function unlessInterrupted(signal: AbortSignal, index: number) {
 	const askedAtMs = nodeClock.monotonicMs();
 

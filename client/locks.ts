@@ -6,15 +6,19 @@ export interface LockRequest {
 	readonly name?: string;
 	/** Stops waiting; the call fails with `REQUEST_ABORTED`. */
 	readonly signal?: AbortSignal;
-	/** Number of failed requests in a row after which the lock counts as lost (default: 3). */
+	/** Number of consecutive failed requests after which the lock is considered lost (default: 3). */
 	readonly monitorRetries?: number;
 }
 
-/** Locks, which also exclude `disco lock`, `consul lock` and Consul's Go library. */
+/**
+ * Distributed locks. They are compatible with `disco lock`, `consul lock` and Consul's Go library, so holders exclude
+ * one another.
+ */
 export interface Locks {
 	/**
-	 * Waits for the lock below `prefix` and holds it until you release it: `await using held = await client.lock("jobs/backup")`. Stop
-	 * your work when `held.lost` is aborted. Errors: `LOCK_CONFLICT`, `REQUEST_ABORTED`.
+	 * Waits for the lock below `prefix` and holds it until you release it:
+	 * `await using held = await client.lock("jobs/backup")`. Stop your work when `held.lost` is aborted. Errors:
+	 * `LOCK_CONFLICT`, `REQUEST_ABORTED`.
 	 */
 	lock(prefix: string, request?: LockRequest): Promise<HeldLock>;
 	/** Like `lock`, but `holders` processes can hold it at the same time. All of them must pass the same number. */
@@ -35,6 +39,7 @@ export function createLocks(client: LockingClient): Locks {
 		if (held === undefined) throw new DiscoError("REQUEST_ABORTED", `stopped waiting for the lock at ${prefix}`);
 		return held;
 	};
+
 	return {
 		lock: (prefix, request = {}) => acquire(prefix, 1, request),
 		semaphore: (prefix, holders, request = {}) => acquire(prefix, holders, request),

@@ -3,11 +3,11 @@ import { read } from "./http/read.ts";
 import { type CallOptions, type Requester, v1 } from "./http/request.ts";
 import { write, writeJson } from "./http/write.ts";
 
-/** Admits new agents or a datacenter. */
+/** A join token, which admits new agents or a datacenter to the cluster. */
 export interface JoinTokenInfo {
 	readonly ID: string;
 	readonly Kind: "server" | "client" | "datacenter";
-	/** The only node that it admits; empty for any. For a datacenter, this is `*.NAME`. */
+	/** The only node that the token admits, or empty for any node. For a datacenter, this is `*.NAME`. */
 	readonly Node: string;
 	readonly UsesLeft: number;
 	readonly NoBalancer?: boolean;
@@ -15,7 +15,10 @@ export interface JoinTokenInfo {
 	readonly Expires: string;
 }
 
-/** An agent that was admitted to the cluster, or another datacenter, whose agents have one entry with the node name `*.NAME`. */
+/**
+ * An agent that was admitted to the cluster. The agents of another datacenter share a single entry with the node name
+ * `*.NAME`.
+ */
 export interface AdmittedAgent {
 	readonly Node: string;
 	readonly ID: string;
@@ -24,76 +27,88 @@ export interface AdmittedAgent {
 	readonly JoinToken: string;
 	readonly Admitted: string;
 	readonly CertificateExpires: string;
-	/** Whether the servers refuse its certificate. */
+	/** Whether the servers reject the agent's certificate. */
 	readonly Removed: boolean;
-	/** Whether it is a client agent of Consul. */
+	/** Whether it is a Consul client agent. */
 	readonly Consul: boolean;
 }
 
-/** The content of a Consul client agent's configuration with which it belongs to the cluster. Certificates are PEM. */
+/**
+ * The settings that a Consul client agent needs in its configuration to join the cluster. Certificates are in PEM
+ * format.
+ */
 export interface ConsulAgentAdmission {
 	readonly Node: string;
 	readonly Datacenter: string;
 	readonly Domain: string;
-	/** The authorities to trust. */
+	/** The CA certificates to trust. */
 	readonly Authorities: readonly string[];
 	/** Empty if the request had no public key. */
 	readonly Certificate: string;
 	readonly CertificateExpires: string;
 	readonly GossipKey: string;
-	/** Absent unless the cluster was open before and is on its way (`disco cluster secure`). */
+	/** Present only while an open cluster is being converted to a secure one (`disco cluster secure`). */
 	readonly Stage?: ClusterStage;
-	/** Addresses of other agents for gossip, and `host:port` of some servers' server ports. */
+	/** Gossip addresses of other agents. */
 	readonly Join: readonly string[];
+	/** The `host:port` of the server port on some of the servers. */
 	readonly Servers: readonly string[];
 	readonly Tokens: { readonly Agent: string; readonly DNS: string };
 }
 
-/** How far an open cluster is on its way to becoming secure. */
+/** The progress of converting an open cluster to a secure one. */
 export interface ClusterStageReport {
 	readonly Stage: ClusterStage;
 	readonly Agents: readonly {
 		readonly Node: string;
 		/** Why the agent is not ready for the next stage; empty if it is. */
 		readonly Lacks: string;
-		/** Whether it will be ready soon by itself. */
+		/** Whether the agent will become ready soon without intervention. */
 		readonly Moving: boolean;
 	}[];
 }
 
-/** The authority that signs the certificates of agents, and how far its replacement is. */
+/** The CA that signs the agents' certificates, and the progress of its rotation. */
 export interface ClusterAuthority {
 	/** SHA-256 of its public key. */
 	readonly ID: string;
-	/** `trust`: agents learn to trust the new authority. `renew`: they get certificates from it. `none`: no replacement is in progress. */
+	/**
+	 * `trust`: agents are learning to trust the new CA. `renew`: they are getting certificates from it. `none`: no
+	 * rotation is in progress.
+	 */
 	readonly Step: "none" | "trust" | "renew";
-	/** Whether the replacement does not wait for agents that are not reachable. */
+	/** Whether the rotation proceeds without waiting for unreachable agents. */
 	readonly Now: boolean;
-	/** Absent if no replacement is in progress. */
+	/** When the rotation started. Absent if none is in progress. */
 	readonly Started?: string;
-	/** The agents that still have to take this step. */
+	/** The agents that have not yet completed this step. */
 	readonly Waiting: readonly {
 		readonly Node: string;
 		readonly Needs: "trust" | "certificate";
 		readonly Reachable: boolean;
-		/** Whether it is a client agent of Consul, which cannot say whether it is reachable. */
+		/** Whether it is a Consul client agent, whose reachability is not known. */
 		readonly Consul: boolean;
 		readonly CertificateExpires: string;
 	}[];
 }
 
-/** `/v1/disco/cluster`: who belongs to a cluster that `disco cluster init` created. Only disco has this. */
+/** `/v1/disco/cluster` (disco only): the membership of a cluster that was created by `disco cluster init`. */
 export interface MembershipClient {
-	/** Creates a token for `disco cluster join`. Its text is shown only once. `TTL` is a Go duration (default: `1h`). */
+	/**
+	 * Creates a token for `disco cluster join`. The token itself is returned only once. `TTL` is a Go duration (default:
+	 * `1h`).
+	 */
 	createJoinToken(
 		token: {
 			readonly Kind: "server" | "client" | "datacenter";
 			readonly TTL?: string;
 			readonly Uses?: number;
 			readonly Node?: string;
-			/** Name of the datacenter to create; only for this kind. */
+			/** Name of the datacenter to create. Only for the kind `datacenter`. */
 			readonly NewDatacenter?: string;
-			/** Withholds the token of a balancer and the key to the certificates of routes; only for clients. */
+			/**
+			 * Withholds the balancer token and the key that protects the routes' certificates. Only for the kind `client`.
+			 */
 			readonly NoBalancer?: boolean;
 		},
 		options?: CallOptions,
@@ -102,40 +117,52 @@ export interface MembershipClient {
 	revokeJoinToken(id: string, options?: CallOptions): Promise<void>;
 	agents(options?: CallOptions): Promise<readonly AdmittedAgent[]>;
 	authority(options?: CallOptions): Promise<ClusterAuthority>;
-	/** Begins to replace the authority. With `Now`, agents that are not reachable have to join again. */
+	/** Starts rotating the CA. With `Now`, agents that are unreachable have to join again. */
 	rotateAuthority(request?: { readonly Now?: boolean }, options?: CallOptions): Promise<ClusterAuthority>;
-	/** Makes the servers refuse the certificate and the tokens of a node's agent. Can be repeated. */
+	/** Makes the servers reject the certificate and tokens of a node's agent. Safe to call more than once. */
 	removeAgent(node: string, options?: CallOptions): Promise<void>;
 	/**
-	 * Admits a client agent of Consul, or renews its certificate, which is valid for a year. Without a public key (PEM), the agent has to ask for
-	 * one itself (`auto_encrypt`).
+	 * Admits a Consul client agent, or renews its certificate, which is valid for a year. Without a public key (PEM), the
+	 * agent has to request a certificate itself (`auto_encrypt`).
 	 */
 	admitConsulAgent(
 		agent: { readonly Node: string; readonly PublicKey?: string },
 		options?: CallOptions,
 	): Promise<ConsulAgentAdmission>;
 	/**
-	 * Creates a gossip key, and returns a reference that `operator.installKey` and `useKey` accept instead of it. Agents fetch the key from a
-	 * server, so that agents that were removed do not get it.
+	 * Creates a gossip key, and returns a reference that `operator.installKey` and `useKey` accept in its place. Agents
+	 * fetch the key from a server, so removed agents do not get it.
 	 */
 	createGossipKey(options?: CallOptions): Promise<{ readonly Reference: string }>;
-	/** Gives the balancers a new secret (32 bytes in base64). It does not reseal their data, as `disco cluster rotate routes` does. */
+	/**
+	 * Gives the balancers a new secret (32 bytes in base64). Unlike `disco cluster rotate routes`, it does not reseal
+	 * their data.
+	 */
 	replaceRoutesKey(key: string, options?: CallOptions): Promise<void>;
-	/** Fails with status 404 if the cluster has no authority, or was secure from the start. */
+	/**
+	 * Returns the progress of securing the cluster. Fails with status 404 if the cluster has no CA, or was secure from
+	 * the start.
+	 */
 	stage(options?: CallOptions): Promise<ClusterStageReport>;
-	/** Begins the next stage, or goes back to the one before. Fails with status 409, which names the agents that are not ready. */
+	/**
+	 * Advances to the next stage, or returns to the previous one. If some agents are not ready, fails with status 409 and
+	 * lists them.
+	 */
 	changeStage(
 		change: { readonly Direction: "next" | "back"; readonly Force?: boolean },
 		options?: CallOptions,
 	): Promise<ClusterStageReport>;
-	/** Creates the authority of an open cluster. The agent must be the server that leads. Keys and certificates are in PEM. */
+	/** Creates the CA for an open cluster. The agent must be the leader. Keys and certificates are in PEM format. */
 	secure(
 		request: { readonly ManagementToken: string; readonly Authority?: string; readonly AuthorityKey?: string },
 		options?: CallOptions,
 	): Promise<void>;
-	/** Gives the agent an identity in its own cluster, which is becoming secure. */
+	/** Gives the agent an identity in its own cluster while that cluster is being secured. */
 	join(token: string, options?: CallOptions): Promise<void>;
-	/** Returns the server's management token. The caller must first create `cluster/login-SHA256(proof)` in its data directory. */
+	/**
+	 * Returns the server's management token. The caller must first create the file `cluster/login-SHA256(proof)` in the
+	 * server's data directory.
+	 */
 	login(proof: string, options?: CallOptions): Promise<{ readonly SecretID: string }>;
 }
 

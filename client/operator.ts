@@ -12,35 +12,40 @@ import { write, writeJson } from "./http/write.ts";
 
 type Stale = CallOptions & { readonly stale?: boolean };
 type Relayed = CallOptions & {
-	/** Number of members that relay each answer, 0 to 5. */
+	/** Number of members that relay each reply, 0 to 5. */
 	readonly relayFactor?: number;
 };
 
 /** `/v1/operator`: the servers and the gossip keys. */
 export interface OperatorClient {
 	raftConfiguration(options?: Stale): Promise<RaftConfiguration>;
-	/** Removes a server that will not return from the cluster. */
+	/** Removes a permanently lost server from the cluster. */
 	removeRaftPeer(peer: { readonly id: string } | { readonly address: string }, options?: CallOptions): Promise<void>;
-	/** Makes the server with this ID the leader, or the best one without an ID. Consul has this since 1.15. */
+	/**
+	 * Transfers leadership to the server with this ID, or to the best candidate if no ID is given. Consul has supported
+	 * this since 1.15.
+	 */
 	transferRaftLeader(id?: string, options?: CallOptions): Promise<void>;
-	/** Makes another server the leader: the one with this ID, or any. Consul has this since 1.15. */
+	/** Like `transferRaftLeader`, but takes the ID as an option. Consul has supported this since 1.15. */
 	transferLeadership(options?: CallOptions & { readonly id?: string }): Promise<void>;
 	autopilotConfiguration(options?: Stale): Promise<AutopilotConfiguration>;
-	/** Replaces the settings; missing fields get their defaults. Returns false if `cas` is not the current `ModifyIndex`. */
+	/**
+	 * Replaces the settings; missing fields get their defaults. Returns false if `cas` is not the current `ModifyIndex`.
+	 */
 	setAutopilotConfiguration(
 		configuration: Partial<AutopilotConfiguration>,
 		options?: CallOptions & { readonly cas?: number },
 	): Promise<boolean>;
-	/** Returns the health of the servers, also if the cluster is unhealthy. */
+	/** Returns the health of the servers, even if the cluster is unhealthy. */
 	autopilotHealth(options?: CallOptions): Promise<AutopilotHealth>;
 	autopilotState(options?: Stale): Promise<AutopilotState>;
-	/** Returns sizes of the catalog; `global` asks all datacenters. Consul has this since 1.15. */
+	/** Returns usage counts for the catalog; `global` queries all datacenters. Consul has supported this since 1.15. */
 	usage(options?: Stale & { readonly global?: boolean }): Promise<Readonly<Record<string, CatalogUsage>>>;
-	/** Lists the gossip keys of all pools; `localOnly` asks only this datacenter. */
+	/** Lists the gossip keys of all pools; `localOnly` queries only this datacenter. */
 	keyrings(options?: Relayed & { readonly localOnly?: boolean }): Promise<readonly Keyring[]>;
-	/** Sends a key (base64 of 16, 24 or 32 bytes) to all members, which do not use it yet. */
+	/** Installs a key (16, 24 or 32 bytes in base64) on all members, without using it for encryption yet. */
 	installKey(key: string, options?: Relayed): Promise<void>;
-	/** Makes all members encrypt with a key that they have. */
+	/** Makes all members encrypt with a key that is already installed. */
 	useKey(key: string, options?: Relayed): Promise<void>;
 	/** Removes an unused key from all members. */
 	removeKey(key: string, options?: Relayed): Promise<void>;
@@ -57,6 +62,7 @@ export function createOperatorClient(requester: Requester): OperatorClient {
 			json: { Key: key },
 			query: { "relay-factor": options?.relayFactor },
 		});
+
 	return {
 		raftConfiguration: (options) => get(operator("raft", "configuration"), options),
 		removeRaftPeer: (peer, options) =>

@@ -25,8 +25,8 @@ type ClientFlagValues = { readonly [Name in keyof typeof clientFlags]?: string }
 };
 
 /**
- * Runs `use` with a client, which is configured by the environment and by the options. Options take precedence. Closes the client
- * afterwards.
+ * Runs `use` with a client, and closes the client afterwards. The client is configured from the environment and the
+ * command-line options, which take precedence.
  */
 export async function withClient<Result>(
 	values: ClientFlagValues,
@@ -44,6 +44,7 @@ export async function withClient<Result>(
 			serverName: values["tls-server-name"],
 		}).filter(([, value]) => value !== undefined),
 	);
+
 	const options: ClientOptions = {
 		...connection,
 		...more,
@@ -51,6 +52,7 @@ export async function withClient<Result>(
 		tls: { ...connection.tls, ...tls },
 		quickReads: true,
 	};
+
 	const client = createClient(options);
 	try {
 		return await use(client, values.stale === true ? { consistency: "stale" } : {});
@@ -59,7 +61,7 @@ export async function withClient<Result>(
 	}
 }
 
-/** Returns the token that `withClient` sends, or an empty text. */
+/** Returns the token that `withClient` sends, or an empty string. */
 export function tokenOf(values: ClientFlagValues, io: CommandIo): string {
 	const { token = "", tokenFile } = connectionOf(values, io);
 	return tokenFile === undefined ? token : readTokenFile(tokenFile);
@@ -72,12 +74,13 @@ function connectionOf(values: ClientFlagValues, io: CommandIo): ClientOptions {
 	return withProfile(address === undefined ? options : { ...options, address }, io.env);
 }
 
-/** Replaces the token of the environment by the one of the options. */
+/** Overrides the token from the environment with the one from the options. */
 function withToken(environment: ClientOptions, values: ClientFlagValues): ClientOptions {
 	const tokenFile = values["token-file"];
 	if (tokenFile === undefined)
 		return values.token === undefined ? environment : { ...environment, token: values.token };
-	// Only for the error, which names the option.
+
+	// Read the file once now, so that any error mentions the option.
 	readTokenFile(tokenFile, "-token-file");
 	const { token: _, ...others } = environment;
 	return { ...others, tokenFile };

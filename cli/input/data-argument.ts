@@ -4,12 +4,13 @@ import type { CommandIo } from "../command.ts";
 import { fileReason } from "../output/file-reason.ts";
 
 /**
- * Returns a value from the command line: the content of `@FILE`, standard input for `-`, and otherwise the word itself.
+ * Resolves a command-line value: `@FILE` reads the file, `-` reads standard input, and anything else is used literally.
  * Errors: `FILE_UNREADABLE`, `FILE_TOO_LARGE`.
  */
 export async function dataArgument(text: string, io: CommandIo, limit: ReadLimit = {}): Promise<Buffer> {
 	if (text === "-") return io.stdin(limit.maxBytes);
 	if (!text.startsWith("@")) return Buffer.from(text);
+
 	const path = text.slice(1);
 	try {
 		return await readBytes(path, limit);

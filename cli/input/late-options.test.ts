@@ -29,7 +29,7 @@ it.each([
 
 it("warns without the value if a word that looks like an option stays an argument", () => {
 	const { rest, warnings } = parse("key -token=SECRET", two);
-	expect([rest, warnings]).toEqual(["key -token=SECRET", [expect.stringMatching(/^-token is used as an argument/)]]);
+	expect([rest, warnings]).toEqual(["key -token=SECRET", [expect.stringMatching(/^-token is treated as an argument/)]]);
 });
 
 it("refuses a mistyped option instead of using it as a value", () => {

@@ -1,11 +1,12 @@
 import { DiscoError } from "../../lib/errors.ts";
 
-/** Parses words such as `key=value`. Fails with `FLAG_VALUE_INVALID`. */
+/** Parses `key=value` arguments. Fails with `FLAG_VALUE_INVALID`. */
 export function keyValues(words: readonly string[] | undefined, flag: string): Readonly<Record<string, string>> {
 	return Object.fromEntries(
 		(words ?? []).map((word) => {
 			const equals = word.indexOf("=");
-			if (equals < 1) throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag}: "${word}" is not key=value`);
+			if (equals < 1)
+				throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag}: "${word}" is not of the form key=value`);
 			return [word.slice(0, equals), word.slice(equals + 1)];
 		}),
 	);

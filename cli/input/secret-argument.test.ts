@@ -19,7 +19,7 @@ it.each([
 
 it.each([
 	["", "standard input is empty"],
-	["a b", "standard input contains more than a secret"],
+	["a b", "standard input contains more than just a secret"],
 ])("refuses %j", async (text, message) => {
 	await expect(secretArgument("-", io(text))).rejects.toThrow(message);
 });

@@ -1,28 +1,22 @@
 import { oneLine } from "../../lib/api/verdict/one-line.ts";
 import { wrapped } from "./wrap.ts";
 
-/** Returns rows as a text table. Two spaces separate the columns, and lines have no spaces at the end. */
+/** Formats rows as a text table. Columns are separated by two spaces, and lines have no trailing spaces. */
 export function columns(given: readonly (readonly string[])[]): string {
 	const rows = given.map((row) => row.map(oneLine));
 	const widths: number[] = [];
 	for (const row of rows) {
 		for (const [index, cell] of row.entries()) widths[index] = Math.max(widths[index] ?? 0, cell.length);
 	}
-	return rows
-		.map(
-			(row) =>
-				`${row
-					.map((cell, index) => cell.padEnd(widths[index] ?? 0))
-					.join("  ")
-					.trimEnd()}\n`,
-		)
-		.join("");
+
+	const padRow = (row: readonly string[]) => row.map((cell, index) => cell.padEnd(widths[index] ?? 0)).join("  ");
+	return rows.map((row) => `${padRow(row).trimEnd()}\n`).join("");
 }
 
 /**
- * Returns a table like `columns`. The first row has the titles. If the terminal is too narrow, the columns with the titles in
- * `expendable` are left out, one after another, until the rest fits. If it never fits, each row becomes a block of lines. If the output
- * is not a terminal, the table keeps all columns, because programs may read it.
+ * Formats a table like `columns`, with the titles in the first row. If the terminal is too narrow, the columns listed
+ * in `expendable` are dropped one by one until the table fits. If it still does not fit, each row becomes a block of
+ * lines. If the output is not a terminal, all columns are kept, because a program may be reading it.
  */
 export function fittedColumns(
 	rows: readonly (readonly string[])[],
@@ -35,6 +29,7 @@ export function fittedColumns(
 		const at = shown[0]?.indexOf(title) ?? -1;
 		if (at >= 0) shown = shown.map((row) => row.filter((_, index) => index !== at));
 	}
+
 	const text = columns(shown);
 	return width === undefined || fits(text, width)
 		? text
@@ -44,20 +39,27 @@ export function fittedColumns(
 			);
 }
 
-/** A column that may be shortened down to `min` characters. Names keep their end, because that is where they usually differ. */
+/**
+ * A column that may be truncated to as few as `min` characters. Names keep their end, because that is where they
+ * usually differ.
+ */
 interface Clip {
 	readonly title: string;
 	readonly min: number;
 	readonly keeps: "beginning" | "end";
 }
 
-/** Returns the lines of a table with one line for each row. The columns in `clips` are shortened, in this order, until it fits. */
+/**
+ * Formats a table as an array with one line per row. The columns in `clips` are truncated, in that order, until the
+ * table fits.
+ */
 export function clippedLines(
 	given: readonly (readonly string[])[],
 	{ width, clips }: { readonly width: number; readonly clips: readonly Clip[] },
 ): readonly string[] {
 	let rows = given.map((row) => row.map(oneLine));
 	const titles = given[0] ?? [];
+
 	for (const { title, min, keeps } of clips) {
 		const widths = titles.map((_, at) => rows.reduce((most, row) => Math.max(most, row[at]?.length ?? 0), 0));
 		const excess = widths.reduce((sum, each) => sum + each + 2, -2) - width;
@@ -66,6 +68,7 @@ export function clippedLines(
 		const clip = (cell: string) => (keeps === "end" ? `…${cell.slice(1 - max)}` : `${cell.slice(0, max - 1)}…`);
 		rows = rows.map((row) => row.map((cell, index) => (index === at && cell.length > max ? clip(cell) : cell)));
 	}
+
 	return columns(rows).split(/(?<=\n)/);
 }
 
@@ -75,7 +78,7 @@ function fits(text: string, width: number): boolean {
 	return text.split("\n").every((line) => line.length <= width);
 }
 
-/** Returns a block for each row: the first cell, and below it the others with their titles. */
+/** Formats each row as a block: its first cell, followed by the other cells with their titles, one per line. */
 function blocks([titles = [], ...rows]: readonly (readonly string[])[], width: number): string {
 	const indent = " ".repeat(Math.max(...titles.slice(1).map((title) => title.length)) + 4);
 	return rows

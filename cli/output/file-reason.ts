@@ -1,13 +1,13 @@
 import { errorCode, errorMessage } from "../../lib/errors.ts";
 
 const reasons: Readonly<Record<string, string>> = {
-	ENOENT: "there is no such file or folder",
+	ENOENT: "no such file or directory",
 	EACCES: "permission denied",
-	EISDIR: "it is a folder",
-	ENOTDIR: "a part of its path is not a folder",
+	EISDIR: "it is a directory",
+	ENOTDIR: "part of its path is not a directory",
 };
 
-/** Returns why a file that the user named cannot be read or written, without Node's codes. */
+/** Explains in plain words, without Node's error codes, why a file cannot be read or written. */
 export function fileReason(error: unknown): string {
 	return reasons[errorCode(error) ?? ""] ?? errorMessage(error);
 }

@@ -2,7 +2,7 @@ import { DiscoError } from "../../lib/errors.ts";
 import { type Encodable, encodeJson } from "../../lib/json/index.ts";
 import type { FlagSpecs } from "../../lib/options/flags.ts";
 
-/** The option of all commands that print lists. */
+/** The `-format` flag, shared by all commands that print lists. */
 export const formatFlags = {
 	format: { kind: "string", usage: "Output format: pretty or json (default: pretty)", placeholder: "format" },
 } as const satisfies FlagSpecs;
@@ -11,10 +11,10 @@ export const formatFlags = {
 export function wantsJson(format: string | undefined): boolean {
 	if (format === undefined || format === "pretty") return false;
 	if (format === "json") return true;
-	throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is not pretty or json`);
+	throw new DiscoError("FLAG_VALUE_INVALID", `option -format must be pretty or json (got "${format}")`);
 }
 
-/** Returns a value of the API as indented JSON, for `-format=json`. */
+/** Formats an API value as indented JSON, for `-format=json`. */
 export function jsonText(value: unknown): string {
 	return `${encodeJson(value as Encodable, true)}\n`;
 }

@@ -53,7 +53,7 @@ const synonyms: Readonly<Record<string, string>> = {
 };
 
 const mesh = "disco has no service mesh";
-/** Commands of Consul that disco does not have. */
+/** Consul commands that disco does not have, with the reason. */
 const absent: Readonly<Record<string, string>> = {
 	"disco intention": mesh,
 	"disco peering": `${mesh}; datacenters are connected with disco join -wan`,
@@ -64,8 +64,10 @@ export function meantCommand(path: string, name: string, known: readonly string[
 	const typed = `${path} ${name.toLowerCase()}`;
 	const reason = Object.hasOwn(absent, typed) ? absent[typed] : undefined;
 	if (reason !== undefined) return reason;
+
 	const synonym = Object.hasOwn(synonyms, typed) ? synonyms[typed] : undefined;
 	if (synonym !== undefined) return `did you mean "${synonym}"?`;
+
 	const similar =
 		nearest(name.toLowerCase(), known) ?? known.find((each) => name.length > 2 && each.startsWith(name.toLowerCase()));
 	return similar === undefined ? undefined : `did you mean "${path} ${similar}"?`;

@@ -36,6 +36,7 @@ export function overviewText(commands: Readonly<Record<string, { readonly summar
 		);
 		return lines.length === 0 ? [] : [`${title}\n${lines.join("")}`];
 	});
+
 	const last = all
 		? 'Run "disco COMMAND -h" for options and examples.\n'
 		: 'Run "disco help -all" for every command, or "disco COMMAND -h" for options.\n';

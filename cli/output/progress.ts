@@ -1,4 +1,4 @@
-/** Shows the progress of a long command. It does so only on a terminal, so that scripts do not see it. */
+/** Shows the progress of a long-running command. It only writes to a terminal, so that scripts do not see it. */
 export interface Progress {
 	add(count: number): void;
 	/** Removes the line from the terminal. */
@@ -7,22 +7,25 @@ export interface Progress {
 
 const pauseMs = 200;
 
-/** Counts `what` on stderr, up to `total` if that is known. */
+/** Shows a running count of `what` on stderr, out of `total` if that is known. */
 export function createProgress(what: string, total?: number, terminal: ProgressTerminal = process.stderr): Progress {
 	const startedMs = performance.now();
 	let done = 0;
 	let shownMs = startedMs;
 	let isShown = false;
+
 	return {
 		add(count) {
 			done += count;
 			const nowMs = performance.now();
 			if (terminal.isTTY !== true || nowMs - shownMs < pauseMs) return;
+
 			shownMs = nowMs;
 			isShown = true;
 			const share = total === undefined ? "" : ` of ${total} (${Math.floor((done / Math.max(1, total)) * 100)} %)`;
 			terminal.write(`\r${done}${share} ${what}\u001b[K`);
 		},
+
 		end() {
 			if (isShown) terminal.write("\r\u001b[K");
 			isShown = false;
@@ -30,15 +33,17 @@ export function createProgress(what: string, total?: number, terminal: ProgressT
 	};
 }
 
-/** Shows how long a single call has taken, after the first second. */
+/** Shows the elapsed time of a single long call, starting after one second. */
 export function createWaiting(what: string, terminal: ProgressTerminal = process.stderr): { end(): void } {
 	if (terminal.isTTY !== true) return { end: () => {} };
+
 	const startedMs = performance.now();
 	let isShown = false;
 	const timer = setInterval(() => {
 		isShown = true;
 		terminal.write(`\r${Math.round((performance.now() - startedMs) / 1000)} s ${what}\u001b[K`);
 	}, 1000);
+
 	return {
 		end() {
 			clearInterval(timer);
@@ -47,7 +52,7 @@ export function createWaiting(what: string, terminal: ProgressTerminal = process
 	};
 }
 
-/** The part of standard error that progress uses. */
+/** The subset of `process.stderr` that the progress display uses. */
 export interface ProgressTerminal {
 	readonly isTTY?: boolean;
 	write(text: string): unknown;

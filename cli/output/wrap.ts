@@ -6,8 +6,8 @@ export function outputWidth(io: { readonly columns?: number | undefined }): numb
 }
 
 /**
- * Breaks text into lines of at most `width` characters, which begin with `indent`. Lines that begin with three spaces are meant for
- * pasting and stay whole.
+ * Wraps text into lines of at most `width` characters, each starting with `indent`. Lines that start with three spaces
+ * are meant to be pasted, and are not wrapped.
  */
 export function wrapped(text: string, { indent, width }: { readonly indent: string; readonly width: number }): string {
 	const lines: string[] = [];
@@ -16,6 +16,7 @@ export function wrapped(text: string, { indent, width }: { readonly indent: stri
 			lines.push(paragraph);
 			continue;
 		}
+
 		let line = "";
 		for (const word of paragraph.split(" ")) {
 			if (line !== "" && indent.length + line.length + 1 + word.length > width) {
@@ -25,10 +26,11 @@ export function wrapped(text: string, { indent, width }: { readonly indent: stri
 		}
 		lines.push(line);
 	}
+
 	return lines.map((line) => `${`${indent}${line}`.trimEnd()}\n`).join("");
 }
 
-/** Returns a text after its label. Further lines are indented as far as the first. */
+/** Prefixes text with a label, and indents continuation lines to align with the text. */
 export function labelled(label: string, text: string, width: number): string {
 	return `${label}${wrapped(text, { indent: " ".repeat(label.length), width }).trimStart()}`;
 }

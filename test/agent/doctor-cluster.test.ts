@@ -179,7 +179,7 @@ describe("disco doctor finds", () => {
 		await finds(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
 		const refused = await outcome(process.execPath, [program, "leave", `-http-addr=${second?.host}:8500`]);
 		expect(refused.exitCode).toBe(1);
-		expect(refused.stderr).toMatch(/without s2 nothing could be written.*Start s3 again/);
+		expect(refused.stderr).toMatch(/removing s2 would block all writes.*Restart s3 or/);
 		await finds(`${network}.41`, ["SERVER_FAILED", "NO_SPARE_SERVER"]);
 	}, 90_000);
 

@@ -24,16 +24,20 @@ describe("disco with mistyped words", () => {
 	afterAll(() => agent.kill("SIGKILL"));
 
 	it.each<[string, number, RegExp]>([
-		["services register -name=web -port=99999", 1, /-port: 99999 is not 0 to 65535/],
+		["services register -name=web -port=99999", 1, /-port must be between 0 and 65535 \(got 99999\)/],
 		["services register -name=web -address=http://10.0.0.1", 1, /not an IP address or host name/],
 		["services register -name=", 1, /the service has no name/],
-		["services register web", 1, /write -name web/],
-		["services register api.json", 1, /inside of service \{/],
-		["services register empty.json", 1, /no service is in empty\.json/],
+		["services register web", 1, /use -name web/],
+		["services register api.json", 1, /Wrap the definition in service \{/],
+		["services register empty.json", 1, /no service is defined in empty\.json/],
 		["services register notepad.hcl", 0, /^Registered: saved\n$/],
-		["services register notepad.hcl -old.json", 0, /^Registered: saved\nWarning: no service is in -old\.json\n$/],
+		[
+			"services register notepad.hcl -old.json",
+			0,
+			/^Registered: saved\nWarning: no service is defined in -old\.json\n$/,
+		],
 		["services deregister -id=web", 1, /service web is registered here as web-1/],
-		["services deregister web-1", 1, /write -id web-1/],
+		["services deregister web-1", 1, /use -id web-1/],
 		[
 			"services list",
 			0,
@@ -55,8 +59,8 @@ describe("disco with mistyped words", () => {
 		["kv get -recurse nothing/", 0, /^No key begins with nothing\/\n$/],
 		["kv rollback app/a", 1, /kv_history/],
 		["snapshot inspect text", 1, /text is not a snapshot.*not a gzip archive/],
-		["snapshot inspect folder", 1, /folder cannot be read: it is a folder/],
-		["snapshot save no/folder", 1, /no\/folder cannot be written: there is no such file or folder/],
+		["snapshot inspect folder", 1, /folder cannot be read: it is a directory/],
+		["snapshot save no/folder", 1, /no\/folder cannot be written: no such file or directory/],
 		["exec uptime", 0, /disable_remote_exec = false/],
 	])("%s", async (line, exitCode, text) => {
 		const found = await outcome(process.execPath, [program, ...line.split(" ")], {

@@ -46,15 +46,18 @@ test("a host outside Docker is served, checked, replaced and removed", async () 
 test.each([
 	["add a.example.com http://127.0.0.1 alow=lan", "did you mean allow?"],
 	["add a.example.com http://127.0.0.1 allow lan", "neither a URL nor OPTION=VALUE"],
-	["add a.example.com http://127.0.0.1 allow=lan, 192.0.2.7", "the word after the option allow is not"],
-	["add a.example.com http://127.0.0.1 request_header_x=Bearer secret", "the word after the option request_header_x"],
-	["add a.example.com http://127.0.0.1 https://127.0.0.1", "one scheme"],
+	["add a.example.com http://127.0.0.1 allow=lan, 192.0.2.7", "the argument after the option allow is not"],
+	[
+		"add a.example.com http://127.0.0.1 request_header_x=Bearer secret",
+		"the argument after the option request_header_x",
+	],
+	["add a.example.com http://127.0.0.1 https://127.0.0.1", "the same scheme"],
 	["add a.example.com http://127.0.0.1/admin", "rewrite=PATH"],
 	["add a.example.com http://127.0.0.1:99999", "is not a target"],
-	["add a.example.com http://ada:secret@127.0.0.1", "cannot have a user"],
+	["add a.example.com http://ada:secret@127.0.0.1", "cannot contain a user"],
 	["add tcp://:5432 tcp://127.0.0.1:5432 auth=staff", "does not work with tcp://"],
 	["add tcp://:5432 127.0.0.1", "has no port"],
-	["remove a.example.com", "is not an added route"],
+	["remove a.example.com", "is not a manually added route"],
 ])("%s changes nothing", async (line, reason) => {
 	expect(await site.routes(...line.split(" "))).toMatchObject({ exitCode: 1, stderr: expect.stringContaining(reason) });
 	expect(await services()).toEqual(["consul"]);

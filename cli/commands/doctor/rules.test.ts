@@ -325,7 +325,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 			"degraded  api        5/8      12 min  connection refused; some lost with s3",
 			"degraded  cart       3/3      12 min  1 warns: 429 Too Many Requests",
 			"disco services NAME prints the whole cause",
-			"s3 also degrades mailer.",
+			"Losing s3 also degrades mailer.",
 			"",
 			"blog.test: no certificate (for 0 s)",
 			"",

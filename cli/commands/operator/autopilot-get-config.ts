@@ -4,15 +4,17 @@ import { type AutopilotConfig, autopilotConfigPath } from "./autopilot-config.ts
 
 export const autopilotGetConfig = simpleCommand({
 	usage: "[options]",
-	about: "Print the settings for adding, removing and watching servers.",
+	about: "Print the Autopilot settings, which control how servers are added, removed and monitored.",
 	examples: ["disco operator autopilot get-config"],
 	flags: { ...serverFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		const response = await withClient(values, io, (client) =>
 			client.call({ path: autopilotConfigPath, query: { stale: values.stale } }),
 		);
 		const config = JSON.parse(response.body.toString("utf8")) as AutopilotConfig;
+
 		const rows: readonly (readonly [string, unknown])[] = [
 			["CleanupDeadServers", config.CleanupDeadServers],
 			["LastContactThreshold", config.LastContactThreshold],

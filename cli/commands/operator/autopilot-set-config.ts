@@ -4,12 +4,12 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { type AutopilotConfig, autopilotConfigPath } from "./autopilot-config.ts";
 
-/** Limits the attempts. One fails if another client changes the settings between reading and writing. */
+/** Limits the retries. An attempt fails if another client changes the settings between the read and the write. */
 const attemptsMax = 5;
 
 export const autopilotSetConfig = simpleCommand({
 	usage: "[options]",
-	about: "Change the settings that are given; all others stay as they are.",
+	about: "Change the specified Autopilot settings and leave all others unchanged.",
 	examples: ["disco operator autopilot set-config -cleanup-dead-servers=false"],
 	flags: {
 		"cleanup-dead-servers": {
@@ -24,17 +24,25 @@ export const autopilotSetConfig = simpleCommand({
 		},
 		"max-trailing-logs": {
 			kind: "int",
-			usage: "Mark a server unhealthy if it lacks more entries than this",
+			usage: "Mark a server unhealthy if it trails the leader by more than this many entries",
 			placeholder: "entries",
 		},
-		"min-quorum": { kind: "int", usage: "Number of servers below which none is removed", placeholder: "count" },
+		"min-quorum": {
+			kind: "int",
+			usage: "Minimum number of servers to keep when removing failed ones",
+			placeholder: "count",
+		},
 		"redundancy-zone-tag": { kind: "string", usage: "Accepted for compatibility", hidden: true },
-		"server-stabilization-time": { kind: "duration", usage: "Time that a new server must be healthy before it votes" },
+		"server-stabilization-time": {
+			kind: "duration",
+			usage: "How long a new server must be healthy before it becomes a voter",
+		},
 		"upgrade-version-tag": { kind: "string", usage: "Accepted for compatibility", hidden: true },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		const changes = without({
 			CleanupDeadServers: truth("cleanup-dead-servers", values["cleanup-dead-servers"]),
 			LastContactThreshold: duration(values["last-contact-threshold"]),
@@ -45,10 +53,12 @@ export const autopilotSetConfig = simpleCommand({
 			DisableUpgradeMigration: truth("disable-upgrade-migration", values["disable-upgrade-migration"]),
 			UpgradeVersionTag: values["upgrade-version-tag"],
 		});
+
 		return withClient(values, io, async (client) => {
 			for (let attempt = 0; attempt < attemptsMax; attempt++) {
 				const response = await client.call({ path: autopilotConfigPath });
 				const current = JSON.parse(response.body.toString("utf8")) as AutopilotConfig;
+
 				const written = await client.call({
 					method: "PUT",
 					path: autopilotConfigPath,
@@ -56,9 +66,11 @@ export const autopilotSetConfig = simpleCommand({
 					json: { ...current, ...changes },
 				});
 				if (written.body.toString("utf8").trim() !== "true") continue;
+
 				io.stdout("Configuration updated\n");
 				return 0;
 			}
+
 			throw new DiscoError("CONFLICT", "other clients keep changing the settings; try again");
 		});
 	},
@@ -70,14 +82,14 @@ function duration(ms: number | undefined): string | undefined {
 
 function count(flag: string, value: number | undefined): number | undefined {
 	if (value !== undefined && value < 0)
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag}: ${value} is below 0`);
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag} must not be negative (got ${value})`);
 	return value;
 }
 
 function truth(flag: string, text: string | undefined): boolean | undefined {
 	if (text === undefined) return undefined;
 	if (text !== "true" && text !== "false") {
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag}: "${text}" is not true or false`);
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -${flag} must be true or false (got "${text}")`);
 	}
 	return text === "true";
 }

@@ -40,9 +40,11 @@ export const autopilotState = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const response = await withClient(values, io, (client) =>
 			client.call({ path: "/v1/operator/autopilot/state", query: { stale: values.stale } }),
 		);
+
 		const state = JSON.parse(response.body.toString("utf8")) as AutopilotState;
 		io.stdout(json ? `${JSON.stringify(state, null, "   ")}\n` : pretty(state));
 		return 0;
@@ -53,6 +55,7 @@ function pretty(state: AutopilotState): string {
 	const list = (title: string, ids: readonly string[]) =>
 		ids.length === 0 ? [] : [`${title}:`, ...ids.map((id) => `   ${id}`)];
 	const servers = Object.entries(state.Servers ?? {}).sort(([, a], [, b]) => (a.Name < b.Name ? -1 : 1));
+
 	return [
 		`Healthy:                      ${state.Healthy}`,
 		`Failure Tolerance:            ${state.FailureTolerance}`,

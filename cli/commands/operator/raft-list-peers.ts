@@ -7,22 +7,25 @@ import { ifUnanswered } from "../unanswered.ts";
 
 export const raftListPeers = simpleCommand({
 	usage: "[options]",
-	about: "Print the servers of the replicated log, and how many entries each one lacks compared with the leader.",
+	about: "Print the Raft peers and how many log entries each one is behind the leader.",
 	examples: ["disco operator raft list-peers"],
 	flags: { ...formatFlags, ...serverFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const options = values.stale === true ? { stale: true } : {};
 		const [{ Servers }, health] = await withClient(values, io, async ({ operator }) => [
 			await operator.raftConfiguration(options),
 			// Consul 1.14 does not print how far the servers are behind.
 			isCompatible(io) || json ? undefined : await operator.autopilotHealth().catch(ifUnanswered(undefined)),
 		]);
+
 		if (json) {
 			io.stdout(jsonText(Servers));
 			return 0;
 		}
+
 		const titles = ["Node", "ID", "Address", "State", "Voter", "RaftProtocol"];
 		const rows = Servers.map((server) => [
 			server.Node,
@@ -33,6 +36,7 @@ export const raftListPeers = simpleCommand({
 			server.ProtocolVersion,
 			...(health === undefined ? [] : distance(server, health)),
 		]);
+
 		io.stdout(
 			fittedColumns([health === undefined ? titles : [...titles, "Commit Index", "Trails Leader By"], ...rows], {
 				width: io.columns,
@@ -43,12 +47,13 @@ export const raftListPeers = simpleCommand({
 	},
 });
 
-/** Returns the last entry of a server and how far it is behind the leader, in the form of newer versions of Consul. */
+/** Returns a server's last log index and how far it trails the leader, formatted as in newer versions of Consul. */
 function distance(server: RaftConfiguration["Servers"][number], { Servers }: AutopilotHealth): readonly string[] {
 	const indexOf = (wanted: (each: AutopilotHealth["Servers"][number]) => boolean) => Servers.find(wanted)?.LastIndex;
 	const own = indexOf(({ ID }) => ID === server.ID);
 	if (own === undefined) return ["-", "-"];
 	if (server.Leader) return [String(own), "-"];
+
 	const behind = Math.max(0, (indexOf(({ Leader }) => Leader) ?? own) - own);
 	return [String(own), `${behind} ${behind === 1 ? "commit" : "commits"}`];
 }

@@ -5,8 +5,8 @@ import { forceFlags, guardQuorum } from "../pool/quorum-guard.ts";
 
 export const raftRemovePeer = simpleCommand({
 	usage: "[options]",
-	about: `Remove a server from the replicated log. Do this only if it is permanently lost and "disco force-leave" did not remove it. A server that is
-alive leaves with "disco leave".`,
+	about: `Remove a server from the Raft configuration. Do this only if it is permanently lost and "disco force-leave" did not remove it. To remove a
+running server, use "disco leave".`,
 	examples: ["disco operator raft remove-peer -address 10.0.0.7:8300"],
 	flags: {
 		address: { kind: "string", usage: "Address of the server to remove (IP:PORT)", placeholder: "address" },
@@ -19,14 +19,16 @@ alive leaves with "disco leave".`,
 		requireArguments(rest, 0, 0, "options only");
 		const { address, id } = values;
 		if ((address === undefined) === (id === undefined)) {
-			throw new DiscoError("ARGUMENT_INVALID", "give exactly one of -address and -id");
+			throw new DiscoError("ARGUMENT_INVALID", "specify exactly one of -address and -id");
 		}
+
 		await withClient(values, io, async (client) => {
 			const isMeant = (server: { readonly id: string; readonly address: string }) =>
 				address === undefined ? server.id === id : server.address === address;
 			await guardQuorum(client, isMeant, { io, force: values.force, isElsewhere: values.datacenter !== undefined });
 			await client.call({ method: "DELETE", path: "/v1/operator/raft/peer", query: { address, id } });
 		});
+
 		io.stdout(`Removed: ${address ?? id}\n`);
 		return 0;
 	},

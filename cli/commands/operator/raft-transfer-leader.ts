@@ -10,11 +10,12 @@ export const raftTransferLeader = simpleCommand({
 	],
 	flags: {
 		datacenter: { kind: "string", usage: "Datacenter to use (default: the agent's own)", placeholder: "name" },
-		id: { kind: "string", usage: "ID of the new leader (default: the server with the most entries)" },
+		id: { kind: "string", usage: "ID of the new leader (default: the server with the most up-to-date log)" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		const { id } = values;
 		await withClient(values, io, (client) =>
 			client.call({ method: "POST", path: "/v1/operator/raft/transfer-leader", query: { id } }),

@@ -9,7 +9,7 @@ interface ServiceUsage {
 	readonly ServiceInstances: number;
 	/** Number of mesh services of each kind. disco stores them, but they have no effect. */
 	readonly ConnectServiceInstances: Readonly<Record<string, number>>;
-	/** Number of services that do not belong to a mesh, without the servers themselves. */
+	/** Number of service instances that are not part of a service mesh, excluding the servers themselves. */
 	readonly BillableServiceInstances: number;
 	readonly Nodes: number;
 }
@@ -22,8 +22,8 @@ export const usageInstances = simpleCommand({
 	examples: ["disco operator usage instances", "disco operator usage instances -all-datacenters"],
 	flags: {
 		"all-datacenters": { kind: "bool", usage: "Count in all datacenters" },
-		billable: { kind: "bool", usage: "Only services that do not belong to a mesh" },
-		connect: { kind: "bool", usage: "Only services of a mesh" },
+		billable: { kind: "bool", usage: "Only services that are not part of a service mesh" },
+		connect: { kind: "bool", usage: "Only services that are part of a service mesh" },
 		...formatFlags,
 		...serverFlags,
 		...clientFlags,
@@ -31,15 +31,18 @@ export const usageInstances = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const query = { global: values["all-datacenters"], stale: values.stale };
 		const response = await withClient(values, io, (client) => client.call({ path: "/v1/operator/usage", query }));
 		const { Usage } = JSON.parse(response.body.toString("utf8")) as {
 			readonly Usage: Readonly<Record<string, ServiceUsage>>;
 		};
+
 		if (json) {
 			io.stdout(jsonText(Usage));
 			return 0;
 		}
+
 		const rows = Object.entries(Usage).sort(([a], [b]) => (a < b ? -1 : 1));
 		if (values.connect !== true) io.stdout(`${ordinary(rows)}\n`);
 		if (values.billable !== true) io.stdout(mesh(rows));
@@ -51,6 +54,7 @@ function ordinary(rows: Rows): string {
 	const total = (count: (usage: ServiceUsage) => number) =>
 		String(rows.reduce((sum, [, usage]) => sum + count(usage), 0));
 	const instances = total(({ BillableServiceInstances }) => BillableServiceInstances);
+
 	return [
 		`Billable Service Instances Total: ${instances}\n`,
 		...rows.map(([name, usage]) => `${name} Billable Service Instances: ${usage.BillableServiceInstances}\n`),

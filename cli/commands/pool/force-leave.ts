@@ -8,12 +8,12 @@ import { forceFlags, guardQuorum } from "./quorum-guard.ts";
 
 export const forceLeave = simpleCommand({
 	usage: "[options] NODE",
-	about: `Remove a failed agent from the pool as if it had left, together with its node and services. An agent that is still alive joins again. A
-failed server is removed from the replicated log, too: do this only if it is permanently lost. "disco status" then stops reporting it.`,
+	about: `Remove a failed agent from the pool as if it had left, together with its node and services. An agent that is still alive will rejoin. A
+failed server is also removed from the Raft configuration, so do this only if it is permanently lost. "disco status" then stops reporting it.`,
 	examples: ["disco force-leave node-7", "disco force-leave -prune node-7"],
 	flags: {
-		prune: { kind: "bool", usage: "Remove it from the list of members immediately" },
-		wan: { kind: "bool", usage: "Use the pool of all datacenters' servers" },
+		prune: { kind: "bool", usage: "Remove the agent from the member list immediately" },
+		wan: { kind: "bool", usage: "Use the WAN pool (the servers of all datacenters)" },
 		...forceFlags,
 		...clientFlags,
 	},
@@ -21,8 +21,10 @@ failed server is removed from the replicated log, too: do this only if it is per
 		requireArguments(rest, 1, 1, "one NODE");
 		const [node = ""] = rest;
 		const options = { prune: values.prune === true, wan: values.wan === true };
+
 		await withClient(values, io, async (client) => {
 			if (!options.wan) await guardQuorum(client, ({ name }) => name === node, { io, force: values.force });
+
 			const isMember = await leavePool(client, node, options);
 			const wasLost = !options.wan && (await forgetLostServer(client, node, io));
 			if (!isMember && !wasLost) throw await unknownMember(client, node, options);
@@ -31,7 +33,7 @@ failed server is removed from the replicated log, too: do this only if it is per
 	},
 });
 
-/** Returns false if the pool has no such member. */
+/** Forces the node out of the gossip pool. Returns false if the pool has no such member. */
 async function leavePool(
 	client: Client,
 	node: string,
@@ -46,16 +48,20 @@ async function leavePool(
 	}
 }
 
-/** Makes the cluster forget a lost server, and returns whether the node was one. The pool may have forgotten it long ago. */
+/**
+ * Removes the node from the cluster if it is a lost server, and returns whether it was. The gossip pool may have
+ * dropped it long ago.
+ */
 async function forgetLostServer(client: Client, node: string, io: CommandIo): Promise<boolean> {
 	const limit = { timeoutMs: responseMsMax };
 	const read = async () => ((await client.status.leader(limit)) === "" ? [] : readLostServers(client, limit));
 	const all = await read().catch((error: unknown) => {
-		// Members can be removed while no server answers, so this is not a failure of the command.
+		// Members can be removed even when no server responds, so this does not fail the command.
 		if (!isCompatible(io))
 			io.stderr(`Warning: failed to check whether ${node} is a lost server: ${errorMessage(error)}\n`);
 		return [];
 	});
+
 	const lost = all.find(({ Name }) => Name === node);
 	if (lost === undefined) return false;
 	await client.call({ method: "DELETE", path: "/v1/operator/raft/peer", query: { id: lost.ID }, ...limit });
@@ -65,13 +71,17 @@ async function forgetLostServer(client: Client, node: string, io: CommandIo): Pr
 const responseMsMax = 5_000;
 const failed = 4;
 
-/** Returns the error for an unknown node. It suggests only agents that failed, so that a typing error does not remove a healthy one. */
+/**
+ * Returns the error for an unknown node. It only suggests failed agents, so that a typo cannot lead to removing a
+ * healthy one.
+ */
 async function unknownMember(client: Client, node: string, { wan }: { readonly wan: boolean }): Promise<DiscoError> {
 	const members = await client.agent.members({ wan });
 	const similar = nearest(
 		node,
 		members.filter(({ Status }) => Status === failed).map(({ Name }) => Name),
 	);
-	const next = similar === undefined ? `disco members${wan ? " -wan" : ""} lists all` : `did you mean ${similar}?`;
-	return new DiscoError("MEMBER_UNKNOWN", `no agent of the pool has the name ${JSON.stringify(node)}; ${next}`);
+	const next =
+		similar === undefined ? `disco members${wan ? " -wan" : ""} lists all members` : `did you mean ${similar}?`;
+	return new DiscoError("MEMBER_UNKNOWN", `the pool has no agent named ${JSON.stringify(node)}; ${next}`);
 }

@@ -7,7 +7,7 @@ export const keygen = simpleCommand({
 	examples: ["disco agent -encrypt $(disco keygen)"],
 	flags: {},
 	async run({ rest }, io) {
-		requireArguments(rest, 0, 0, "nothing");
+		requireArguments(rest, 0, 0, "no arguments");
 		io.stdout(`${randomBytes(32).toString("base64")}\n`);
 		return 0;
 	},

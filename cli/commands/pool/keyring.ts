@@ -4,7 +4,7 @@ import { requireArguments, simpleCommand } from "../../command.ts";
 import { clientFlags, withClient } from "../../input/client-flags.ts";
 import { formatFlags, jsonText, wantsJson } from "../../output/format.ts";
 
-/** The keys of one pool in the answer of `GET /v1/operator/keyring`. */
+/** The keys of one pool in the response to `GET /v1/operator/keyring`. */
 interface Keyring {
 	readonly WAN: boolean;
 	readonly Datacenter: string;
@@ -19,7 +19,7 @@ const path = "/v1/operator/keyring";
 
 export const keyring = simpleCommand({
 	usage: "[options]",
-	about: `Manage the keys that encrypt gossip. To replace a key, install the new one everywhere, then use it, then remove the
+	about: `Manage the keys that encrypt gossip. To replace a key, install the new one everywhere, switch to it with -use, then remove the
 old one.`,
 	examples: ["disco keyring -list", "disco keyring -install $(disco keygen)"],
 	flags: {
@@ -35,18 +35,24 @@ old one.`,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		const relay = values["relay-factor"] ?? 0;
 		if (relay < 0 || relay > 5)
-			throw new DiscoError("FLAG_VALUE_INVALID", `option -relay-factor: ${relay} is not 0 to 5`);
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -relay-factor must be between 0 and 5 (got ${relay})`);
+
 		const given = (["install", "use", "remove"] as const).filter((each) => values[each] !== undefined);
 		const listing = values.list === true || values["list-primary"] === true;
 		const actions = given.length + (values.list === true ? 1 : 0) + (values["list-primary"] === true ? 1 : 0);
 		if (actions !== 1) {
-			throw new DiscoError("ARGUMENT_INVALID", "give exactly one of -install, -use, -remove, -list and -list-primary");
+			throw new DiscoError(
+				"ARGUMENT_INVALID",
+				"specify exactly one of -install, -use, -remove, -list and -list-primary",
+			);
 		}
 		if (values["local-only"] === true && !listing) {
-			throw new DiscoError("ARGUMENT_INVALID", "-local-only is for -list and -list-primary");
+			throw new DiscoError("ARGUMENT_INVALID", "-local-only can only be used with -list or -list-primary");
 		}
+
 		const query = { "relay-factor": relay === 0 ? undefined : relay, "local-only": values["local-only"] };
 		return withClient(values, io, async (client) => {
 			const [action] = given;
@@ -59,6 +65,7 @@ old one.`,
 				io.stdout(shown(await list(client, query), values["list-primary"] === true));
 				return 0;
 			}
+
 			io.stdout(`==> ${{ install: "Installing", use: "Changing", remove: "Removing" }[action]} the key ...\n`);
 			const method = { install: "POST", use: "PUT", remove: "DELETE" }[action];
 			await client.call({ method, path, query, json: { Key: values[action] } }).catch(explain);
@@ -67,12 +74,15 @@ old one.`,
 	},
 });
 
-/** Replaces the agent's error if gossip is not encrypted, because it repeats the same line for each member. */
+/**
+ * Rethrows the agent's error. If gossip is not encrypted, throws a shorter error instead, because the agent's repeats
+ * the same line for every member.
+ */
 function explain(error: unknown): never {
 	if (!/Keyring is empty/.test(errorMessage(error))) throw error;
 	throw new DiscoError(
 		"GOSSIP_NOT_ENCRYPTED",
-		"gossip is not encrypted, so no keys exist; start every agent with -encrypt and the same key (disco keygen makes one)",
+		"gossip is not encrypted, so no keys exist; start every agent with -encrypt and the same key (disco keygen generates one)",
 	);
 }
 

@@ -10,12 +10,14 @@ instead (systemctl restart, or SIGTERM).`,
 	flags: { ...forceFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		await withClient(values, io, async (client) => {
 			const { NodeID, Server } = (await client.agent.self()).Config;
 			if (Server) await guardQuorum(client, ({ id }) => id === NodeID, { io, force: values.force });
 			await client.agent.leave();
 		});
-		io.stdout("The agent leaves its pool and stops\n");
+
+		io.stdout("The agent is leaving its pool and shutting down\n");
 		return 0;
 	},
 });

@@ -9,7 +9,11 @@ beforeAll(() => new Promise<void>((resolve) => void server.listen(0, "127.0.0.1"
 afterAll(() => void server.close());
 
 it.each([
-	["says that the token may not read nodes if the agent shows no member at all", [], /no token that may read nodes/],
+	[
+		"says that the token may not read nodes if the agent shows no member at all",
+		[],
+		/no token with permission to read nodes/,
+	],
 	["says that a filter matches nothing", ["-filter=Name==x"], /^No member matches\n$/],
 ])("%s", async (_, options, text) => {
 	let errors = "";

@@ -10,7 +10,7 @@ const statusNames: Readonly<Record<number, string>> = { 1: "alive", 2: "leaving"
 
 export const members = simpleCommand({
 	usage: "[options]",
-	about: "Print the agents of the pool with their state and versions. The exit code is 2 when none matches.",
+	about: "Print the agents of the pool with their state and versions. The exit code is 2 if no member matches.",
 	examples: ["disco members", "disco members -detailed -status 'alive|failed'"],
 	flags: {
 		...formatFlags,
@@ -28,28 +28,32 @@ export const members = simpleCommand({
 	async run({ values }, io) {
 		const json = wantsJson(values.format);
 		const status = anchored(values.status ?? ".*");
+
 		const query = { wan: values.wan === true ? "1" : undefined, filter: values.filter };
 		const response = await withClient(values, io, (client) => client.call({ path: "/v1/agent/members", query }));
-		// An agent that is not in the WAN pool answers null.
+		// An agent that is not in the WAN pool returns null.
 		const all = (JSON.parse(response.body.toString("utf8")) as readonly AgentMember[] | null) ?? [];
 		const shown = all
 			.filter((member) => status.test(statusNames[member.Status] ?? "none"))
 			.map((member) => ({ member, segment: segmentOf(member) }))
 			.sort((a, b) => compare(a.segment, b.segment) || compare(a.member.Name, b.member.Name));
+
 		if (shown.length === 0) {
-			// Every agent knows itself, so an empty answer to this question is the effect of access control.
+			// Every agent lists at least itself, so an empty unfiltered list means that ACLs hid the members.
 			const isDenied = all.length === 0 && values.wan !== true && values.filter === undefined;
 			io.stderr(
 				isDenied
-					? "The agent shows no members, because the request had no token that may read nodes; give one with -token\n"
+					? "The agent returned no members because the request had no token with permission to read nodes; pass one with -token\n"
 					: "No member matches\n",
 			);
 			return 2;
 		}
+
 		if (json) {
 			io.stdout(jsonText(shown.map(({ member }) => member)));
 			return 0;
 		}
+
 		io.stdout(
 			values.detailed === true
 				? fittedColumns(
@@ -75,10 +79,11 @@ interface Shown {
 	readonly segment: string;
 }
 
-/** Returns the table of members. With DISCO_COMPAT=1, it has only Consul's columns. */
+/** Formats the members as a table. With DISCO_COMPAT=1, the table has only Consul's columns. */
 function table(shown: readonly Shown[], io: CommandIo): string {
 	const withOwnVersion = !isCompatible(io);
 	const titles = ["Node", "Address", "Status", "Type", "Build", "Protocol", "DC", "Partition", "Segment"];
+
 	return fittedColumns(
 		[
 			withOwnVersion ? [...titles, "Disco"] : titles,
@@ -99,7 +104,7 @@ function table(shown: readonly Shown[], io: CommandIo): string {
 	);
 }
 
-/** Returns disco's own version, which follows that of the API in the tag `build`. Consul's agents do not have one. */
+/** Returns the disco version, which follows the API version in the `build` tag, or "-" for a Consul agent. */
 function ownVersion({ Tags }: AgentMember): string {
 	const [, own = ""] = (Tags["build"] ?? "").split(":");
 	return /^\d/.test(own) ? own : "-";
@@ -109,7 +114,7 @@ function anchored(pattern: string): RegExp {
 	try {
 		return new RegExp(`^(?:${pattern})$`);
 	} catch {
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -status: "${pattern}" is not a regular expression`);
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -status: "${pattern}" is not a valid regular expression`);
 	}
 }
 

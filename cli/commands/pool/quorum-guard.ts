@@ -8,7 +8,7 @@ import { type CommandIo, isCompatible } from "../../command.ts";
 import { readServers } from "../doctor/servers.ts";
 import { ifUnanswered } from "../unanswered.ts";
 
-/** The option of commands that remove a server from the cluster. */
+/** The `-force` flag, shared by the commands that remove a server from the cluster. */
 export const forceFlags = {
 	force: { kind: "bool", usage: "Continue even if the servers lose quorum" },
 } as const satisfies FlagSpecs;
@@ -23,9 +23,11 @@ interface Seen {
 }
 
 /**
- * Refuses to remove a server if too few of the others are alive to elect a leader, or if that cannot be found out, and names the safe next
- * step. `isMeant` finds the server; if it finds none, because the agent is not a server, nothing happens. `isElsewhere` says that the client
- * names a datacenter, which may be another one. Consul does not check this, and neither does disco with DISCO_COMPAT=1.
+ * Throws if removing a server would leave too few live servers to elect a leader, or if that cannot be determined. The
+ * error describes the safe next step. Consul has no such check, so DISCO_COMPAT=1 skips it.
+ *
+ * `isTarget` selects the server to remove. If nothing matches, the agent is not a server and the check passes.
+ * `isElsewhere` means that the request specifies a datacenter, which may not be the agent's own.
  *
  * Errors: `NO_LEADER`, `QUORUM_ENDANGERED`, `QUORUM_UNKNOWN`.
  */
@@ -36,6 +38,7 @@ export async function guardQuorum(
 ): Promise<void> {
 	const { io, force, isElsewhere = false } = options;
 	if (force === true || isCompatible(io)) return;
+
 	const seen = await (isElsewhere ? seenByLeader(client) : seenHere(client, isMeant)).catch((error: unknown) => {
 		throw new DiscoError(
 			"QUORUM_UNKNOWN",
@@ -44,11 +47,14 @@ export async function guardQuorum(
 			{ cause: error },
 		);
 	});
+
 	const { servers } = seen;
 	const meant = servers.find(isMeant);
 	if (meant === undefined) return;
-	// Without votes, any server that is left can lead.
+
+	// With etcd there are no Raft elections, so any remaining server can lead.
 	if (seen.isOnEtcd) return guardLast(servers, meant, io);
+
 	const voters = servers.filter(({ isVoter }) => isVoter);
 	const lost = voters.filter(({ isAlive }) => !isAlive);
 	if (voters.length - lost.length < quorumOf(voters.length, { isOnEtcd: false })) {
@@ -59,26 +65,32 @@ export async function guardQuorum(
 			`too few servers are alive to change the list of servers\n${recoveryAdvice({ servers, dataDir, nodeId: self.Config.NodeID }, voters)}`,
 		);
 	}
+
 	const after = voters.filter((server) => server !== meant);
 	const aliveAfter = after.filter(({ isAlive }) => isAlive).length;
 	if (after.length > 0 && aliveAfter < quorumOf(after.length, { isOnEtcd: false })) {
 		const names = lost.filter((server) => server !== meant).map(({ name }) => name);
 		throw new DiscoError(
 			"QUORUM_ENDANGERED",
-			`without ${meant.name} nothing could be written: only ${aliveAfter} of ${after.length} servers would be alive. ` +
-				`Start ${names.join(", ")} again, or add a server (-server -retry-join) first. Remove failed servers before running ones; -force does it anyway`,
+			`removing ${meant.name} would block all writes: only ${aliveAfter} of ${after.length} servers would be alive. ` +
+				`Restart ${names.join(", ")} or add a server (-server -retry-join) first. Remove failed servers before running ones; -force skips this check`,
 		);
 	}
+
 	if (after.length > 1 && aliveAfter === quorumOf(after.length, { isOnEtcd: false }))
-		io.stderr(`Warning: ${aliveAfter} servers are left; when one more fails, nothing can be written\n`);
+		io.stderr(`Warning: ${aliveAfter} servers are left; if one more fails, writes will be blocked\n`);
 }
 
-/** Reads the servers of the agent's datacenter. Returns none if a client agent is meant, which can be removed while no server answers. */
+/**
+ * Reads the servers of the agent's datacenter. Returns no servers if the target is a client agent, because that can be
+ * removed even when no server responds.
+ */
 async function seenHere(client: Client, isMeant: (server: Named) => boolean): Promise<Seen> {
 	const members = await client.agent.members(limit);
 	const meant = members.filter(({ Name: name, Tags }) => isMeant({ id: Tags["id"] ?? "", name, address: "" }));
 	if (meant.length > 0 && meant.every(({ Tags }) => Tags["role"] !== "consul")) return { servers: [], isOnEtcd: false };
-	// Without an answer, the agent is asked for its own list of servers, as if no leader existed.
+
+	// If this request gets no response, assume that there is no leader and use the agent's own list of servers.
 	const leader = await client.status.leader(limit).catch(ifUnanswered(""));
 	return {
 		servers: await readServers(client, members, { hasLeader: leader !== "", ...limit }),
@@ -86,7 +98,9 @@ async function seenHere(client: Client, isMeant: (server: Named) => boolean): Pr
 	};
 }
 
-/** Asks a datacenter's leader which servers are alive, because an agent knows only the members of its own datacenter. */
+/**
+ * Asks a datacenter's leader which servers are alive, because an agent knows only the members of its own datacenter.
+ */
 async function seenByLeader(client: Client): Promise<Seen> {
 	const { Servers: all } = await client.operator.autopilotHealth(limit);
 	const servers = all.map((server) => ({
@@ -105,5 +119,5 @@ async function seenByLeader(client: Client): Promise<Seen> {
 /** Warns before the last server leaves. Its data stays in etcd. */
 function guardLast(servers: readonly ServerFact[], meant: ServerFact, io: CommandIo): void {
 	if (servers.some((server) => server !== meant && server.isAlive)) return;
-	io.stderr("Warning: no other server is alive; nothing can be read or written until one is started\n");
+	io.stderr("Warning: no other server is alive; nothing can be read or written until a server is started\n");
 }

@@ -9,38 +9,41 @@ const alive = 1;
 
 export const reachability = simpleCommand({
 	usage: "[options]",
-	about: `Send a gossip message to every agent of the pool, print the agents that did not acknowledge it in time, and explain what
-that means. The exit code is 0 if exactly the living agents acknowledged it, and 2 otherwise.`,
+	about: `Send a gossip message to every agent in the pool, print the agents that did not acknowledge it in time, and explain what
+that means. The exit code is 0 if all live agents and no others acknowledged it, and 2 otherwise.`,
 	examples: ["disco reachability", "disco reachability -timeout=10s -verbose"],
 	flags: {
 		...formatFlags,
-		timeout: { kind: "duration", usage: "Time to wait for the responses (default: by the size of the pool)" },
-		verbose: { kind: "bool", usage: "Print the agents that acknowledged it, with the time that it took" },
+		timeout: { kind: "duration", usage: "Time to wait for the responses (default: depends on the size of the pool)" },
+		verbose: { kind: "bool", usage: "Print the agents that acknowledged the message and how long each took" },
 		wan: { kind: "bool", usage: "Use the servers of all datacenters" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const { Members, Unknown } = await withClient(values, io, (client) =>
 			client.agent.reachability({
 				forMs: values.timeout,
 				wan: values.wan === true,
 			}),
 		);
+
 		const living = Members.filter(({ Status }) => Status === alive);
 		const silent = living.filter(({ AckMs }) => AckMs === null);
 		const gone = Members.filter(({ Status, AckMs }) => Status !== alive && AckMs !== null);
 		const isWhole = silent.length === 0 && gone.length === 0 && Unknown.length === 0;
+
 		if (json) {
 			io.stdout(jsonText({ Members, Unknown }));
 			return isWhole ? 0 : exitCodeNotAll;
 		}
+
 		if (values.verbose === true) io.stdout(lines(Members.filter(({ AckMs }) => AckMs !== null).sort(byTime)));
-		io.stdout(`${living.length - silent.length} of ${living.length} living members acknowledged.\n`);
+		io.stdout(`${living.length - silent.length} of ${living.length} live members acknowledged.\n`);
 		if (silent.length > 0) io.stdout(`\nNo acknowledgement from:\n${lines(silent)}${silentMeans}`);
-		if (gone.length > 0)
-			io.stdout(`\nAcknowledged, although they count as failed or left:\n${lines(gone)}${goneMeans}`);
+		if (gone.length > 0) io.stdout(`\nAcknowledged, but marked as failed or left:\n${lines(gone)}${goneMeans}`);
 		if (Unknown.length > 0)
 			io.stdout(
 				`\nAcknowledged, but not in the pool:\n${Unknown.map((name) => `  ${name}\n`).join("")}${unknownMeans}`,
@@ -50,20 +53,20 @@ that means. The exit code is 0 if exactly the living agents acknowledged it, and
 });
 
 const silentMeans = `
-They count as alive, but the message or their answer was lost. Either they
-failed in the last seconds ("disco members" will show it soon), or packets get
-lost. Look for a firewall that passes TCP but not UDP, for an advertised address
-that some members cannot reach, and for members that are too busy to answer.
+They are marked as alive, but the message or their reply was lost. Either they
+failed in the last few seconds ("disco members" will show it soon), or packets
+are being dropped. Look for a firewall that allows TCP but not UDP, an
+advertised address that some members cannot reach, or overloaded members.
 `;
 
 const goneMeans = `
-They receive gossip and answer, but probes of them failed. Either they have just
-come back, or packets get lost in one direction. Compare the address above with
-the one they listen on, and look for lost UDP packets between them and others.
+They receive gossip and reply to it, but failed their probes. Either they have
+just come back, or packets are being dropped in one direction. Compare the
+address above with the one they listen on, and check for UDP packet loss.
 `;
 
 const unknownMeans = `
-Two members may use the same name, or a member was just removed from the list
+Either two members have the same name, or a member was just removed from the list
 ("disco force-leave -prune").
 `;
 

@@ -7,16 +7,18 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 
 export const rtt = simpleCommand({
 	usage: "[options] NODE [NODE]",
-	about: "Estimate the round trip time between two nodes. The default for the second one is the agent's own node.",
+	about: "Estimate the round trip time between two nodes. The second node defaults to the agent's own.",
 	examples: ["disco rtt node-1 node-2"],
 	flags: {
-		wan: { kind: "bool", usage: "Use the servers of all datacenters, written as NODE.DATACENTER" },
+		wan: { kind: "bool", usage: "Use the servers of all datacenters, specified as NODE.DATACENTER" },
 		...clientFlags,
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 2, "one or two NODEs");
+
 		return withClient(values, io, async (client) => {
 			const [first = "", given] = rest;
+
 			const places = new Map<string, Coordinate>();
 			let own: string;
 			if (values.wan === true) {
@@ -29,17 +31,21 @@ export const rtt = simpleCommand({
 				own = given === undefined ? (await client.agent.self()).Config.NodeName : "";
 				for (const { Node, Coord } of (await client.coordinate.nodes()).value) places.set(Node, Coord);
 			}
+
 			const second = given ?? own;
 			const [from, to] = [first, second].map((node) => {
 				const place = places.get(node);
 				if (place === undefined) {
 					const similar = nearest(node, places.keys());
 					const next =
-						similar === undefined ? "a new agent needs some seconds to measure it" : `did you mean ${similar}?`;
-					throw new DiscoError("COORDINATE_MISSING", `no coordinate of node "${node}" is known; ${next}`);
+						similar === undefined
+							? "a new agent takes a few seconds to compute its coordinate"
+							: `did you mean ${similar}?`;
+					throw new DiscoError("COORDINATE_MISSING", `no coordinate is known for node "${node}"; ${next}`);
 				}
 				return place;
 			}) as [Coordinate, Coordinate];
+
 			const ms = roundTripSeconds(from, to) * 1000;
 			io.stdout(
 				`Estimated ${first} <-> ${second} rtt: ${ms.toFixed(3)} ms (using ${values.wan === true ? "WAN" : "LAN"} coordinates)\n`,

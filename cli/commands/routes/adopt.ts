@@ -8,42 +8,46 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 
 const waitMs = 45_000;
 const pollMs = 200;
-/** The permission ends with this session, so that an interrupted command does not replace records days later. */
+/**
+ * Permission to adopt expires with this session, so that an interrupted command does not cause records to be replaced
+ * days later.
+ */
 const permission = { Name: "disco routes adopt", TTL: "60s", LockDelay: "0s", Behavior: "delete" } as const;
 
 export const routesAdopt = simpleCommand({
 	usage: "[options] HOST...",
 	about:
-		"Replace the A, AAAA and CNAME records of these hosts by records that follow the machines (DISCO_DNS_RECORDS). The balancer logs the previous values.",
+		"Replace the A, AAAA and CNAME records of these hosts with records that disco keeps pointed at the machines (DISCO_DNS_RECORDS). The balancer logs the previous values.",
 	examples: ["disco routes adopt shop.example.com", "disco routes adopt '*.example.com'"],
 	flags: clientFlags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, Number.POSITIVE_INFINITY, "at least one HOST");
 		const hosts = rest.map((given) => parseRouteHost(given));
+
 		await withClient(values, io, async ({ kv, session }) => {
 			const { Foreign, Names } = parseLedger((await kv.raw(recordKeys.ledger)).value?.toString() ?? "");
 			const unknown = hosts.find((host) => !Foreign.includes(host) && !Names.includes(host));
 			if (unknown !== undefined)
 				throw failed(
 					unknown,
-					"no balancer has found records to replace; the host needs a route in a domain of DISCO_DNS_RECORDS",
+					"no balancer has found records to replace; the host needs a route in a domain listed in DISCO_DNS_RECORDS",
 				);
+
 			const acquire = await session.create(permission);
 			try {
 				for (const host of hosts) await kv.put(recordKeys.adopt + host, "", { acquire });
+
 				const untilMs = nodeClock.monotonicMs() + waitMs;
 				for (const host of hosts) {
 					while ((await kv.get(recordKeys.adopt + host)).value !== undefined) {
 						if (nodeClock.monotonicMs() > untilMs)
-							throw failed(
-								host,
-								`no balancer has replaced its records within ${waitMs / 1_000} s; disco routes shows why`,
-							);
+							throw failed(host, `no balancer replaced its records within ${waitMs / 1_000} s; disco routes shows why`);
 						await pause(pollMs, nodeClock);
 					}
+
 					if ((await session.info(acquire)).value === undefined)
-						throw failed(host, "the command's session has ended; try again");
-					io.stdout(`The records of ${host} now follow the machines\n`);
+						throw failed(host, "the command's session has expired; try again");
+					io.stdout(`The records of ${host} are now managed by disco and point at the machines\n`);
 				}
 			} finally {
 				await session.destroy(acquire);

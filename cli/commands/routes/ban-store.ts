@@ -4,7 +4,10 @@ import { crc32 } from "../../../lib/checksum/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { type Bans, bansText, parseBans, routeKeys } from "../../../lib/routes/index.ts";
 
-/** The bans are spread over this many keys, so that a change writes little, and a long list needs few keys. */
+/**
+ * The number of KV keys that the bans are spread over. Each change then writes little data, and even a long list needs
+ * few keys.
+ */
 const keyCount = 64;
 const bansPerKeyMax = 4_000;
 
@@ -16,14 +19,15 @@ function activeBans(pair: KvPair | undefined): Bans {
 	return new Map([...bans].filter(([, endMs]) => endMs > nowMs));
 }
 
-/** Returns the bans that have not ended, by key. */
+/** Returns the unexpired bans, grouped by KV key. */
 export async function readBans({ kv }: Client): Promise<ReadonlyMap<string, Bans>> {
-	// A token without the permission gets an empty list, but an error for a single key.
+	// Without permission, listing returns an empty list instead of an error. Reading a single key as well makes the
+	// denial visible.
 	const [{ value }] = await Promise.all([kv.list(routeKeys.bans), kv.get(routeKeys.bans)]);
 	return new Map(value.map((pair) => [pair.Key, activeBans(pair)]));
 }
 
-/** Error: `BANS_TOO_MANY`. */
+/** Bans the networks until `endMs`. Error: `BANS_TOO_MANY`. */
 export async function addBans(client: Client, networks: readonly string[], endMs: number): Promise<void> {
 	const byKey = new Map<string, string[]>();
 	for (const network of networks) {
@@ -31,6 +35,7 @@ export async function addBans(client: Client, networks: readonly string[], endMs
 		if (!byKey.has(key)) byKey.set(key, []);
 		byKey.get(key)?.push(network);
 	}
+
 	let added = 0;
 	for (const [key, own] of byKey) {
 		await changeKey(client, key, (bans) => {
@@ -43,7 +48,7 @@ export async function addBans(client: Client, networks: readonly string[], endMs
 	}
 }
 
-/** Removes networks from those of the `stored` keys that have them. */
+/** Removes the networks from every key in `stored` that contains them. */
 export async function removeBans(
 	client: Client,
 	networks: ReadonlySet<string>,
@@ -58,7 +63,10 @@ export async function removeBans(
 	}
 }
 
-/** Repeats the change if another command has written the key meanwhile. It also removes the bans that have ended. */
+/**
+ * Applies `change` to the bans in one key and drops the expired ones. Retries if another command wrote the key in the
+ * meantime.
+ */
 async function changeKey({ kv }: Client, key: string, change: (bans: Bans) => void): Promise<void> {
 	for (;;) {
 		const { value: pair } = await kv.get(key);

@@ -14,15 +14,15 @@ const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
 export const routesBan = simpleCommand({
 	usage: "[options] NETWORK...",
-	about: `Refuse an address or a network at all balancers, without a reload. Its requests get 403. "-" reads networks from standard input, one on
-each line. A trusted proxy and a network that is wider than /8 cannot be banned.`,
+	about: `Block an address or a network on all balancers, without a reload. Its requests are rejected with 403. "-" reads networks from standard input, one
+per line. Trusted proxies and networks wider than /8 cannot be banned.`,
 	examples: [
 		"disco routes ban 198.51.100.7 -for 1h",
 		"disco routes ban 2001:db8:5::/48",
 		"disco routes ban - < networks.txt",
 	],
 	flags: {
-		for: { kind: "duration", usage: "End the ban after this time, such as 30m or 24h (default: never)" },
+		for: { kind: "duration", usage: "Lift the ban after this time, such as 30m or 24h (default: never)" },
 		...flags,
 	},
 	async run({ values, rest }, io) {
@@ -32,11 +32,13 @@ each line. A trusted proxy and a network that is wider than /8 cannot be banned.
 				"FLAG_VALUE_INVALID",
 				"option -for must be positive and at most ten years; omit it for a permanent ban",
 			);
+
 		const networks = await givenNetworks(rest, io);
 		await withClient(values, io, async (client) => {
 			for (const warning of await checkWithBalancers(client, networks)) io.stderr(`Warning: ${oneLine(warning)}\n`);
 			await addBans(client, networks, Date.now() + forMs);
 		});
+
 		io.stdout(`Banned ${named(networks)}${Number.isFinite(forMs) ? ` for ${formatDuration(forMs)}` : ""}\n`);
 		return 0;
 	},
@@ -44,7 +46,7 @@ each line. A trusted proxy and a network that is wider than /8 cannot be banned.
 
 export const routesUnban = simpleCommand({
 	usage: "[options] NETWORK...",
-	about: 'End the ban of an address or a network. "-" reads networks from standard input.',
+	about: 'Lift the ban on an address or a network. "-" reads networks from standard input.',
 	examples: ["disco routes unban 198.51.100.7"],
 	flags,
 	async run({ values, rest }, io) {
@@ -54,12 +56,14 @@ export const routesUnban = simpleCommand({
 			await removeBans(client, networks, stored);
 			return [...stored.values()].flatMap((bans) => [...bans.keys()]);
 		});
+
 		const removed = before.filter((network) => networks.has(network));
 		const [only] = networks.size === 1 ? [...networks].map(networkOf) : [];
 		const other = only && before.find((network) => !networks.has(network) && networksOverlap(only, networkOf(network)));
 		const remark = other === undefined ? "" : `; ${other} overlaps it and is still banned`;
 		if (removed.length === 0) throw new DiscoError("NOT_BANNED", `no ban exists for ${named([...networks])}${remark}`);
-		io.stdout(`Ended the ban of ${named(removed)}${remark}\n`);
+
+		io.stdout(`Lifted the ban on ${named(removed)}${remark}\n`);
 		return 0;
 	},
 });
@@ -72,10 +76,12 @@ export const routesBans = simpleCommand({
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "no arguments");
 		const json = wantsJson(values.format) || values.json;
+
 		const bans = [...(await withClient(values, io, readBans)).values()]
 			.flatMap((own) => [...own])
 			.sort(([a], [b]) => (a < b ? -1 : 1))
 			.map(([Network, endMs]) => ({ Network, Ends: Number.isFinite(endMs) ? new Date(endMs).toISOString() : null }));
+
 		if (json) io.stdout(jsonText(bans));
 		else if (bans.length === 0) io.stdout("No client is banned.\n");
 		else
@@ -92,26 +98,36 @@ export const routesBans = simpleCommand({
 const named = (networks: readonly string[]) =>
 	networks.length === 1 ? networks.join() : `${networks.length} networks`;
 
-/** Published lists have comments after `#` or `;`. Error: `NETWORK_INVALID`. */
+/**
+ * Reads the networks from the arguments, and from standard input for `-`. Strips comments after `#` or `;`, which
+ * published blocklists often have. Error: `NETWORK_INVALID`.
+ */
 async function givenNetworks(words: readonly string[], io: CommandIo): Promise<readonly string[]> {
 	requireArguments(words, 1, Number.POSITIVE_INFINITY, "at least one NETWORK");
 	const input = words.includes("-") ? decodeText(await io.stdin(), "standard input") : "";
 	const all = [...words.filter((word) => word !== "-"), ...(input.replaceAll(/[#;].*/g, "").match(/\S+/g) ?? [])];
 	if (all.length === 0)
-		throw new DiscoError("NETWORK_INVALID", 'standard input has no network; "docker exec" needs -i to pass it on');
+		throw new DiscoError(
+			"NETWORK_INVALID",
+			'standard input contains no networks; with "docker exec", add -i to forward standard input',
+		);
 	return [...new Set(all.map(bannedNetwork))];
 }
 
-/** Fails with `BAN_REFUSED` if a network includes a trusted proxy. Returns warnings about balancers that could not be asked, or cannot ban. */
+/**
+ * Throws `BAN_REFUSED` if a network overlaps a trusted proxy. Returns warnings about balancers that did not respond or
+ * do not support bans.
+ */
 async function checkWithBalancers(client: Client, networks: readonly string[]): Promise<readonly string[]> {
 	const unchecked = "so trusted proxies were not checked";
 	const log = await client.consumers.requests({ limit: 0 }).catch((error: unknown) => {
-		// Bans also work with Consul, which cannot ask balancers.
+		// Bans also work with Consul, which cannot query the balancers.
 		if (isHttpStatus(error, 404) || (error instanceof HttpStatusError && error.message.includes("older disco")))
 			return undefined;
 		throw error;
 	});
-	if (log === undefined || log.Balancers.length === 0) return [`no balancer has responded, ${unchecked}`];
+	if (log === undefined || log.Balancers.length === 0) return [`no balancer responded, ${unchecked}`];
+
 	const parsed = networks.map(networkOf);
 	for (const proxy of new Set(log.Balancers.flatMap(({ TrustedProxies }) => TrustedProxies))) {
 		const trusted = networkOf(proxy);
@@ -122,6 +138,7 @@ async function checkWithBalancers(client: Client, networks: readonly string[]): 
 				`cannot ban ${network}, because it overlaps the trusted proxy ${proxy}; ban the client that "disco routes log" shows`,
 			);
 	}
+
 	return [
 		...log.Silent.map(
 			(node) => `the balancer on ${node} did not respond, ${unchecked} there; versions up to 0.3.0 ignore bans`,

@@ -11,13 +11,15 @@ export const routesCa = simpleCommand({
 	flags: { datacenter: serverFlags.datacenter, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
+
 		const { value } = await withClient(values, io, ({ kv }) => kv.raw(routeKeys.localAuthority));
 		if (value === undefined) {
 			throw new DiscoError(
 				"NO_AUTHORITY",
-				"the local CA does not exist yet; a balancer creates it for the first route with such a name",
+				"the local CA does not exist yet; a balancer creates it for the first route that ends in .localhost, .test or .internal",
 			);
 		}
+
 		io.stdout(`${value.toString().trimEnd()}\n`);
 		return 0;
 	},

@@ -13,7 +13,7 @@ import { showInvisible } from "../../../lib/text/index.ts";
 import { lookupPath, matchRoute, routeKey } from "../../../template/balancer/index.ts";
 import { columns } from "../../output/columns.ts";
 
-/** The route that answers a URL, and why the others of its host do not. */
+/** The route that serves a URL, and why the host's other routes do not. */
 export interface RouteMatch {
 	readonly URL: string;
 	readonly Route: MergedRoute | null;
@@ -22,7 +22,10 @@ export interface RouteMatch {
 	readonly Others: readonly { readonly Address: string; readonly Service: string; readonly Reason: string }[];
 }
 
-/** HTTP is redirected to HTTPS, and a client of HTTPS may be forwarded by its server name. */
+/**
+ * The route schemes that a request can reach. HTTP may be redirected to HTTPS, and an HTTPS connection may be passed
+ * through by its server name (SNI).
+ */
 const reachedSchemes = { http: ["http", "https"], https: ["https", "tls"], tls: ["tls"], tcp: ["tcp"] } as const;
 
 interface Candidate {
@@ -30,37 +33,40 @@ interface Candidate {
 	readonly address: RouteAddress;
 }
 
-/** Applies the balancers' rules to a URL. Without a scheme it means HTTPS, or HTTP if only that has a route. Error: `ROUTE_INVALID`. */
+/**
+ * Applies the balancers' matching rules to a URL. A URL without a scheme means HTTPS, or HTTP if only HTTP has a route.
+ * Error: `ROUTE_INVALID`.
+ */
 export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteMatch {
 	const asked = askedAddress(url);
 	const schemes: readonly RouteAddress["scheme"][] = url.includes("://")
 		? reachedSchemes[asked.scheme]
 		: ["https", "http", "tls"];
+
 	const ofHost = routes.flatMap((route): Candidate[] => {
 		const address = addressOf(route);
 		const isOfHost = address?.port === asked.port && [asked.host, wildcardOf(asked.host)].includes(address.host);
 		return isOfHost ? [{ route, address }] : [];
 	});
 
-	// Several projects may have one address, and the first one is shown.
+	// If several projects share an address, the first one is shown.
 	const served = ofHost.filter(({ route }) => route.State !== "refused").reverse();
 	const winner = matchRoute(new Map(served.map((one) => [routeKey(one.address), one])), asked, schemes);
 
 	const obstacle = ({ route, address }: Candidate) => {
-		if (route.State === "refused") return route.Problems[0] ?? "it was refused";
+		if (route.State === "refused") return route.Problems[0] ?? "it was rejected";
 		if (!`${asked.path}/`.startsWith(`${address.path}/`)) return "its path does not match";
 		if (route.WholePath !== undefined && route.WholePath !== (asked.path || "/"))
 			return "it serves only its exact path";
 		return schemes.includes(address.scheme) ? undefined : `it serves only ${address.scheme}://`;
 	};
-	const loss = ({ address }: Candidate) =>
-		address.host !== winner?.address.host
-			? "an exact host beats a wildcard"
-			: address.path !== (winner.route.WholePath ?? winner.address.path)
-				? "a longer path wins"
-				: address.scheme === winner.address.scheme
-					? "it has other callers"
-					: "it has another scheme";
+
+	const loss = ({ address }: Candidate) => {
+		if (address.host !== winner?.address.host) return "an exact host beats a wildcard";
+		if (address.path !== (winner.route.WholePath ?? winner.address.path)) return "a longer path wins";
+		return address.scheme === winner.address.scheme ? "it serves other callers" : "it uses a different scheme";
+	};
+
 	return {
 		URL: url,
 		Route: winner?.route ?? null,
@@ -71,9 +77,10 @@ export function matchRoutes(url: string, routes: readonly MergedRoute[]): RouteM
 	};
 }
 
-/** Reads a URL as the balancer's lookup does. */
+/** Parses a URL the same way as the balancer's route lookup. */
 function askedAddress(url: string): RouteAddress {
 	if (/^tcp:/i.test(url)) return parseRouteAddress(url);
+
 	const [, origin = "", path = ""] = /^((?:\w+:\/\/)?[^/?#]*)([^?#]*)/s.exec(url) ?? [];
 	const plain = lookupPath(path || "/");
 	if (/\/\.\.?(?:\/|$)/.test(plain))
@@ -81,7 +88,7 @@ function askedAddress(url: string): RouteAddress {
 	return { ...parseRouteAddress(origin.replace(/:\d+$/, "")), path: plain };
 }
 
-/** Returns undefined for a claim without a valid address. */
+/** Parses the address of a route. Returns undefined if it is invalid. */
 function addressOf({ Address, WholePath }: MergedRoute): RouteAddress | undefined {
 	try {
 		return { ...parseRouteAddress(Address), ...(WholePath !== undefined && { wholePath: WholePath }) };
@@ -99,10 +106,11 @@ export function explanationText({ URL: url, Route: route, Redirected, Others }: 
 		Others.map(({ Address, Service, Reason }) => [Address, Service, Reason]),
 	);
 	if (route === null) return `No route matches ${showInvisible(url)}.\n${others}`;
+
 	const certificate = certificateText(route, nowMs);
 	const how = Redirected ? "is redirected to HTTPS, and then goes" : "goes";
 	return [
-		`${showInvisible(`${url} ${how} to the service ${route.Service} by the route ${route.Address}.`)}\n`,
+		`${showInvisible(`${url} ${how} to the service ${route.Service} via the route ${route.Address}.`)}\n`,
 		section(
 			"Problems:",
 			route.Problems.map((problem) => [problem]),

@@ -3,7 +3,7 @@ import { metaProblem } from "../../../lib/catalog/service-meta.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { externalNode } from "../../../lib/routes/index.ts";
 
-/** A service outside Docker. `meta` has its routes. */
+/** A service that runs outside Docker. `meta` holds its routes. */
 export interface ExternalRoute {
 	readonly name: string;
 	readonly urls: readonly string[];
@@ -16,17 +16,19 @@ const defaultPorts: Readonly<Record<string, string>> = { http: "80", h2c: "80", 
 export function externalRoute({ name, urls, meta }: ExternalRoute): readonly TxnOperation[] {
 	const targets = urls.map(targetOf);
 	const [scheme, other] = new Set(targets.map((target) => target.scheme));
-	if (other !== undefined) throw invalid(`the targets must all have one scheme, but they have ${scheme} and ${other}`);
+	if (other !== undefined) throw invalid(`all targets must use the same scheme (got ${scheme} and ${other})`);
+
 	const routes = Object.keys(meta).filter(
 		(key) => /^route(?:_\d+)?$/.test(key) && !/^(?:tcp|tls):/i.test(meta[key] ?? ""),
 	);
 	const protocols = scheme === "https" || scheme === "h2c" ? routes.map((key) => [`${key}_protocol`, scheme]) : [];
 	const Meta = { ...Object.fromEntries(protocols), ...meta };
+
 	for (const [key, value] of Object.entries(meta))
-		if (value.length > 512)
-			throw invalid(`${key} is longer than 512 characters; a set of options can have longer values`);
+		if (value.length > 512) throw invalid(`${key} is longer than 512 characters; use an option set for longer values`);
 	const problem = metaProblem(Meta);
 	if (problem !== undefined) throw invalid(problem);
+
 	return targets.map(({ Address, Port }) => ({
 		service: {
 			verb: "set",
@@ -38,32 +40,38 @@ export function externalRoute({ name, urls, meta }: ExternalRoute): readonly Txn
 
 function targetOf(url: string) {
 	if (url.includes("@"))
-		throw invalid("a target cannot have a user or password; put request_header_authorization into a set of options");
+		throw invalid(
+			"a target cannot contain a user or password; set request_header_authorization in an option set instead",
+		);
+
 	const pattern = /^(?:(https?|h2c|tcp):\/\/)?(?:([\w.-]{1,253})|\[([\da-f:.]+)\])(?::(\d+))?(\/.*)?$/;
 	const [, scheme = "http", name, v6, givenPort, path = "/"] = pattern.exec(url.trim().toLowerCase()) ?? [];
 	const [Address, port] = [v6 ?? name, givenPort ?? defaultPorts[scheme]];
 	if (Address === undefined || !(Number(port) >= 1) || !URL.canParse(`http://${name ?? `[${Address}]`}:${port}`))
 		throw invalid(`${JSON.stringify(url)} is not a target such as http://192.168.1.20:8080 or https://nas.lan`);
-	if (path !== "/") throw invalid(`the target ${JSON.stringify(url)} has a path; give it as the option rewrite=PATH`);
+	if (path !== "/") throw invalid(`the target ${JSON.stringify(url)} has a path; use the option rewrite=PATH instead`);
+
 	return { scheme, Address, Port: Number(port) };
 }
 
-/** Returns the instances outside Docker. */
+/** Returns the service instances that run outside Docker. */
 export async function externalInstances(client: Client) {
 	return Object.values((await client.catalog.node(externalNode)).value?.Services ?? {});
 }
 
-/** Returns the operations together with those that create the node and delete all other instances of these services. */
+/** Prepends operations that create the external node and delete every other instance of the named services. */
 export async function replacing(
 	client: Client,
 	names: readonly string[],
 	operations: readonly TxnOperation[],
 ): Promise<readonly TxnOperation[]> {
 	if (names.length === 0) return operations;
+
 	const kept = new Set(operations.flatMap((each) => ("service" in each ? [each.service.service.ID] : [])));
 	const previous = (await externalInstances(client)).filter(
 		({ ID, Service }) => names.includes(Service) && !kept.has(ID),
 	);
+
 	return [
 		{ node: { verb: "set", node: { Node: externalNode, Address: "0.0.0.0", Meta: { "external-node": "true" } } } },
 		...previous.map(

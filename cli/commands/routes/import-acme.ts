@@ -8,13 +8,13 @@ interface Context {
 	readonly client: Client;
 	readonly io: CommandIo;
 	readonly dry: boolean;
-	/** The option `-key-file`. */
+	/** The value of `-key-file`. */
 	readonly keyFile: string | undefined;
 }
 
 /**
- * Takes over all usable certificates of Traefik's `acme.json`, or none, and returns lines for the user. Errors: `IMPORT_INVALID`, and those of
- * `storeImport`.
+ * Imports all usable certificates from Traefik's `acme.json`, all or nothing, and returns the lines to print. Errors:
+ * `IMPORT_INVALID`, and those of `storeImport`.
  */
 export async function importAcme(
 	document: unknown,
@@ -24,6 +24,7 @@ export async function importAcme(
 	const keyFiles = keyFile === undefined ? usualKeyFiles(io.env) : [keyFile];
 	if (certificates.length > 0)
 		await storeImport(certificates, { client, clock: nodeClock, random: nodeRandom, keyFiles, dry });
+
 	const imported = certificates.map(
 		({ names, notAfterMs }) => `certificate for ${names.join(", ")}, valid until ${timeText(notAfterMs)}`,
 	);

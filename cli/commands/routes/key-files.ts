@@ -2,10 +2,14 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import type { CommandIo } from "../../command.ts";
 
-/** Returns the key file that the balancer's variables name, or else those of disco-edge, disco-all and a plain balancer. */
+/**
+ * Returns the key file configured by the balancer's environment variables, or else the default locations for
+ * disco-edge, disco-all and a standalone balancer.
+ */
 export function usualKeyFiles(env: CommandIo["env"]): readonly string[] {
 	const [file, dir] = [env["DISCO_KEY_FILE"]?.trim(), env["DISCO_BALANCER_DATA_DIR"]?.trim()];
 	if (file) return [file];
+
 	const own = join(env["HOME"] || homedir(), ".local/share/disco-balancer");
 	const dirs = dir ? [dir] : ["/data/agent/cluster", "/data/balancer", own, "/var/lib/disco-balancer"];
 	return dirs.map((each) => join(each, "routes.key"));

@@ -17,9 +17,9 @@ const localRoutesAgeMsMax = 10_000;
 export const routesList = simpleCommand({
 	usage: "[options] [URL]",
 	about: `Print the routes of all balancers with their certificates, problems and warnings, or explain which route matches a URL. Exits with 2
-if there is a problem. The subcommands add and remove serve hosts outside Docker, options defines option sets, import reads
-the files of Traefik, reserve and release decide who may use a host, and ca prints the CA for local names. log shows why requests
-failed, and ban, unban and bans keep clients out. move gives the internal name of a database to another instance.`,
+if there is a problem. The subcommands add and remove manage routes to hosts outside Docker, options defines option sets, import reads
+Traefik's files, reserve and release decide who may use a host, and ca prints the CA for local names. log shows why requests
+failed, and ban, unban and bans keep clients out. move points a database's internal name at another instance.`,
 	examples: [
 		"disco routes",
 		"disco routes https://shop.example.com/cart",
@@ -33,26 +33,32 @@ failed, and ban, unban and bans keep clients out. move gives the internal name o
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 1, "at most one URL");
 		const json = wantsJson(values.format);
+
 		const { routes, problems, balancers } = await withClient(values, io, readRoutes).catch(localRoutes);
 		for (const problem of problems) io.stderr(problem);
 		for (const { Host, RoutesLeftOut = 0 } of balancers) {
 			if (RoutesLeftOut > 0)
 				io.stderr(
-					`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; "disco-template status" lists all.\n`,
+					`The balancer on ${oneLine(Host)} has ${RoutesLeftOut} more routes; "disco-template status" lists them all.\n`,
 				);
 		}
+
 		if (balancers.length === 0 && problems.length === 0)
-			io.stderr('No balancer reports, or the token may not read its agent. "disco-template balancer" starts one.\n');
+			io.stderr(
+				'No balancer is reporting, or the token lacks permission to read its agent. "disco-template balancer" starts a balancer.\n',
+			);
 		const isFine = balancers.length > 0 && problems.length === 0;
+
 		const [url] = rest;
 		if (url !== undefined) {
 			const match = await checked(matchRoutes(url, routes), io);
 			if (json) io.stdout(jsonText(match));
 			// The route may exist although no balancer reports it.
-			else if (match.Route === null && !isFine) io.stdout(`It is unknown which route serves ${oneLine(url)}.\n`);
+			else if (match.Route === null && !isFine) io.stdout(`Cannot determine which route serves ${oneLine(url)}.\n`);
 			else io.stdout(explanationText(match, Date.now()));
 			return isFine && match.Route?.State === "ok" ? 0 : problemsCode;
 		}
+
 		if (json) io.stdout(jsonText(routes));
 		else if (routes.length > 0) io.stdout(table(routes, io) + warningsText(routes));
 		else if (isFine) io.stdout("No routes yet. Add one: docker run -d -e SERVICE_80_ROUTE=shop.example.com IMAGE\n");
@@ -60,6 +66,7 @@ failed, and ban, unban and bans keep clients out. move gives the internal name o
 	},
 });
 
+/** Checks the firewall if the matched route is internal to a project. */
 async function checked(match: RouteMatch, { env }: CommandIo): Promise<RouteMatch> {
 	if (match.Route?.Project === undefined) return match;
 	const { withFirewallCheck } = await import("./firewall-check.ts");
@@ -69,7 +76,7 @@ async function checked(match: RouteMatch, { env }: CommandIo): Promise<RouteMatc
 interface RoutesState {
 	readonly routes: readonly MergedRoute[];
 	readonly balancers: readonly { readonly Host: string; readonly RoutesLeftOut?: number }[];
-	/** The reasons why routes may not work or may be missing, as lines. */
+	/** Formatted explanations of why routes may be missing or broken. */
 	readonly problems: readonly string[];
 }
 
@@ -80,13 +87,15 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 			Balancers: balancers = [],
 			Problems: all,
 		} = await readVerdict(client, { routes: true });
-		// Without a leader, only the balancers of the queried agent are known. An empty list may also be due to the token.
+		// Without a leader, only the queried agent's balancers are known. An empty list may also mean that the token lacks
+		// permission.
 		const codes = [...balancerCodes, "no-leader", ...(routes.length === 0 ? ["token-limited"] : [])];
 		return { routes, balancers, problems: all.filter(({ Code }) => codes.includes(Code)).map(problemLines) };
 	} catch (error) {
 		if (!isHttpStatus(error, 404)) throw error;
 	}
-	// Agents up to 0.3.0 have no verdict.
+
+	// Agents up to 0.3.0 do not have the verdict endpoint.
 	const balancers = balancersOf(await client.consumers.tools());
 	const problems = balancers
 		.filter(({ Ready }) => !Ready)
@@ -94,10 +103,14 @@ async function readRoutes(client: Client): Promise<RoutesState> {
 	return { routes: mergeRoutes(balancers), balancers, problems };
 }
 
-/** Returns what the balancer of this disco-edge reports while it has no majority. Otherwise, throws the agent's error. */
+/**
+ * Falls back to the report that the balancer in this disco-edge container writes while it has no quorum. Rethrows the
+ * agent's error if no recent report exists.
+ */
 function localRoutes(error: unknown): RoutesState {
 	const path = `${edgeBalancerDir}/${localRoutesFile}`;
 	if (!existsSync(path) || Date.now() - statSync(path).mtimeMs > localRoutesAgeMsMax) throw error;
+
 	const own = JSON.parse(readFileSync(path, "utf8")) as LocalRoutes;
 	return { routes: mergeRoutes([own]), balancers: [own], problems: own.Causes.map(problemLines) };
 }
@@ -107,7 +120,9 @@ function problemLines({ Text: text, Advice: advice = "" }: Pick<Problem, "Text" 
 	return `${oneLine(`${text.charAt(0).toUpperCase()}${text.slice(1)}`)}\n${steps.join("")}`;
 }
 
-/** Returns a line for each warning. They are below the table, because they are long and change no state. */
+/**
+ * Formats one line per warning. Warnings go below the table, because they are long and do not affect a route's state.
+ */
 function warningsText(routes: readonly MergedRoute[]): string {
 	const lines = routes.flatMap(({ Address, Service, Warnings = [] }) =>
 		Warnings.map((warning) => `Warning: ${oneLine(`${Address || Service}: ${warning}`)}\n`),
@@ -130,6 +145,7 @@ function table(routes: readonly MergedRoute[], { columns: width }: CommandIo): s
 			more.length === 0 ? problem : `${problem} (and ${more.length} more)`,
 		].map(showInvisible);
 	});
+
 	const titles = ["ROUTE", "SERVICE", "INSTANCES", "CERTIFICATE", "REQ/S", "ERR/S", "MEAN", "PROBLEM"];
 	return fittedColumns([titles, ...rows], { width, expendable: ["MEAN", "ERR/S", "REQ/S"] });
 }

@@ -11,16 +11,16 @@ import { oneLine } from "../../output/columns.ts";
 import { untilSignals } from "../../signals.ts";
 
 const pollMs = 300;
-/** Number of earlier failures of each balancer that `-follow` begins with. */
+/** How many past failures `-follow` prints from each balancer when it starts. */
 const earlierMax = 10;
-/** A longer cell does not widen its column. */
+/** Maximum column width. Longer cells overflow instead of widening their column. */
 const widthMax = 48;
 
 type Print = (requests: readonly LoggedRequest[]) => void;
 
 export const routesLog = simpleCommand({
 	usage: "[options] [HOST[/PATH]]",
-	about: `Print the failed and refused requests of all balancers with their causes. Each balancer keeps its last ${loggedRequestsMax}, without query strings.`,
+	about: `Print the failed and rejected requests of all balancers with their causes. Each balancer keeps its last ${loggedRequestsMax}, without query strings.`,
 	examples: ["disco routes log", "disco routes log shop.example.com/pay", "disco routes log -follow shop.example.com"],
 	flags: {
 		follow: { kind: "bool", aliases: ["f"], usage: "Keep running, and print all requests, including successful ones" },
@@ -30,21 +30,24 @@ export const routesLog = simpleCommand({
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 1, "at most one HOST");
+
 		// A URL that was copied from a browser may have a port and a query string.
 		const address = (rest[0] ?? "").replace(/[?#].*/s, "").replace(/^((?:https?:\/\/)?[^/:]+):\d+/, "$1");
 		const showsHost = address === "" || parseRouteAddress(address).host.startsWith("*");
 		const print: Print = values.json
 			? (requests) => io.stdout(requests.map((each) => `${JSON.stringify(each)}\n`).join(""))
 			: tablePrinter(io, showsHost);
+
 		return withClient(values, io, async (client) => {
 			const first = await client.consumers
 				.requests({ address, ...(values.follow && { follow: true, limit: earlierMax }) })
 				.catch(explainUnknown);
+
 			for (const notice of logNotices(first)) io.stderr(`${oneLine(notice)}\n`);
 			print(first.Requests);
 			if (values.follow) await follow(client, { address, first, print }, io);
 			else if (first.Requests.length === 0 && !values.json && logNotices(first).length === 0)
-				io.stdout("No failed or refused requests.\n");
+				io.stdout("No failed or rejected requests.\n");
 			return 0;
 		});
 	},
@@ -57,26 +60,31 @@ function explainUnknown(error: unknown): never {
 	});
 }
 
-/** Prints new requests until the command is interrupted. It continues while the agent or the leader is away. */
+/**
+ * Prints new requests until the command is interrupted. Keeps retrying while the agent or the leader is unavailable.
+ */
 async function follow(
 	client: Client,
 	start: { address: string; first: RequestLog; print: Print },
 	io: CommandIo,
 ): Promise<void> {
 	const { address, first, print } = start;
+
 	const { signal, release } = untilSignals();
 	let [after, shown] = [first.Cursor, logNotices(first)];
 	const notify = (notices: readonly string[]) => {
 		for (const notice of notices) if (!shown.includes(notice)) io.stderr(`${oneLine(notice)}\n`);
 		shown = notices;
 	};
+
 	io.stderr("Following all requests. Press Ctrl-C to stop.\n");
 	try {
 		while (!signal.aborted) {
 			const log = await client.consumers.requests({ address, after, follow: true, signal }).catch((error: unknown) => {
 				if (!isClientError(error) || isHttpStatus(error, 403)) throw error;
-				if (!signal.aborted) notify([`Failed to read the log: ${error.message}; trying again.`]);
+				if (!signal.aborted) notify([`Failed to read the log: ${error.message}; retrying.`]);
 			});
+
 			if (log !== undefined) {
 				notify(logNotices(log));
 				print(log.Requests);
@@ -89,7 +97,10 @@ async function follow(
 	}
 }
 
-/** Returns a function that continues one table. Its columns only grow, so that later rows line up with earlier ones. */
+/**
+ * Returns a function that appends rows to a single table. Columns never shrink, so that later rows line up with earlier
+ * ones.
+ */
 function tablePrinter(io: CommandIo, showsHost: boolean): Print {
 	const titles = [["TIME", "CLIENT", "REQUEST", "STATUS", "TIME", "INSTANCE", "CAUSE"]];
 	const widths: number[] = [];
@@ -98,6 +109,7 @@ function tablePrinter(io: CommandIo, showsHost: boolean): Print {
 		const rows = [...titles.splice(0), ...requests.map((request) => cellsOf(request, showsHost).map(oneLine))];
 		for (const row of rows)
 			for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, Math.min(cell.length, widthMax));
+
 		const lines = rows.map((row) => row.map((cell, at) => cell.padEnd(widths[at] ?? 0)).join("  "));
 		io.stdout(lines.map((line) => `${line.trimEnd()}\n`).join(""));
 	};
@@ -108,6 +120,7 @@ function cellsOf(request: LoggedRequest, showsHost: boolean): string[] {
 	const time = new Date(Time);
 	const day = time.toDateString() === new Date().toDateString() ? "" : time.toDateString().slice(4, 11);
 	const asked = Method === "" ? Host : `${Method} ${showsHost ? Host : ""}${Path}`;
+
 	return [
 		day + time.toTimeString().slice(0, 8),
 		client,

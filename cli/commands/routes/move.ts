@@ -10,7 +10,7 @@ import { projectFlag, routesAt } from "./owners.ts";
 export const routesMove = simpleCommand({
 	usage: "[options] ADDRESS INSTANCE",
 	about: `Move an internal TCP name, such as that of a database, to another running instance. INSTANCE is a container, a machine, CONTAINER@MACHINE or
-an instance's ID. Open connections stay with the previous instance, and no data is copied.`,
+an instance's ID. Open connections stay on the previous instance, and no data is copied.`,
 	examples: ["disco routes move tcp://db.internal:5432 shop-db-1@m2"],
 	flags: { ...projectFlag, datacenter: serverFlags.datacenter, ...clientFlags },
 	async run({ values, rest }, io) {
@@ -21,7 +21,7 @@ an instance's ID. Open connections stay with the previous instance, and no data 
 		if (address.scheme !== "tcp" || address.host === "")
 			throw new DiscoError(
 				"ROUTE_INVALID",
-				`only an address such as tcp://db.internal:5432 can be moved; "disco routes reserve" gives a host to another service`,
+				`only an address such as tcp://db.internal:5432 can be moved; "disco routes reserve" assigns a host to another service`,
 			);
 
 		await withClient(values, io, async (client) => {
@@ -32,7 +32,9 @@ an instance's ID. Open connections stay with the previous instance, and no data 
 			const { Service, Project = "-" } = route;
 			const key = ownerKey(placeOf({ ...address, scope: Project }));
 			await client.kv.put(key, JSON.stringify({ Service, Address: text, Project, Primary: primary }));
-			io.stdout(`New connections to ${text} now go to ${title}. Stop the previous instance to end the open ones\n`);
+			io.stdout(
+				`New connections to ${text} now go to ${title}. Stop the previous instance to close existing connections\n`,
+			);
 		});
 		return 0;
 	},
@@ -66,11 +68,11 @@ async function readCandidates(client: Client, routes: readonly MergedRoute[]) {
 	return candidates;
 }
 
-/** Returns why the balancers would not keep the name with an instance that has this Meta. */
+/** Returns the reason why the balancers would not pin the name to an instance with this metadata, if there is one. */
 function findObstacle({ Address, Cause, Options, Problems }: MergedRoute, meta: Readonly<Record<string, string>>) {
 	if (Cause === "reserved") return Problems[0];
 	if (Options.some((option) => /^(?:balance|failover)\b/.test(option)))
-		return "with ROUTE_BALANCE or ROUTE_FAILOVER, the name stays with no instance";
+		return "with ROUTE_BALANCE or ROUTE_FAILOVER, the name is not pinned to a single instance";
 
 	const isStandby = Object.entries(meta).some(
 		([key, value]) => value.toLowerCase().includes(Address) && meta[`${key}_weight`] === "0",
@@ -84,10 +86,13 @@ function choose(candidates: Awaited<ReturnType<typeof readCandidates>>, wanted: 
 	if (only !== undefined && matching.length === 1) return only;
 
 	if (candidates.length === 0)
-		throw new DiscoError("ROUTE_UNKNOWN", `no running instance has ${address}, or the token may not read it`);
+		throw new DiscoError(
+			"ROUTE_UNKNOWN",
+			`no running instance serves ${address}, or the token lacks permission to read it`,
+		);
 	const choices = (only === undefined ? candidates : matching).map(({ title }) => title).join(", ");
 	throw new DiscoError(
 		"ARGUMENT_INVALID",
-		`"${wanted}" does not name exactly one instance of ${address}; choose from ${choices}`,
+		`"${wanted}" does not match exactly one instance of ${address}; choose from ${choices}`,
 	);
 }

@@ -8,28 +8,37 @@ import { clientFlags, serverFlags, withClient } from "../../input/client-flags.t
 
 const flags = { datacenter: serverFlags.datacenter, ...clientFlags };
 
-/** An import adds these sets to `default`. They may protect all routes, so a change of another option must not drop them. */
+/**
+ * Matches the sets that an import adds to `default`. They may protect every route, so changing another option must not
+ * drop them.
+ */
 const imported = /^(?:traefik-entry-points|traefik-catch-all|tls-default)$/;
 
 const list = simpleCommand({
 	usage: "[options]",
-	about: "Print the option sets. Exits with 2 if one of them cannot be used.",
+	about: "Print the option sets. Exits with 2 if any of them is unusable.",
 	examples: ["disco routes options list"],
 	flags,
 	async run({ values, rest }, io) {
-		requireArguments(rest, 0, 0, "no argument");
+		requireArguments(rest, 0, 0, "no arguments");
+
 		const { value: pairs } = await withClient(values, io, ({ kv }) => kv.list(routeKeys.options));
 		if (pairs.length === 0)
-			io.stdout("No sets yet, or the token may not read them. Add one: disco routes options set home allow=lan\n");
+			io.stdout(
+				"No option sets yet, or the token lacks permission to read them. Add one: disco routes options set home allow=lan\n",
+			);
+
 		let code = 0;
 		for (const pair of pairs) {
 			const text = decodeText(kvBytes(pair), pair.Key);
 			const { problem } = parseSet(text);
-			// Applications get their secrets in request headers.
+
+			// Hide the values of request headers, because they often carry secrets for the application.
 			const lines = setLines(text).flatMap((line) =>
 				line.startsWith("problem=") ? [] : line.replace(/^(\s*(?:route.)?request.header[^=]*=)\s*\S.*/i, "$1<hidden>"),
 			);
 			if (problem !== undefined) code = 2;
+
 			const all = [
 				pair.Key.slice(routeKeys.options.length),
 				...lines,
@@ -37,6 +46,7 @@ const list = simpleCommand({
 			];
 			io.stdout(`${all.map(showInvisible).join("\n  ")}\n`);
 		}
+
 		return code;
 	},
 });
@@ -44,7 +54,7 @@ const list = simpleCommand({
 const set = simpleCommand({
 	usage: "[options] NAME OPTION=VALUE...",
 	about:
-		"Create or replace an option set. Routes use it with ROUTE_USE=NAME, and the set default applies to all routes.",
+		"Create or replace an option set. Routes use it with ROUTE_USE=NAME, and the set named default applies to all routes.",
 	examples: [
 		"disco routes options set home allow=lan secure_headers=true",
 		"disco routes options set default compress=true",
@@ -56,15 +66,19 @@ const set = simpleCommand({
 		const [key, options] = [keyOf(name), readAssignments(items)];
 		const { problem, options: parsed } = parseSet(setText(options));
 		if (problem !== undefined) throw new DiscoError("ROUTE_INVALID", problem);
+
 		await withClient(values, io, async ({ kv }) => {
 			const previous = decodeText((await kv.raw(key)).value ?? new Uint8Array(), key);
+
 			const kept = (name === defaultSet && parseSet(previous).options.use?.filter((each) => imported.test(each))) || [];
 			if (kept.length > 0) options.set("use", [...new Set([...kept, ...(parsed.use ?? [])])].join(","));
 			await kv.put(key, setText(options));
 			if (kept.length > 0) io.stdout(`Kept use=${kept.join(",")} from the import; to drop it, delete the set first\n`);
+
 			const dropped = (previous.match(/^\w+(?==)/gm) ?? []).filter((option) => !options.has(option));
-			if (dropped.length > 0) io.stderr(`Warning: the set no longer has ${dropped.join(", ")}\n`);
+			if (dropped.length > 0) io.stderr(`Warning: the set no longer contains ${dropped.join(", ")}\n`);
 		});
+
 		io.stdout(
 			`Saved the set ${name}, which applies to ${name === defaultSet ? "all routes" : `routes with ROUTE_USE=${name}`}\n`,
 		);
@@ -74,36 +88,42 @@ const set = simpleCommand({
 
 const remove = simpleCommand({
 	usage: "[options] NAME",
-	about: "Delete an option set. Routes that still name it return 503.",
+	about: "Delete an option set. Routes that still use it return 503.",
 	examples: ["disco routes options delete home"],
 	flags,
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one NAME");
 		const [name = ""] = rest;
+
 		await withClient(values, io, async ({ kv }) => {
 			if ((await kv.get(keyOf(name))).value === undefined)
-				throw new DiscoError("SET_UNKNOWN", `no set is named ${name}`);
+				throw new DiscoError("SET_UNKNOWN", `no option set is named ${name}`);
 			await kv.delete(keyOf(name));
 		});
+
 		io.stdout(`Deleted the set ${name}${name === defaultSet ? "" : "; routes that still use it return 503"}\n`);
 		return 0;
 	},
 });
 
+/** Validates the name of an option set and returns its KV key. */
 function keyOf(name: string): string {
 	if (name !== defaultSet && name.toLowerCase() === defaultSet)
-		throw new DiscoError("ARGUMENT_INVALID", `write ${defaultSet} in lower case`);
+		throw new DiscoError("ARGUMENT_INVALID", `the name ${defaultSet} must be lowercase`);
 	if (/^\w[\w.-]{0,63}$/.test(name)) return routeKeys.options + name;
-	throw new DiscoError("ARGUMENT_INVALID", "the name of a set comes first, and has up to 64 letters, digits and . _ -");
+	throw new DiscoError(
+		"ARGUMENT_INVALID",
+		"the first argument must be a set name of up to 64 letters, digits, dots, underscores and hyphens",
+	);
 }
 
-const group = commandGroup("Define options of routes once, for all machines.", {
+const group = commandGroup("Define route options once for all machines.", {
 	delete: { summary: "Delete a set", load: async () => remove },
 	list: { summary: "Print the sets", load: async () => list },
 	set: { summary: "Create or replace a set", load: async () => set },
 });
 
-/** Without a subcommand, it lists the sets. */
+/** Lists the sets if no subcommand is given. */
 export const routesOptions: Command = {
 	...group,
 	run(args, io, path) {

@@ -5,7 +5,7 @@ import { placeOf, readOwners } from "../../../template/balancer/index.ts";
 import { readVerdict } from "../status/read-verdict.ts";
 
 export const projectFlag = {
-	project: { kind: "string", usage: "Compose project, if several have the address" },
+	project: { kind: "string", usage: "Compose project, if several projects use the address" },
 } as const;
 
 /** Returns the routes that the balancers report at an address, with any scheme. */
@@ -18,7 +18,7 @@ function isAt(text: string, address: RouteAddress): boolean {
 	return text !== "" && placeOf(parseRouteAddress(text)) === placeOf(address);
 }
 
-/** Removes a route that has lost its instances, by deleting the record of its owner. Returns false if no such route exists. */
+/** Removes a route that has no instances left by deleting its owner record. Returns false if no such route exists. */
 export async function removeVacantRoute(
 	client: Client,
 	address: RouteAddress,
@@ -33,7 +33,7 @@ export async function removeVacantRoute(
 		const projects = removable.flatMap(({ owner }) => owner.Project ?? []).join(", ");
 		throw new DiscoError(
 			"ROUTE_AMBIGUOUS",
-			`several projects had ${routeAddressText(address)}; choose one with -project: ${projects}`,
+			`several projects used ${routeAddressText(address)}; choose one with -project: ${projects}`,
 		);
 	}
 
@@ -41,7 +41,7 @@ export async function removeVacantRoute(
 	return record !== undefined && client.kv.delete(record.key, { cas: record.cas });
 }
 
-/** Frees the internal names that stay with containers of machines which will not return. */
+/** Releases the internal names that are pinned to containers on permanently removed machines. */
 export async function releasePrimaries(client: Client, isGone: (node: string) => boolean): Promise<void> {
 	for (const { key, cas, owner } of await readOwners(client)) {
 		if (owner.Primary !== undefined && isGone(owner.Primary.Node)) await client.kv.delete(key, { cas });

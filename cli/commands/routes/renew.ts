@@ -8,7 +8,7 @@ import { clientFlags, withClient } from "../../input/client-flags.ts";
 export const routesRenew = simpleCommand({
 	usage: "[options] HOST",
 	about:
-		"Order a new certificate with a new private key for a host, as soon as the CA's rate limits allow. The current one is served until then.",
+		"Order a new certificate with a new private key for a host, as soon as the CA's rate limits allow. The current certificate is served until then.",
 	examples: ["disco routes renew shop.example.com"],
 	flags: clientFlags,
 	async run({ values, rest }, io) {
@@ -32,7 +32,8 @@ export const routesRenew = simpleCommand({
 		}
 
 		for (const subject of subjects) io.stdout(`Renewal requested: ${subject}\n`);
-		if (hasImports) io.stdout(`If an imported certificate serves ${host}, the host now orders its own.\n`);
+		if (hasImports)
+			io.stdout(`If an imported certificate serves ${host}, a new one will now be ordered to replace it.\n`);
 		io.stdout("disco routes shows the result.\n");
 		return 0;
 	},

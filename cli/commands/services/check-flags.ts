@@ -17,13 +17,14 @@ export const checkFlags = {
 		usage: "Add a TCP check of host:port, or of a port at the service's address",
 		placeholder: "port or host:port",
 	},
-	"check-interval": { kind: "duration", usage: "Pause between two checks (default: 10s)" },
+	"check-interval": { kind: "duration", usage: "Interval between checks (default: 10s)" },
 	"check-timeout": { kind: "duration", usage: "Timeout of each check (default: 10s)" },
 } as const satisfies FlagSpecs;
 
 /**
- * Returns the check that the options describe, or undefined if they describe none. `host` returns the address at which clients reach the
- * service. An empty value is an error, because a service without its check would count as healthy.
+ * Builds the check that the options describe, or returns undefined if there is none. `host` returns the address at
+ * which clients reach the service. An empty value is an error, because a service without its check would count as
+ * healthy.
  */
 export async function checkOf(
 	values: ParsedFlags<typeof checkFlags>["values"] & { readonly port?: number },
@@ -31,12 +32,13 @@ export async function checkOf(
 ): Promise<AgentServiceRegistration["Check"]> {
 	const { "check-http": http, "check-tcp": tcp, "check-interval": intervalMs, "check-timeout": timeoutMs } = values;
 	if (http !== undefined && tcp !== undefined)
-		throw invalid("give either -check-http or -check-tcp; a file can have several checks");
+		throw invalid("specify either -check-http or -check-tcp; to define several checks, use a file");
 	for (const name of ["check-interval", "check-timeout"] as const) {
 		if (values[name] === undefined) continue;
 		if (http === undefined && tcp === undefined) throw invalid(`-${name} needs -check-http or -check-tcp`);
-		if (values[name] <= 0) throw invalid(`option -${name}: give more than 0`);
+		if (values[name] <= 0) throw invalid(`option -${name} must be greater than 0`);
 	}
+
 	const times = {
 		Interval: formatDuration(intervalMs ?? intervalMsDefault),
 		...(timeoutMs === undefined ? {} : { Timeout: formatDuration(timeoutMs) }),
@@ -49,7 +51,7 @@ async function urlOf(given: string, port: number | undefined, host: () => Promis
 	if (/^https?:\/\//i.test(given) && URL.canParse(given)) return given;
 	if (!given.startsWith("/"))
 		throw invalid(`option -check-http: "${given}" is not a path such as /health, or an http:// or https:// URL`);
-	if (!port) throw invalid(`-check-http ${given} needs -port; or give a whole URL`);
+	if (!port) throw invalid(`-check-http ${given} needs -port; alternatively, specify a full URL`);
 	return `http://${hostPort(await host(), port)}${given}`;
 }
 

@@ -8,7 +8,8 @@ import { readDefinitions, requireFiles, tokenOptions } from "./files.ts";
 
 export const servicesDeregister = simpleCommand({
 	usage: "[options] [FILE or DIR ...]",
-	about: "Deregister a service by its ID, or the services in files, from the local agent or from that of another node.",
+	about:
+		"Deregister a service by its ID, or the services defined in files, from the local agent or from another node's agent.",
 	examples: [
 		"disco services deregister -id api-1",
 		"disco services deregister -id api-1 -node web-3",
@@ -22,12 +23,13 @@ export const servicesDeregister = simpleCommand({
 	literal: existingFiles,
 	async run({ values, rest }, io) {
 		if (values.id !== undefined && rest.length > 0) {
-			throw new DiscoError("ARGUMENT_INVALID", "give either -id or files, not both");
+			throw new DiscoError("ARGUMENT_INVALID", "specify either -id or files, not both");
 		}
 		if (values.id === undefined && rest.length === 0) {
-			throw new DiscoError("ARGUMENT_INVALID", "nothing to remove: give -id ID, or files");
+			throw new DiscoError("ARGUMENT_INVALID", "nothing to remove: specify -id ID or at least one file");
 		}
 		requireFiles(rest, "-id");
+
 		const inFiles = readDefinitions(rest, io);
 		const services =
 			values.id === undefined
@@ -36,6 +38,7 @@ export const servicesDeregister = simpleCommand({
 						token,
 					}))
 				: [{ id: values.id, token: "" }];
+
 		return withClient(values, io, async (client) => {
 			for (const { id, token } of services) {
 				const options = tokenOptions(token);

@@ -4,7 +4,10 @@ import type { CommandIo } from "../../command.ts";
 import { adviceFor } from "../../output/error-advice.ts";
 import { type FileDefinitions, type FileService, tokenOptions } from "./files.ts";
 
-/** Registers the checks that stand next to the services, and removes those of an earlier version of the files. The services must be registered. */
+/**
+ * Registers the standalone checks in the files, and removes checks left over from an earlier version of the files. The
+ * services must already be registered.
+ */
 export async function applyFileChecks(
 	client: Client,
 	{ services, checks }: FileDefinitions,
@@ -24,14 +27,17 @@ export async function applyFileChecks(
 	for (const service of services) await removeOldChecks(client, service, wanted, io);
 }
 
-/** Returns the IDs that the agent gives to the checks inside a service. */
+/** Returns the IDs that the agent assigns to the checks nested in a service. */
 function nestedCheckIds({ registration }: FileService): readonly string[] {
 	const base = `service:${registration.ID || registration.Name}`;
 	const nested = registration.Checks ?? [];
 	return nested.map(({ CheckID, ID }, at) => CheckID || ID || (nested.length > 1 ? `${base}:${at + 1}` : base));
 }
 
-/** Only checks with generated IDs are removed, because another file or program may have registered the others. */
+/**
+ * Removes a service's checks that are no longer in the files. Only checks with generated IDs are removed, because
+ * another file or program may have registered the others.
+ */
 async function removeOldChecks(
 	client: Client,
 	{ registration, token }: FileService,
@@ -42,7 +48,7 @@ async function removeOldChecks(
 	const options = tokenOptions(token);
 
 	for (const { CheckID: id, ServiceID } of Object.values(await client.agent.checks(options))) {
-		// The agent's own checks, such as maintenance, begin with an underscore.
+		// The IDs of the agent's own checks, such as maintenance, start with an underscore.
 		if (ServiceID !== serviceId || wanted.has(id) || id.startsWith("_")) continue;
 
 		const isGenerated = [id, id.replace(/:\d+$/, "")].includes(`service:${serviceId}`);

@@ -18,7 +18,7 @@ export interface FileService {
 	readonly token: string;
 }
 
-/** A check that a file has next to its services. Without `ServiceID`, it belongs to the node. */
+/** A check that a file defines outside of any service. Without `ServiceID`, it belongs to the node. */
 interface FileCheck {
 	readonly id: string;
 	readonly registration: AgentCheckRegistration;
@@ -30,18 +30,21 @@ export interface FileDefinitions {
 	readonly checks: readonly FileCheck[];
 }
 
-/** Returns the options of a call with a definition's own token, if it has one. */
+/** Returns the request options for using a definition's own token, if it has one. */
 export function tokenOptions(token: string): { readonly token?: string } {
 	return token === "" ? {} : { token };
 }
 
-/** Fails if a word is not a file or folder. Many users give a service's name instead; `flag` is the option for that. */
+/**
+ * Throws if an argument is not an existing file or directory. Users often pass a service name by mistake, so the error
+ * suggests `flag`.
+ */
 export function requireFiles(paths: readonly string[], flag: string): void {
 	for (const path of paths) {
 		if (!existsSync(path)) {
 			throw new DiscoError(
 				"FILE_UNREADABLE",
-				`no file or folder ${path} exists; for a service write ${flag} ${shellWord(path)}`,
+				`no such file or directory: ${path}; to specify a service, use ${flag} ${shellWord(path)}`,
 			);
 		}
 	}
@@ -50,8 +53,9 @@ export function requireFiles(paths: readonly string[], flag: string): void {
 const definitionKeys = ["service", "services", "check", "checks"];
 
 /**
- * Reads the services and checks in files and directories (HCL or JSON), and warns about everything else. With DISCO_COMPAT=1, it reads only the
- * services, like Consul. Errors: those of the configuration's reader, and `SERVICE_INVALID`.
+ * Reads the services and checks from files and directories (HCL or JSON), and warns about anything else in them. With
+ * DISCO_COMPAT=1, it reads only the services, like Consul. Errors: those of the configuration reader, and
+ * `SERVICE_INVALID`.
  */
 export function readDefinitions(paths: readonly string[], io: CommandIo): FileDefinitions {
 	const warn = (text: string) => io.stderr(`Warning: ${text}\n`);
@@ -76,9 +80,12 @@ export function readDefinitions(paths: readonly string[], io: CommandIo): FileDe
 	}
 
 	if (emptyPaths.length > 0) {
-		const problem = `no service is in ${emptyPaths.join(", ")}`;
+		const problem = `no service is defined in ${emptyPaths.join(", ")}`;
 		if (emptyPaths.length === paths.length && !isCompatible(io))
-			throw new DiscoError("SERVICE_INVALID", `${problem}; write service { name = "web", port = 80 }`);
+			throw new DiscoError(
+				"SERVICE_INVALID",
+				`${problem}; expected a block such as service { name = "web", port = 80 }`,
+			);
 		warn(problem);
 	}
 	return { services, checks };
@@ -86,14 +93,14 @@ export function readDefinitions(paths: readonly string[], io: CommandIo): FileDe
 
 function fileService(definition: ServiceDefinition, path: string): FileService {
 	const { name = "", token = "" } = definition;
-	if (name === "") throw new DiscoError("SERVICE_INVALID", `${path}: a service has no name; set name`);
+	if (name === "") throw new DiscoError("SERVICE_INVALID", `${path}: a service has no name; set its name field`);
 	return { registration: { ...fieldsOf(definition, `${path}: service "${name}"`), Name: name }, token };
 }
 
 function fileCheck(definition: CheckDefinition, path: string): FileCheck {
 	const fields = checkFieldsOf(definition);
 	const id = fields.ID || fields.CheckID || fields.Name;
-	if (!id) throw new DiscoError("SERVICE_INVALID", `${path}: a check has no name; set name`);
+	if (!id) throw new DiscoError("SERVICE_INVALID", `${path}: a check has no name; set its name field`);
 
 	const registration = { ...writtenCheck(fields), Name: fields.Name || id } as AgentCheckRegistration;
 	return { id, registration, token: fields.Token ?? "" };
@@ -111,11 +118,12 @@ function fragmentsOf(path: string, warn: (text: string) => void): ReturnType<typ
 	try {
 		return readFragments(path, undefined, warn);
 	} catch (error) {
-		// The file has a request body for the API, without the block that configuration files need.
+		// These errors mean that the file holds an API request body, without the enclosing block that configuration files
+		// need.
 		if (!/unknown key "(?:name|id|port)"/i.test(errorMessage(error))) throw error;
 		throw new DiscoError(
 			"SERVICE_INVALID",
-			`${errorMessage(error)}\nWrite the service inside of service { ... }, or {"service": {...}} in JSON`,
+			`${errorMessage(error)}\nWrap the definition in service { ... }, or {"service": {...}} in JSON`,
 		);
 	}
 }

@@ -9,7 +9,7 @@ import {
 } from "../../../lib/api/index.ts";
 import { causeFirst, type ServiceCounts } from "../../../lib/api/verdict/service-rows.ts";
 
-/** The words for the states of instances. */
+/** The label that is printed for each instance state. */
 const stateWords = {
 	critical: "DOWN",
 	warning: "warning",
@@ -26,19 +26,20 @@ export interface Instance {
 	readonly Port: number;
 	readonly State: (typeof stateWords)[HealthState];
 	readonly Tags: readonly string[];
-	/** Why its checks fail, worst first. */
+	/** The reasons why its checks fail, worst first. */
 	readonly Causes: readonly string[];
 }
 
 /** Returns the instances, worst first. */
 export function instancesOf(entries: readonly ServiceEntry[]): readonly Instance[] {
 	const order: readonly string[] = Object.values(stateWords);
+
 	return entries
 		.map(({ Node, Service, Checks }) => ({
 			ID: Service.ID,
 			Node: Node.Node,
 			Address: Service.Address || Node.Address,
-			// The API leaves out port 0.
+			// The API omits port 0.
 			Port: Service.Port || 0,
 			State: stateWords[stateOf(Checks)],
 			Tags: Service.Tags ?? [],
@@ -53,6 +54,7 @@ export function instancesOf(entries: readonly ServiceEntry[]): readonly Instance
 export function countsOf(name: string, entries: readonly ServiceEntry[]): ServiceCounts {
 	const counts = countStates(entries.map(({ Checks }) => stateOf(Checks)));
 	const [worst] = failing(entries.flatMap(({ Checks }) => Checks));
+
 	return {
 		Name: name,
 		Tags: [...new Set(entries.flatMap(({ Service }) => Service.Tags ?? []))].sort(),
@@ -84,7 +86,7 @@ function failing(checks: readonly Check[]): readonly Check[] {
 function causeOf(check: Check): string {
 	const { CheckID, Output, Notes, ServiceID } = check;
 	const cause = causeFirst(reasonOfCheck(Output, Notes, "no output yet"));
-	if (checkState(check) === "maintenance") return `${cause} (maintenance${ServiceID === "" ? " of the node" : ""})`;
-	if (CheckID === "serfHealth") return "the node's agent does not answer";
+	if (checkState(check) === "maintenance") return `${cause} (${ServiceID === "" ? "node " : ""}maintenance)`;
+	if (CheckID === "serfHealth") return "the node's agent is not responding";
 	return `${cause} (${ServiceID === "" ? "the node's check" : "check"} ${CheckID})`;
 }

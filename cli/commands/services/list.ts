@@ -10,18 +10,20 @@ const states = ["passing", "warning", "critical"];
 
 export const servicesList = simpleCommand({
 	usage: "[options]",
-	about: `Print the services that are registered at the agent, with their IDs, addresses and health. "disco services" lists those of the whole
+	about: `Print the services that are registered with the agent, with their IDs, addresses and health. "disco services" lists the services in the whole
 datacenter.`,
 	examples: ["disco services list", "disco services list -format=json | jq -r '.[].ID'"],
 	flags: { ...formatFlags, ...clientFlags },
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const json = wantsJson(values.format);
+
 		const { services, checks, address } = await withClient(values, io, async ({ agent }) => ({
 			services: Object.values(await agent.services()),
 			checks: Object.values(await agent.checks()),
 			address: (await agent.self()).Member.Addr,
 		}));
+
 		const found = services
 			.map((service) => ({
 				ID: service.ID,
@@ -32,8 +34,9 @@ datacenter.`,
 				Tags: service.Tags ?? [],
 			}))
 			.sort((a, b) => (a.Service === b.Service ? compare(a.ID, b.ID) : compare(a.Service, b.Service)));
+
 		if (json) io.stdout(jsonText(found));
-		else if (found.length === 0) io.stderr("No service is registered at this agent\n");
+		else if (found.length === 0) io.stderr("No services are registered with this agent\n");
 		else {
 			const rows = found.map((each) => [
 				each.ID,

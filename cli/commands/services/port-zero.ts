@@ -6,10 +6,13 @@ import { oneLine } from "../../output/columns.ts";
 import { inTurns } from "../doctor/in-turns.ts";
 import type { RoutedService } from "./text.ts";
 
-/** The summaries have no ports, so each service costs a request. */
+/** Limits how many services are checked. The summaries do not include ports, so each service costs one request. */
 const servicesMax = 50;
 
-/** Returns a warning if a container of the service can be reached neither by a port nor by a route. */
+/**
+ * Returns a warning if one of the service's containers has neither a published port nor a route, and so cannot be
+ * reached.
+ */
 export function portZeroWarnings({ name, routes }: RoutedService, entries: readonly ServiceEntry[]): readonly string[] {
 	const hidden = entries.find(
 		({ Node, Service }) =>
@@ -21,7 +24,7 @@ export function portZeroWarnings({ name, routes }: RoutedService, entries: reado
 	return innerPort === "0" ? [] : [oneLine(portZeroAdvice(name, hidden.Node.Address, innerPort))];
 }
 
-/** Returns these warnings for the first services without routes. */
+/** Collects the port 0 warnings for the first `servicesMax` services that have no routes. */
 export async function readPortZeroWarnings(
 	client: Client,
 	services: readonly RoutedService[],

@@ -12,7 +12,8 @@ import { type FileService, readDefinitions, requireFiles, tokenOptions } from ".
 
 export const servicesRegister = simpleCommand({
 	usage: "[options] [FILE or DIR ...]",
-	about: "Register a service from options, or the services and checks in files, at the local agent.",
+	about:
+		"Register a service with the local agent. Describe it with options, or pass files that define services and checks.",
 	examples: [
 		"disco services register -name api -port 8080 -tag v1",
 		"disco services register -name api -port 8080 -check-http /health",
@@ -37,17 +38,19 @@ export const servicesRegister = simpleCommand({
 		const { address, id, kind, meta, name, port, socket, tag } = values;
 		const tagged = values["tagged-address"];
 		const fromOptions = Object.keys(values).some((each) => !Object.hasOwn(clientFlags, each));
+
 		if (fromOptions && rest.length > 0) {
-			throw new DiscoError("ARGUMENT_INVALID", "give either options of one service or files, not both");
+			throw new DiscoError("ARGUMENT_INVALID", "specify either options for one service or files, not both");
 		}
 		if (!fromOptions && rest.length === 0) {
-			throw new DiscoError("ARGUMENT_INVALID", "nothing to register: give -name NAME, or files");
+			throw new DiscoError("ARGUMENT_INVALID", "nothing to register: specify -name NAME or at least one file");
 		}
 		if (fromOptions && (name ?? "") === "")
-			throw new DiscoError("ARGUMENT_INVALID", "the service has no name; give one with -name");
+			throw new DiscoError("ARGUMENT_INVALID", "the service has no name; specify one with -name");
 		requireFiles(rest, "-name");
-		// Consul also registers invalid addresses and ports, which no client can use.
+		// Consul accepts invalid addresses and ports, even though no client can use them.
 		if (!isCompatible(io)) requireReachable(address, port);
+
 		const registration: AgentServiceRegistration & { readonly Kind?: string; readonly SocketPath?: string } = {
 			Name: name ?? "",
 			...(id === undefined ? {} : { ID: id }),
@@ -60,15 +63,18 @@ export const servicesRegister = simpleCommand({
 			...(tagged === undefined ? {} : { TaggedAddresses: taggedAddresses(tagged) }),
 		};
 		const inFiles = readDefinitions(rest, io);
+
 		return withClient(values, io, async (client) => {
 			const check = await checkOf(values, async () => address?.trim() || (await nodeAddress(client)));
 			const services: readonly FileService[] = fromOptions
 				? [{ registration: { ...registration, ...(check === undefined ? {} : { Check: check }) }, token: "" }]
 				: inFiles.services;
+
 			for (const service of services) {
 				await client.agent.registerService(service.registration, tokenOptions(service.token));
 				io.stdout(`Registered: ${service.registration.Name}\n`);
 			}
+
 			if (!isCompatible(io)) await applyFileChecks(client, inFiles, io);
 			if (check !== undefined)
 				io.stdout(`Check: ${hidePasswords(check.HTTP ?? check.TCP ?? "")} every ${check.Interval}\n`);
@@ -77,7 +83,7 @@ export const servicesRegister = simpleCommand({
 	},
 });
 
-/** Returns the address that clients get for a service without one of its own. */
+/** Returns the node's address, which clients use for a service that has no address of its own. */
 async function nodeAddress(client: Client): Promise<string> {
 	try {
 		return (await client.agent.self()).Member.Addr;
@@ -85,7 +91,7 @@ async function nodeAddress(client: Client): Promise<string> {
 		if (!isHttpStatus(error, 403)) throw error;
 		throw new DiscoError(
 			"ARGUMENT_INVALID",
-			"the check needs the node's address, which this token may not read; give -address",
+			"the check needs the node's address, which this token lacks permission to read; specify -address",
 			{ cause: error },
 		);
 	}
@@ -93,11 +99,11 @@ async function nodeAddress(client: Client): Promise<string> {
 
 function requireReachable(address: string | undefined, port: number | undefined): void {
 	if (port !== undefined && (port < 0 || port > 65_535))
-		throw new DiscoError("FLAG_VALUE_INVALID", `option -port: ${port} is not 0 to 65535`);
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -port must be between 0 and 65535 (got ${port})`);
 	if (address !== undefined && /[\s/]/.test(address.trim())) {
 		throw new DiscoError(
 			"FLAG_VALUE_INVALID",
-			`option -address: ${JSON.stringify(address)} is not an IP address or host name; give the port with -port`,
+			`option -address: ${JSON.stringify(address)} is not an IP address or host name; specify the port with -port`,
 		);
 	}
 }
@@ -107,7 +113,7 @@ function taggedAddresses(words: readonly string[]): Readonly<Record<string, Serv
 		Object.entries(keyValues(words, "tagged-address")).map(([name, text]) => {
 			const match = /^(?:\[([^\]]+)\]|([^:]+))(?::(\d+))?$/.exec(text);
 			if (match === null) {
-				throw new DiscoError("FLAG_VALUE_INVALID", `option -tagged-address: "${text}" is not address:port`);
+				throw new DiscoError("FLAG_VALUE_INVALID", `option -tagged-address: "${text}" is not of the form address:port`);
 			}
 			return [name, { Address: match[1] ?? match[2] ?? "", Port: Number(match[3] ?? 0) }];
 		}),

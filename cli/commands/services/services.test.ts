@@ -102,7 +102,7 @@ it.each([
 	[{ "check-tcp": "h:70000" }, "is not a port"],
 	[{ "check-tcp": "1", "check-http": "/" }, "either"],
 	[{ "check-interval": 1 }, "needs -check-http"],
-	[{ "check-tcp": "1", "check-interval": 0 }, "more than 0"],
+	[{ "check-tcp": "1", "check-interval": 0 }, "greater than 0"],
 ])("refuses %j", async (values, message) => {
 	await expect(check(values)).rejects.toThrow(message);
 });

@@ -21,11 +21,14 @@ import { countsOf, instancesOf } from "./instances.ts";
 import { portZeroWarnings, readPortZeroWarnings } from "./port-zero.ts";
 import { type RoutedService, servicesText, serviceText } from "./text.ts";
 
-/** Limits the wait for lost servers and routes, because the list is useful without them. */
+/** Limits the wait for lost servers and routes, because the list is still useful without them. */
 const limit = { timeoutMs: 3_000 };
 const hiddenWarning = "access control hides some services or instances from this token";
 
-/** Prints all services, or the instances of the one with `name`. `otherwise` is the advice if no service has a similar name. */
+/**
+ * Prints all services, or the instances of the service `name`. `otherwise` is the advice to print if the name is
+ * unknown and no service has a similar one.
+ */
 export function showServices(
 	name: string | undefined,
 	{
@@ -42,25 +45,30 @@ export function showServices(
 ): Promise<number> {
 	const width = outputWidth(io);
 	const warn = (text: string) => io.stderr(labelled("Warning: ", text, width));
+
 	return withClient(values, io, async (client, read) => {
 		if (name === undefined) {
 			const { counts, isFiltered } = await readCounts(client, read);
 			const { lost, routed, hasBalancers } = await readContext(client, warn);
 			const services = rowsOf(counts, lost).map(routed);
+
 			if (isFiltered) warn(hiddenWarning);
 			if (json) io.stdout(jsonText(services.map(serviceJson)));
 			else if (services.length > 0 || !isFiltered) io.stdout(servicesText(services, width));
 			if (hasBalancers) for (const text of await readPortZeroWarnings(client, services, read)) warn(text);
 			return 0;
 		}
+
 		const { value: entries, filteredByAcls } = await client.health.service(name, read);
 		const context = await readContext(client, warn);
-		// The catalog ignores the letter case of names.
+
+		// Service names are case-insensitive in the catalog.
 		const spelled = entries[0]?.Service.Service ?? name;
 		const lost = context.lost.filter(({ Services }) => Services.includes(spelled));
 		const row = rowsOf(entries.length === 0 ? [] : [countsOf(spelled, entries)], lost).find(
 			(each) => each.name === spelled,
 		);
+
 		if (row === undefined) {
 			const missing = await missingService(client, name, { read, otherwise });
 			throw new DiscoError(
@@ -68,9 +76,11 @@ export function showServices(
 				missing ?? `no instance of "${name}" is visible; the token needs node:read`,
 			);
 		}
+
 		if (filteredByAcls) warn(hiddenWarning);
 		const service = context.routed(row);
 		const instances = instancesOf(entries);
+
 		if (json) io.stdout(jsonText({ ...serviceJson(service), Instances: instances }));
 		else io.stdout(serviceText(service, { instances, lost, width, nowMs: Date.now() }));
 		for (const text of portZeroWarnings(service, entries)) warn(text);
@@ -78,7 +88,7 @@ export function showServices(
 	});
 }
 
-/** Reads how many instances of each service work. Consul's agents have to be asked for each service. */
+/** Reads how many instances of each service are healthy. A Consul agent needs one request per service. */
 async function readCounts(
 	client: Client,
 	read: ReadOptions,
@@ -102,20 +112,25 @@ async function readContext(
 }> {
 	const without = (subject: string) => (error: unknown) => {
 		const none = ifUnanswered([])(error);
-		// Consul, and agents with `-compat`, know no balancers.
+		// Consul, and agents with `-compat`, do not know about balancers.
 		if (!isHttpStatus(error, 404))
-			warn(`${subject} are unknown: ${isHttpStatus(error, 403) ? "the token may not read them" : errorMessage(error)}`);
+			warn(
+				`failed to read ${subject}: ${isHttpStatus(error, 403) ? "the token lacks permission" : errorMessage(error)}`,
+			);
 		return none;
 	};
+
 	const [lost, tools] = await Promise.all([
 		readLostServers(client, limit).catch(without("lost servers")),
 		client.consumers.tools(limit).catch(without("routes")),
 	]);
+
 	const balancers = balancersOf(tools);
 	const routes = new Map<string, readonly string[]>();
 	for (const { Service, Address, State } of mergeRoutes(balancers)) {
 		if (State !== "refused") routes.set(Service, [...(routes.get(Service) ?? []), Address]);
 	}
+
 	return {
 		lost,
 		hasBalancers: balancers.length > 0,

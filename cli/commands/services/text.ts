@@ -11,9 +11,10 @@ export interface RoutedService extends ServiceRow {
 	readonly routes: readonly string[];
 }
 
-/** Returns the text of `disco services`: a line for each service, and the totals. */
+/** Formats the output of `disco services`: one line per service, followed by the totals. */
 export function servicesText(services: readonly RoutedService[], width: number): string {
 	if (services.length === 0) return 'No services yet. Add one: "disco services register -name api -port 8080"\n';
+
 	const rows = services.map((each) => {
 		const [route = "-", ...more] = each.routes;
 		const routes = more.length === 0 ? route : `${route} +${more.length}`;
@@ -27,6 +28,7 @@ export function servicesText(services: readonly RoutedService[], width: number):
 			{ title: "SERVICE", min: 12, keeps: "end" },
 		],
 	});
+
 	const words = { DOWN: "down", degraded: "degraded", maint: "in maintenance", healthy: "healthy" };
 	const counts = Object.entries(words).flatMap(([wanted, word]) => {
 		const count = services.filter(({ state }) => state === wanted).length;
@@ -35,7 +37,10 @@ export function servicesText(services: readonly RoutedService[], width: number):
 	return `${lines.join("")}\n${services.length} ${services.length === 1 ? "service" : "services"}: ${counts.join(", ")}\n`;
 }
 
-/** Returns the text of `disco services NAME`: the verdict, the lost servers, the instances with their causes, and the routes. */
+/**
+ * Formats the output of `disco services NAME`: the overall status, the lost servers, the instances with their causes,
+ * and the routes.
+ */
 export function serviceText(
 	service: RoutedService,
 	{
@@ -53,8 +58,9 @@ export function serviceText(
 	const { name, state, servingCount, instanceCount, routes } = service;
 	const serving =
 		instanceCount === 0
-			? "no instance is left"
+			? "no instances are left"
 			: `${servingCount} of ${instanceCount} ${instanceCount === 1 ? "instance" : "instances"} serving`;
+
 	const blocks = [
 		wrapped(`${oneLine(name)} is ${state === "maint" ? "in maintenance" : state}: ${serving}.`, { indent: "", width }),
 		lost.map((each) => lostLine({ ...each, Instances: 0 }, { width, nowMs })).join(""),
@@ -64,9 +70,10 @@ export function serviceText(
 	return blocks.filter((block) => block !== "").join("\n");
 }
 
-/** Returns a line for each instance. The causes are below it, so that they need not be cut. */
+/** Formats one line per instance. Its causes go on the lines below, so that they are never truncated. */
 function instancesText(instances: readonly Instance[], width: number): string {
 	if (instances.length === 0) return "";
+
 	const rows = instances.map(({ ID, State, Node, Address, Port, Tags }) => [
 		ID,
 		State,
@@ -83,6 +90,7 @@ function instancesText(instances: readonly Instance[], width: number): string {
 			{ title: "ADDRESS", min: 21, keeps: "end" },
 		],
 	});
+
 	const causes = instances.map(({ Causes }) =>
 		Causes.map((cause) => wrapped(oneLine(cause), { indent: "    ", width })).join(""),
 	);

@@ -1,12 +1,16 @@
 import { consulRecordNames, consulSkippable } from "../../../lib/formats/consul-records.ts";
 import { Reader, readValue, type Value } from "../../../lib/msgpack/index.ts";
 
-/** Reads the records of a state that Consul wrote: a header, and then a type and a msgpack value for each record. */
+/**
+ * Reads the records of a state written by Consul: a header, followed by a type byte and a msgpack value for each
+ * record.
+ */
 export function* consulRecords(
 	state: Uint8Array,
 ): Generator<{ readonly name: string; readonly sizeBytes: number; readonly value: Value }> {
 	const header = new Reader(state);
 	readValue(header);
+
 	for (let at = header.offset; at < state.length; ) {
 		const type = (state[at] ?? 0) & ~consulSkippable;
 		const reader = new Reader(state, at + 1);

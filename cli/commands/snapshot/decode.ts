@@ -7,8 +7,8 @@ import { contentOf, isDiscoState, stateRecords } from "./state-records.ts";
 
 export const snapshotDecode = simpleCommand({
 	usage: "FILE",
-	about: `Print the content of a snapshot file, of disco or of Consul, as lines of JSON: first the header, then a line for each record. Values of keys
-are in base64. No agent is asked.`,
+	about: `Print the contents of a disco or Consul snapshot file as JSON lines: first the header, then one line per record. KV values
+are base64-encoded. The command does not contact an agent.`,
 	examples: [
 		"disco snapshot decode backup.snap | jq -r 'select(.Type == \"kv\").Data.Key'",
 		'disco snapshot decode backup.snap | grep \'"Type":"service"\'',
@@ -17,6 +17,7 @@ are in base64. No agent is asked.`,
 	async run({ rest }, io) {
 		requireArguments(rest, 1, 1, "one FILE");
 		const { meta, state } = await readSnapshot(rest[0] ?? "");
+
 		const line = (Type: string, Data: unknown) => io.stdout(`${encodeJson({ Type, Data } as Encodable)}\n`);
 		line("SnapshotHeader", meta);
 		if (isDiscoState(state)) for (const record of stateRecords(state)) line(record.name, contentOf(record));

@@ -14,18 +14,24 @@ const kvDepthDefault = 2;
 
 export const snapshotInspect = simpleCommand({
 	usage: "[options] FILE",
-	about: "Check a snapshot file and print the number and size of its records by type. No agent is asked.",
+	about:
+		"Check a snapshot file and print the number and size of its records by type. The command does not contact an agent.",
 	examples: ["disco snapshot inspect -kvdetails backup.snap"],
 	flags: {
 		...formatFlags,
-		kvdepth: { kind: "int", usage: "Levels of keys that -kvdetails sums up (default: 2)" },
-		kvdetails: { kind: "bool", usage: "Print which keys use the space" },
-		kvfilter: { kind: "string", usage: "Only keys that begin with this, with -kvdetails", placeholder: "prefix" },
+		kvdepth: { kind: "int", usage: "Number of key path segments that -kvdetails groups by (default: 2)" },
+		kvdetails: { kind: "bool", usage: "Print the space used by each key prefix" },
+		kvfilter: {
+			kind: "string",
+			usage: "With -kvdetails: only keys that start with this prefix",
+			placeholder: "prefix",
+		},
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 1, 1, "one FILE");
 		const asJson = wantsJson(values.format);
 		const { meta, state } = await readSnapshot(rest[0] ?? "");
+
 		const types = new Map<string, Sum>();
 		const keys = new Map<string, Sum>();
 		const depth = values.kvdepth ?? kvDepthDefault;
@@ -33,22 +39,24 @@ export const snapshotInspect = simpleCommand({
 			add(types, name, sizeBytes);
 			if (key?.startsWith(values.kvfilter ?? "")) add(keys, key.split("/").slice(0, depth).join("/"), sizeBytes);
 		}
+
 		const details = values.kvdetails === true ? sorted(keys) : undefined;
 		io.stdout(asJson ? json(meta, sorted(types), details) : pretty(meta, sorted(types), details));
 		return 0;
 	},
 });
 
-/** Returns the records of disco's or Consul's state. With `withKeys`, those of the key-value store have their key. */
+/** Yields the records of a disco or Consul state. With `withKeys`, KV records include their key. */
 function* recordsOf(state: Uint8Array, withKeys: boolean) {
 	if (isDiscoState(state)) {
 		for (const { name, sizeBytes, content } of stateRecords(state))
 			yield { name, sizeBytes, key: withKeys && name === "kv" ? keyOf(content) : undefined };
 		return;
 	}
+
 	for (const { name, sizeBytes, value } of consulRecords(state)) {
 		const key = withKeys && name === "KVS" ? (value as { readonly Key?: unknown }).Key : undefined;
-		// Consul writes texts like bytes.
+		// Consul encodes strings as raw bytes.
 		yield {
 			name,
 			sizeBytes,
@@ -96,6 +104,7 @@ function table(title: string, sums: readonly Sum[]): string {
 	const width = Math.max(title.length, ...sums.map(({ Name }) => Name.length)) + 4;
 	const row = (name: string, count: string, size: string) => ` ${name.padEnd(width)}${count.padEnd(11)}${size}\n`;
 	const line = row("----", "----", "----");
+
 	return [
 		row(title, "Count", "Size"),
 		line,
@@ -114,5 +123,6 @@ function sizeText(bytes: number): string {
 		value /= 1024;
 		unit++;
 	}
+
 	return `${unit === 0 ? value : Math.round(value * 10) / 10}${units[unit]}`;
 }

@@ -5,12 +5,13 @@ import { consulRecords } from "./consul-records.ts";
 import { isDiscoState } from "./state-records.ts";
 
 /**
- * Returns what disco leaves out when it restores the state of a snapshot of Consul, by kind, with the number of records. It does not name records that
- * Consul's servers create for themselves.
+ * Counts, by kind, the records that disco leaves out when it restores a Consul snapshot. Records that Consul's servers
+ * create for their own use are not counted.
  */
 export function leftOutOf(state: Uint8Array): ReadonlyMap<string, number> {
 	const counts = new Map<string, number>();
 	if (isDiscoState(state)) return counts;
+
 	for (const { name, value } of consulRecords(state)) {
 		const kind = lostKind(name, value);
 		if (kind !== undefined) counts.set(kind, (counts.get(kind) ?? 0) + 1);
@@ -18,19 +19,22 @@ export function leftOutOf(state: Uint8Array): ReadonlyMap<string, number> {
 	return counts;
 }
 
-/** A record of Consul that disco restores, but that does not work as before. */
+/** A Consul record that disco restores, but that will not work as it did before. */
 export interface Unusable {
 	readonly code: string;
 	readonly text: string;
 	readonly advice: string;
 }
 
-/** Limits the names in one line. */
+/** Maximum number of names in one line. */
 const namesMax = 5;
 
-/** Returns the auth methods, tokens and roles in a snapshot of Consul that will not work as before, one entry for each cause. */
+/**
+ * Returns the auth methods, tokens and roles in a Consul snapshot that will no longer work, with one entry per cause.
+ */
 export function unusableOf(state: Uint8Array): readonly Unusable[] {
 	if (isDiscoState(state)) return [];
+
 	const found = new Map<string, { readonly cause: Unusable; readonly names: string[] }>();
 	for (const { name: type, value } of consulRecords(state)) {
 		for (const cause of causesOf(type, value)) {
@@ -39,6 +43,7 @@ export function unusableOf(state: Uint8Array): readonly Unusable[] {
 			found.set(cause.text, entry);
 		}
 	}
+
 	return [...found.values()].map(({ cause, names }) => {
 		const more = names.length > namesMax ? ` and ${names.length - namesMax} more` : "";
 		return { ...cause, text: `${cause.text}: ${names.slice(0, namesMax).join(", ")}${more}` };
@@ -48,12 +53,13 @@ export function unusableOf(state: Uint8Array): readonly Unusable[] {
 function* causesOf(type: string, value: Value): Generator<Unusable> {
 	if (type === "ACLAuthMethod") yield* authMethodCauses(value);
 	if (type !== "ACLToken" && type !== "ACLRole") return;
+
 	for (const link of listOf(fieldOf(value, "TemplatedPolicies"))) {
 		const template = textIn(link, "TemplateName");
 		if (policyTemplates.some(({ name }) => name === template)) continue;
 		yield {
 			code: "TEMPLATE_UNKNOWN",
-			text: `these ${type === "ACLToken" ? "tokens" : "roles"} get no rights from the template ${JSON.stringify(template)}, which disco does not have`,
+			text: `these ${type === "ACLToken" ? "tokens" : "roles"} get no permissions from the template ${JSON.stringify(template)}, which disco does not support`,
 			advice: "give them a policy with the rules that they need",
 		};
 	}
@@ -65,18 +71,20 @@ function* authMethodCauses(method: Value): Generator<Unusable> {
 		yield {
 			code: "AUTH_METHOD_UNSUPPORTED",
 			text: `logins with these auth methods will fail, because disco does not support the type ${JSON.stringify(type)}`,
-			advice: 'move their programs to an auth method of the type "jwt", or give them tokens',
+			advice: 'move their programs to an auth method of type "jwt", or give them tokens',
 		};
 		return;
 	}
+
 	// Consul ignores the case of these keys.
 	const config = Object.entries(mapOf(fieldOf(method, "Config")));
 	const setting = (wanted: string) => config.find(([key]) => key.toLowerCase() === wanted)?.[1];
 	const audiences = setting("boundaudiences");
 	if (textOf(setting("oidcdiscoveryurl")) === "" || listOf(audiences).length > 0 || textOf(audiences) !== "") return;
+
 	yield {
 		code: "AUTH_METHOD_AUDIENCES",
-		text: "these auth methods will refuse logins whose token has an audience (aud), because they use discovery without BoundAudiences",
+		text: "these auth methods will reject logins whose token has an audience (aud), because they use discovery without BoundAudiences",
 		advice: "add BoundAudiences to each of them, or start the servers with -compat",
 	};
 }
@@ -93,12 +101,15 @@ export function lossesText(state: Uint8Array): string {
 function lostKind(name: string, value: Value): string | undefined {
 	if (name === "Register") return lostRegistration(value);
 	if (name === "ConfigEntry") return `ConfigEntry ${kindOfEntry(value)}`;
-	// Tokens of versions before 1.4 have no accessor ID.
+	// Tokens from Consul versions before 1.4 have no accessor ID.
 	if (name === "ACLToken") return textIn(value, "AccessorID") === "" ? "legacy ACLToken" : undefined;
 	return consulRecordsRestored.has(name) || consulRecordsOfServers.has(name) ? undefined : name;
 }
 
-/** The services of other clusters are left out, and the settings of proxies and gateways. */
+/**
+ * Returns the part of a registration that is left out: services of peered clusters, and the settings of proxies and
+ * gateways.
+ */
 function lostRegistration(value: Value): string | undefined {
 	if (textIn(value, "PeerName") !== "") return "Register of a peer";
 	const kind = textIn(fieldOf(value, "Service"), "Kind");

@@ -15,34 +15,38 @@ export interface SnapshotMeta {
 	readonly Version: number;
 }
 
-/** Limits the size of the unpacked content. Only the servers can read a larger snapshot, because they unpack it in pieces. */
+/** Limits the unpacked size. Only the servers can read a larger snapshot, because they unpack it as a stream. */
 const unpackedBytesMax = 2 * 1024 * 1024 * 1024;
 
 /**
- * Reads a snapshot file of disco or Consul: a gzip tar archive with `meta.json`, `state.bin` and their `SHA256SUMS`. Errors:
- * `FILE_UNREADABLE`, and `SNAPSHOT_INVALID` if the file is not a snapshot or a checksum is wrong.
+ * Reads a disco or Consul snapshot file, which is a gzipped tar archive of `meta.json`, `state.bin` and their
+ * `SHA256SUMS`. Errors: `FILE_UNREADABLE`, and `SNAPSHOT_INVALID` if the file is not a snapshot or a checksum is wrong.
  */
 export async function readSnapshot(file: string): Promise<{ readonly meta: SnapshotMeta; readonly state: Uint8Array }> {
 	const packed = await readFile(file).catch((error: unknown) => {
 		throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(error)}`);
 	});
+
 	const invalid = (why: string) =>
 		new DiscoError("SNAPSHOT_INVALID", `${file} is not a snapshot, or it is damaged: ${why}`);
 	const unpacked = await promisify(gunzip)(packed, { maxOutputLength: unpackedBytesMax }).catch((error: unknown) => {
 		throw invalid(errorCode(error) === "Z_DATA_ERROR" ? "it is not a gzip archive" : errorMessage(error));
 	});
+
 	const files = tarFiles(unpacked);
 	const [meta, state, sums] = ["meta.json", "state.bin", "SHA256SUMS"].map((name) => files.get(name));
 	if (meta === undefined || state === undefined || sums === undefined) {
 		throw invalid("meta.json, state.bin or SHA256SUMS is missing");
 	}
+
 	for (const line of Buffer.from(sums).toString("utf8").trim().split("\n")) {
 		const [sum, name = ""] = line.split(/\s+/);
 		const content = files.get(name);
 		if (content === undefined || createHash("sha256").update(content).digest("hex") !== sum) {
-			throw invalid(`${name} does not have its checksum`);
+			throw invalid(`the checksum of ${name} does not match`);
 		}
 	}
+
 	try {
 		return { meta: JSON.parse(Buffer.from(meta).toString("utf8")) as SnapshotMeta, state };
 	} catch (error) {
@@ -53,8 +57,8 @@ export async function readSnapshot(file: string): Promise<{ readonly meta: Snaps
 const blockBytes = 512;
 
 /**
- * Returns the files of a POSIX ustar archive. Each has a block with its name (at byte 0) and octal size (at byte 124), and then its
- * content in whole blocks.
+ * Returns the files in a POSIX ustar archive. Each file has a header block with its name (at byte 0) and octal size (at
+ * byte 124), followed by its content, padded to whole blocks.
  */
 function tarFiles(bytes: Buffer): ReadonlyMap<string, Uint8Array> {
 	const files = new Map<string, Uint8Array>();
@@ -62,6 +66,7 @@ function tarFiles(bytes: Buffer): ReadonlyMap<string, Uint8Array> {
 		const name = bytes.toString("utf8", at, at + 100).replace(/\0[\s\S]*$/, "");
 		const sizeBytes = Number.parseInt(bytes.toString("latin1", at + 124, at + 136).trim(), 8);
 		if (!Number.isSafeInteger(sizeBytes)) break;
+
 		const start = at + blockBytes;
 		files.set(name, bytes.subarray(start, start + sizeBytes));
 		at = start + Math.ceil(sizeBytes / blockBytes) * blockBytes;

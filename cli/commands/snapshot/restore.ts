@@ -15,7 +15,7 @@ import { saveState } from "./save-state.ts";
 export const snapshotRestore = simpleCommand({
 	usage: "[options] FILE",
 	about:
-		"Replace the whole state of the datacenter with that of a snapshot, also of Consul. All changes since the snapshot are undone. The command first saves the current state to a file, from which you can restore it. The agents of a secure cluster, and its join tokens, stay as they are.",
+		"Replace the entire state of the datacenter with a disco or Consul snapshot. All changes since the snapshot are undone. The command first saves the current state to a file, from which you can restore it. In a secure cluster, the admitted agents and the join tokens are not affected.",
 	examples: ["disco snapshot restore backup.snap", "disco snapshot restore -dry-run from-consul.snap"],
 	flags: {
 		"dry-run": { kind: "bool", usage: "Only check the file, and print what would be left out or would not work" },
@@ -28,12 +28,14 @@ export const snapshotRestore = simpleCommand({
 		const content = await readFile(file).catch((error: unknown) => {
 			throw new DiscoError("FILE_UNREADABLE", `snapshot ${file} cannot be read: ${fileReason(error)}`);
 		});
+
 		io.stderr(lossesText((await readSnapshot(file)).state));
 		if (values["dry-run"] === true) {
 			io.stdout(`${file} can be restored.\n`);
 			return 0;
 		}
-		// Restoring a large state may take long, so there is no time-out.
+
+		// Restoring a large state can take a long time, so there is no timeout.
 		const waiting = createWaiting(`restoring ${content.length} bytes`);
 		const revived = await withClient(values, io, async (client) => {
 			const before = await accessorsOf(client);
@@ -42,10 +44,11 @@ export const snapshotRestore = simpleCommand({
 			const after = await accessorsOf(client);
 			return before === undefined ? 0 : (after ?? []).filter((id) => !before.includes(id)).length;
 		}).finally(waiting.end);
+
 		io.stdout(`Restored: ${file}\n`);
 		if (revived > 0) {
 			io.stderr(
-				`Tokens that were deleted after the snapshot are valid again: ${revived}. See them with disco acl token list\n`,
+				`Tokens that were deleted after the snapshot are valid again: ${revived}. List them with disco acl token list\n`,
 			);
 		}
 		return 0;
@@ -53,8 +56,9 @@ export const snapshotRestore = simpleCommand({
 });
 
 /**
- * Saves the state that is about to be replaced, next to the snapshot or in the folder for temporary files. Returns a line that says where. It never
- * fails, because a restore must also work if neither folder can be written, or if the datacenter has lost its state.
+ * Saves the state that is about to be replaced, next to the snapshot or else in the temporary directory, and returns a
+ * line that says where. It never throws, because a restore must work even if neither directory is writable or the
+ * datacenter has lost its state.
  */
 async function savePresent(client: Client, file: string): Promise<string> {
 	const time = new Date().toISOString().replaceAll(/[:.]/g, "-");
@@ -63,15 +67,19 @@ async function savePresent(client: Client, file: string): Promise<string> {
 		const path = join(dir, `before-restore-${time}.snap`);
 		try {
 			await saveState(client, path);
-			return `Saved the state before the restore to ${path}. To undo the restore: disco snapshot restore ${shellWord(path)}\n`;
+			return `Saved the current state to ${path}. To undo the restore: disco snapshot restore ${shellWord(path)}\n`;
 		} catch (error) {
 			reason = errorMessage(error);
 		}
 	}
-	return `The state before the restore was not saved: ${reason}\n`;
+
+	return `Failed to save the current state before restoring: ${reason}\n`;
 }
 
-/** Returns the accessor IDs of all tokens, or undefined if the datacenter has no access control or does not show them to the caller. */
+/**
+ * Returns the accessor IDs of all tokens, or undefined if ACLs are disabled or the caller is not allowed to list
+ * tokens.
+ */
 async function accessorsOf(client: Client): Promise<readonly string[] | undefined> {
 	try {
 		return (await client.acl.tokens()).value.map(({ AccessorID }) => AccessorID);

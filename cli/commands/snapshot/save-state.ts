@@ -6,17 +6,21 @@ import { createProgress } from "../../output/progress.ts";
 import { readSnapshot } from "./read-snapshot.ts";
 import { isDiscoState } from "./state-records.ts";
 
-/** A written snapshot. */
+/** Describes a snapshot that was saved. */
 interface SavedState {
-	/** Newest index of the state. */
+	/** The last index that the snapshot includes. */
 	readonly index: number;
-	/** Kinds of records that Consul does not have, with their numbers; undefined if nothing was left out. */
+	/**
+	 * The kinds and counts of the records that were left out because Consul has no equivalent. Undefined if nothing was
+	 * left out.
+	 */
 	readonly leftOut: string | undefined;
 }
 
 /**
- * Writes the state of the datacenter to a file that only its owner may read. An existing file is replaced when the new one is complete and
- * was checked, because a broken backup is worse than an old one. Fails with `FILE_UNWRITABLE` or `AGENT_OUTDATED`.
+ * Writes the state of the datacenter to a file that only its owner can read. An existing file is replaced only after
+ * the new one is complete and verified, because a broken backup is worse than an old one. Fails with `FILE_UNWRITABLE`
+ * or `AGENT_OUTDATED`.
  */
 export async function saveState(
 	client: Client,
@@ -25,11 +29,13 @@ export async function saveState(
 ): Promise<SavedState> {
 	const unfinished = `${file}.unfinished.${process.pid}`;
 	const response = await client.snapshot.save({ stale, format });
+
 	try {
 		const handle = await open(unfinished, "w", 0o600).catch((error: unknown) => {
 			response.cancel();
 			throw new DiscoError("FILE_UNWRITABLE", `${file} cannot be written: ${fileReason(error)}`);
 		});
+
 		try {
 			const progress = createProgress("bytes saved");
 			for await (const chunk of response.body) {
@@ -41,9 +47,11 @@ export async function saveState(
 		} finally {
 			await handle.close();
 		}
+
 		const { meta, state } = await readSnapshot(unfinished);
 		if (format === "consul" && isDiscoState(state))
 			throw new DiscoError("AGENT_OUTDATED", "the agent cannot write snapshots for Consul; upgrade it first");
+
 		await rename(unfinished, file);
 		const leftOut = response.headers["x-disco-left-out"];
 		return { index: meta.Index, leftOut: typeof leftOut === "string" ? leftOut : undefined };

@@ -8,15 +8,15 @@ import { saveState } from "./save-state.ts";
 export const snapshotSave = simpleCommand({
 	usage: "[options] FILE",
 	about:
-		"Write the whole state of the datacenter to a file that only its owner may read. An existing file is replaced when the new one is complete.",
+		"Write the entire state of the datacenter to a file that only its owner can read. An existing file is replaced only once the new one is complete.",
 	examples: ["disco snapshot save backup.snap", "disco snapshot save -format=consul for-consul.snap"],
 	flags: {
 		"append-filename": {
 			kind: "string",
-			usage: "Add these to the file name, separated by commas: version, dc, node, status",
+			usage: "Comma-separated values to append to the file name: version, dc, node, status",
 			placeholder: "parts",
 		},
-		format: { kind: "string", usage: "consul: write a file that Consul can restore", placeholder: "name" },
+		format: { kind: "string", usage: "Set to consul to write a file that Consul can restore", placeholder: "name" },
 		...serverFlags,
 		...clientFlags,
 	},
@@ -26,7 +26,8 @@ export const snapshotSave = simpleCommand({
 		const parts = partsOf(values["append-filename"]);
 		const { format } = values;
 		if (format !== undefined && format !== "consul")
-			throw new DiscoError("FLAG_VALUE_INVALID", `option -format: "${format}" is not consul`);
+			throw new DiscoError("FLAG_VALUE_INVALID", `option -format only accepts consul (got "${format}")`);
+
 		return withClient(values, io, async (client) => {
 			const file = parts.length === 0 ? given : withParts(given, await fileParts(client), parts);
 			const { index, leftOut } = await saveState(client, file, { stale: values.stale === true, format });
@@ -50,7 +51,8 @@ function partsOf(text: string | undefined): readonly (keyof FileParts)[] {
 			`option -append-filename: "${unknown}" is not version, dc, node or status`,
 		);
 	}
-	// The parts always have this order, as in Consul.
+
+	// The parts always appear in this order, as in Consul.
 	return partNames.filter((name) => given.includes(name));
 }
 

@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
- * Names of the state's records in the output of `inspect`, by the type number before each record. agent/fsm defines the numbers, and a
- * test compares both.
+ * The record names that `inspect` prints, indexed by the type number that precedes each record. agent/fsm defines the
+ * numbers, and a test checks that the two agree.
  */
 export const recordNames: readonly string[] = [
 	"end",
@@ -32,42 +32,51 @@ export const recordNames: readonly string[] = [
 	"admission",
 ];
 
-/** One record of a state: the name of its type, its size with type and length, and its content. */
+/** One record of a state: its type name, its size including the type and length prefix, and its content. */
 export interface StateRecord {
 	readonly name: string;
 	readonly sizeBytes: number;
 	readonly content: Uint8Array;
 }
 
-/** Returns whether disco wrote the state. It then begins with the version of its format. Consul's begins with a longer header. */
+/**
+ * Returns whether disco wrote the state. A disco state starts with its format version, whereas Consul's starts with a
+ * longer header.
+ */
 export function isDiscoState(state: Uint8Array): boolean {
 	return state[0] === 1 || state[0] === 2;
 }
 
-/** Returns the records of disco's state, in order. Fails with `SNAPSHOT_INVALID` if the state ends too early. */
+/** Yields the records of a disco state in order. Fails with `SNAPSHOT_INVALID` if the state is truncated. */
 export function* stateRecords(state: Uint8Array): Generator<StateRecord> {
 	let at = 1;
 	while (at < state.length) {
 		const type = state[at] ?? 0;
 		if (type === 0) return;
+
 		const { value: sizeBytes, end } = varint(state, at + 1);
 		if (end + sizeBytes > state.length) break;
 		const content = state.subarray(end, end + sizeBytes);
 		yield { name: recordNames[type] ?? `type ${type}`, sizeBytes: end + sizeBytes - at, content };
 		at = end + sizeBytes;
 	}
-	throw new DiscoError("SNAPSHOT_INVALID", "the snapshot's state is cut short");
+
+	throw new DiscoError("SNAPSHOT_INVALID", "the snapshot's state is truncated");
 }
 
 const secretFields: ReadonlySet<string> = new Set(["privateKey", "secretId"]);
 
-/** Returns a record's content: keys with the field names of the API, everything else as it is stored, without private keys and tokens. */
+/**
+ * Decodes a record's content. KV records use the API's field names. All others are returned as stored, with private
+ * keys and token secrets hidden.
+ */
 export function contentOf({ name, content }: StateRecord): unknown {
 	if (name !== "kv" && name !== "kv-revision") {
 		const { value: sizeBytes, end } = varint(content, 0);
 		const text = Buffer.from(content.subarray(end, end + sizeBytes)).toString("utf8");
 		return JSON.parse(text, (field, value) => (secretFields.has(field) ? "(hidden)" : value));
 	}
+
 	const fields = new Fields(content);
 	const Key = fields.bytes().toString("utf8");
 	if (name === "kv") {
@@ -77,6 +86,7 @@ export function contentOf({ name, content }: StateRecord): unknown {
 		const Value = fields.bytes().toString("base64");
 		return { Key, Flags, Value, ...(Session === "" ? {} : { Session }), CreateIndex, ModifyIndex, LockIndex };
 	}
+
 	const [Index, timeMs] = [fields.number(), fields.number()];
 	const Author = fields.bytes().toString("utf8");
 	const Flags = fields.unsigned64();
@@ -118,13 +128,13 @@ class Fields {
 	}
 }
 
-/** Returns the key of a `kv` record, which is its first field: a length and a text. */
+/** Returns the key of a `kv` record, which is its first field: a length-prefixed string. */
 export function keyOf(content: Uint8Array): string {
 	const { value: sizeBytes, end } = varint(content, 0);
 	return Buffer.from(content.subarray(end, end + sizeBytes)).toString("utf8");
 }
 
-/** Reads a number of which each byte has seven bits, the lowest first. */
+/** Reads a varint: seven bits per byte, least significant first. */
 function varint(bytes: Uint8Array, start: number): { readonly value: number; readonly end: number } {
 	let value = 0;
 	let scale = 1;

@@ -10,7 +10,7 @@ import { readSnapshot } from "./read-snapshot.ts";
 export const snapshotVerify = simpleCommand({
 	usage: "[options] FILE",
 	about:
-		"Verify a backup: load it as a server would, and print what it holds. The command uses no network and writes nothing, so it cannot disturb a cluster.",
+		"Verify a backup: load it as a server would, and print a summary of its contents. The command uses no network and writes nothing, so it cannot disturb a cluster.",
 	examples: ["disco snapshot verify backup.snap", "disco snapshot verify -identity=identity.json backup.snap"],
 	flags: {
 		identity: {
@@ -24,18 +24,21 @@ export const snapshotVerify = simpleCommand({
 		requireArguments(rest, 1, 1, "one FILE");
 		const [file = ""] = rest;
 		const asJson = wantsJson(values.format);
+
 		const { meta, state } = await readSnapshot(file);
 		io.stderr(lossesText(state));
 		const content = await readBackup(file);
 		const summary = summarizeSnapshot(content);
 		if (values.identity !== undefined) await previousCluster(values.identity, content, { mustMatch: true });
-		// The ID is TERM-INDEX-TIME, also in Consul.
+
+		// The ID has the form TERM-INDEX-TIME, as in Consul.
 		const savedMs = Number(/^\d+-\d+-(\d{1,15})$/.exec(meta.ID)?.[1]);
 		const saved = Number.isNaN(savedMs) ? null : new Date(savedMs).toISOString();
 		if (asJson) {
 			io.stdout(jsonText({ Saved: saved, Index: meta.Index, ...summary }));
 			return 0;
 		}
+
 		const rows = [
 			["Saved", saved === null ? "unknown" : `${saved}, ${duration(Math.max(0, Date.now() - savedMs))} ago`],
 			["Index", String(meta.Index)],

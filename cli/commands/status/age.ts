@@ -1,4 +1,4 @@
-/** Returns a duration in one rounded unit, such as `12 min`, or a dash if it is NaN. */
+/** Formats a duration in a single unit, rounded down, such as `12 min`. Returns a dash for NaN. */
 export function ageText(ms: number): string {
 	if (Number.isNaN(ms)) return "-";
 	const minutes = Math.floor(ms / 60_000);

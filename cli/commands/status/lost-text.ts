@@ -23,17 +23,21 @@ export function lostText(
 	{ hasNoSpare, width, nowMs }: { readonly hasNoSpare: boolean; readonly width: number; readonly nowMs: number },
 ): string {
 	if (lost.length === 0) return "";
+
 	const names = lost.map(({ Name }) => oneLine(Name));
 	const advice = [
 		`${hasNoSpare ? "The cluster stops if another server fails. " : ""}Start ${listText(names)} again.`,
 		'Or add a replacement ("disco cluster token create server", or -server -retry-join in an open cluster), and then run',
 		...names.map((name) => `"disco force-leave ${shellWord(name)}".`),
 	];
+
 	const lines = lost.map((each) => lostLine(each, { width, nowMs }));
 	return `${lines.join("")}${wrapped(advice.join(" "), { indent: " ".repeat(label.length), width })}`;
 }
 
-/** Names the services whose other instances all work, because they need no line in the table. */
+/**
+ * Lists the services that lost an instance but whose remaining instances are all healthy. They get no row in the table.
+ */
 export function reducedText(lost: readonly LostServer[], rows: readonly Problem[], width: number): string {
 	const hasTable = rows.some(({ IsDetail }) => !IsDetail);
 	return lost
@@ -41,13 +45,13 @@ export function reducedText(lost: readonly LostServer[], rows: readonly Problem[
 			const names = rows
 				.filter(({ Subject, IsDetail }) => IsDetail && Services.includes(Subject.Name))
 				.map(({ Subject }) => Subject.Name);
-			const text = `${Name} ${hasTable ? "also " : ""}degrades ${listText(names)}.`;
+			const text = `Losing ${Name} ${hasTable ? "also " : ""}degrades ${listText(names)}.`;
 			return names.length === 0 ? "" : wrapped(oneLine(text), { indent: "", width });
 		})
 		.join("");
 }
 
-/** Returns `a, b and c`. */
+/** Joins names as `a, b and c`. */
 function listText(names: readonly string[]): string {
 	const shown =
 		names.length > namesMax + 1 ? [...names.slice(0, namesMax), `${names.length - namesMax} others`] : names;

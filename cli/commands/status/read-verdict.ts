@@ -2,13 +2,16 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Client, VerdictOptions } from "../../../client/index.ts";
 import type { Verdict } from "../../../lib/api/index.ts";
 
-/** The agent gives up on the servers after 7 s. */
+/** Slightly longer than the 7 s after which the agent gives up on the servers. */
 const responseMsMax = 8_000;
-/** Longest wait for tools to report, after a start or a new route. */
+/** How long to wait at most for the tools to report after a start or a new route. */
 const settleMsMax = 4_000;
 const pauseMs = 200;
 
-/** Reads the agent's verdict. If it has no failure, and reports are on their way, this waits a moment for them, so that scripts need not. */
+/**
+ * Reads the agent's verdict. If nothing has failed but some reports are still pending, waits briefly for them, so that
+ * scripts do not have to.
+ */
 export async function readVerdict(client: Client, options: VerdictOptions): Promise<Verdict> {
 	const endMs = performance.now() + settleMsMax;
 	for (;;) {

@@ -26,20 +26,23 @@ interface Screen {
 	readonly nowMs: number;
 }
 
-/** Returns the text of `disco status`: the headline, the problems, a line for each service that is not healthy, and the totals. */
+/** Formats the output of `disco status`: the headline, the problems, one line per unhealthy service, and the totals. */
 export function statusText(verdict: Verdict, screen: Screen): string {
 	const { Status, Headline, Problems: all, Overview: overview } = verdict;
 	const { width } = screen;
+
 	const main = all.some(({ IsDetail }) => !IsDetail) ? all.filter(({ IsDetail }) => !IsDetail) : all;
 	const having = (codes: readonly ProblemCode[]) => main.filter(({ Code }) => codes.includes(Code));
 	const unlisted = (codes: readonly ProblemCode[]) =>
 		codes.reduce((sum, code) => sum + (verdict.Counts[code] ?? 0), 0) -
 		all.filter(({ Code }) => codes.includes(Code)).length;
+
 	const lost = overview?.LostServers ?? [];
-	// These problems have blocks of their own.
+	// These problems are printed in their own blocks.
 	const inBlocks = [...serviceCodes, ...routeCodes, "server-lost"];
 	const hasNoSpare = overview !== undefined && overview.Servers.length > 0 && overview.FailureTolerance === 0;
 	const services = all.filter(({ Code }) => serviceCodes.includes(Code));
+
 	const blocks = [
 		labelled(`${statusWords[Status]}  `, `${Headline}.`, width),
 		lostText(lost, { hasNoSpare, ...screen }),
@@ -55,6 +58,7 @@ export function statusText(verdict: Verdict, screen: Screen): string {
 
 function tableText(rows: readonly Problem[], unlistedCount: number, { width, nowMs }: Screen): string {
 	if (rows.length === 0) return "";
+
 	const cells = rows
 		.slice(0, rowsMax)
 		.map(({ Code, Subject, Instances, Since, Reason = "" }) => [
@@ -64,6 +68,7 @@ function tableText(rows: readonly Problem[], unlistedCount: number, { width, now
 			ageText(nowMs - Date.parse(Since)),
 			showInvisible(Reason),
 		]);
+
 	const lines = columns([["STATE", "SERVICE", "SERVING", "SINCE", "CAUSE"], ...cells])
 		.trimEnd()
 		.split("\n");
@@ -71,7 +76,7 @@ function tableText(rows: readonly Problem[], unlistedCount: number, { width, now
 	if (lines.some((line) => line.length > width)) shown.push("disco services NAME prints the whole cause\n");
 
 	const moreCount = rows.length - cells.length + unlistedCount;
-	return `${shown.join("")}${moreCount > 0 ? `and ${moreCount} more; disco services lists all\n` : ""}`;
+	return `${shown.join("")}${moreCount > 0 ? `and ${moreCount} more; disco services lists them all\n` : ""}`;
 }
 
 function routesText(routes: readonly Problem[], unlistedCount: number, { width, nowMs }: Screen): string {
@@ -79,27 +84,31 @@ function routesText(routes: readonly Problem[], unlistedCount: number, { width, 
 		const problem = Subject.Name === "" ? Text : `${Subject.Name}: ${Reason}`;
 		return oneLine(`${problem} (for ${ageText(nowMs - Date.parse(Since))})`);
 	});
+
 	const moreCount = routes.length - lines.length + unlistedCount;
-	if (moreCount > 0) lines.push(`and ${moreCount} more; disco routes lists all`);
+	if (moreCount > 0) lines.push(`and ${moreCount} more; disco routes lists them all`);
 	return lines.map((line) => wrapped(line, { indent: "    ", width }).trimStart()).join("");
 }
 
-/** Returns the line that names each code once, because the blocks about lost servers, services and routes show none. */
+/**
+ * Returns a line that lists each problem code once, because the blocks for lost servers, services and routes do not
+ * show codes.
+ */
 function codesText(problems: readonly Problem[], width: number): string {
 	const codes = [...new Set(problems.map(({ Code }) => codeInCapitals(Code)))];
 	return codes.length === 0 ? "" : labelled("Codes:".padEnd(labelLength), showInvisible(codes.join(", ")), width);
 }
 
-/** Returns the line with the command that shows more. It is not wrapped, so that it can be pasted. */
+/** Returns a line with the command to run for more detail. The line is not wrapped, so that it can be pasted. */
 function nextText({ Leader }: VerdictOverview, problems: readonly Problem[]): string {
 	if (problems.length === 0) return "";
 	const service = problems.find(({ Code }) => Code === "service-down" || Code === "service-degraded");
 	const other = problems.every(({ Code }) => routeCodes.includes(Code)) ? "disco routes" : "disco doctor";
-	// Without a leader, nothing about a service can be read or mended.
+	// Without a leader, nothing about a service can be read or fixed.
 	return `${"Next:".padEnd(labelLength)}${oneLine((Leader === "" ? undefined : service?.Advice) ?? other)}\n`;
 }
 
-/** Names lose their beginning, because they usually differ at the end. */
+/** Truncates a name from the left, because names usually differ at the end. */
 function shortName(name: string): string {
 	return name.length > nameLengthMax ? `…${name.slice(1 - nameLengthMax)}` : name;
 }
@@ -112,11 +121,13 @@ function totalsText(overview: VerdictOverview, unchecked: readonly string[], wid
 			? []
 			: `${share.Ready}/${share.Total} ${kind.toLowerCase()}`;
 	});
+
 	const unknown = [
 		...(servers.length === 0 ? ["servers"] : []),
 		...(healthy.Services === null ? ["services"] : []),
 		...unchecked,
 	];
+
 	const tolerance = servers.length === 0 ? "" : `; ${toleranceText(overview.FailureTolerance)}`;
 	const [earliest] = certificates.map(({ ValidUntil }) => ValidUntil).sort();
 	const lines = {
@@ -128,6 +139,7 @@ function totalsText(overview: VerdictOverview, unchecked: readonly string[], wid
 		Backup: backupText(overview),
 		Agent: `${overview.Node} (${overview.Datacenter}), ${versionText(overview)}`,
 	};
+
 	return Object.entries(lines)
 		.filter(([, text]) => text !== "")
 		.map(([label, text]) => labelled(`${label}:`.padEnd(labelLength), showInvisible(text), width))
@@ -151,12 +163,12 @@ function etcdText({
 	DatabaseBytes,
 	NoSpace,
 }: NonNullable<VerdictOverview["Etcd"]>): string {
-	if (!Reachable) return Refused ? "etcd refuses this server" : "etcd does not answer";
+	if (!Reachable) return Refused ? "etcd rejects this server" : "etcd is not responding";
 	const size = DatabaseBytes === 0 ? "" : `, database ${Math.ceil(DatabaseBytes / 1024 ** 2)} MiB`;
 	return `etcd ${Version} at ${Endpoint}${size}${NoSpace ? ", out of space" : ""}`;
 }
 
 function versionText({ Revision, ApiVersion }: VerdictOverview): string {
 	const own = /^disco-(.+)$/.exec(Revision)?.[1];
-	return own === undefined ? `Consul ${ApiVersion}` : `disco ${own} (API of Consul ${ApiVersion})`;
+	return own === undefined ? `Consul ${ApiVersion}` : `disco ${own} (Consul API ${ApiVersion})`;
 }

@@ -7,20 +7,20 @@ import { certificateMode, keyMode, requireAbsent, writeNew } from "./files.ts";
 
 export const caCreate = simpleCommand({
 	usage: "[options]",
-	about: `Create a certificate authority in the current directory: DOMAIN-agent-ca.pem and its key DOMAIN-agent-ca-key.pem.
+	about: `Create a certificate authority (CA) in the current directory: DOMAIN-agent-ca.pem and its key DOMAIN-agent-ca-key.pem.
 
   disco tls ca create -days=3650`,
 	flags: {
 		"additional-name-constraint": {
 			kind: "list",
-			usage: "Additional DNS domain to sign for, with -name-constraint; may be repeated",
+			usage: "With -name-constraint: additional DNS domain that the CA may sign for; may be repeated",
 			placeholder: "domain",
 		},
 		"cluster-id": { kind: "string", usage: "Accepted for compatibility", hidden: true },
 		"common-name": { kind: "string", usage: "Name of the CA (default: generated)", placeholder: "name" },
-		days: { kind: "int", usage: "Days until it expires (default: 1825)" },
+		days: { kind: "int", usage: "Days until the CA expires (default: 1825)" },
 		domain: { kind: "string", usage: "Domain of the agents (default: consul)" },
-		"name-constraint": { kind: "bool", usage: "Sign only for the domain, localhost and the additional domains" },
+		"name-constraint": { kind: "bool", usage: "Restrict the CA to the domain, localhost and the additional domains" },
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
@@ -30,9 +30,11 @@ export const caCreate = simpleCommand({
 		if (additional.length > 0 && values["name-constraint"] !== true) {
 			throw new DiscoError("ARGUMENT_INVALID", "-additional-name-constraint needs -name-constraint");
 		}
+
 		const certificateFile = `${domain}-agent-ca.pem`;
 		const keyFile = `${domain}-agent-ca-key.pem`;
 		requireAbsent(certificateFile, keyFile);
+
 		const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 		const mark = createHash("sha256")
 			.update(publicKey.export({ type: "spki", format: "der" }))
@@ -43,6 +45,7 @@ export const caCreate = simpleCommand({
 			["CN", values["common-name"] ?? `disco Agent CA ${mark}`],
 		];
 		const permittedDomains = values["name-constraint"] === true ? [domain, "localhost", ...additional] : [];
+
 		const certificate = createCertificate(
 			{
 				subject,
@@ -53,6 +56,7 @@ export const caCreate = simpleCommand({
 			},
 			privateKey,
 		);
+
 		writeNew(keyFile, privateKey.export({ type: "sec1", format: "pem" }).toString(), keyMode);
 		writeNew(certificateFile, certificate, certificateMode);
 		io.stdout(`Written: ${certificateFile}\nWritten: ${keyFile}\n`);
@@ -60,18 +64,19 @@ export const caCreate = simpleCommand({
 	},
 });
 
-/** Returns a part of DNS names and file names. Fails with `FLAG_VALUE_INVALID` if it cannot be one. */
+/** Returns `text` if it is safe to use in DNS names and file names. Fails with `FLAG_VALUE_INVALID` otherwise. */
 export function requireName(flag: string, text: string): string {
 	if (!/^[\w-]+(?:\.[\w-]+)*\.?$/.test(text))
 		throw new DiscoError(
 			"FLAG_VALUE_INVALID",
-			`option -${flag}: "${text}" is not a name of letters, digits, hyphens and dots`,
+			`option -${flag} must be a name made of letters, digits, hyphens and dots (got "${text}")`,
 		);
 	return text;
 }
 
-/** Fails with `FLAG_VALUE_INVALID` unless the number of days is between 1 and a hundred years. */
+/** Fails with `FLAG_VALUE_INVALID` unless the validity is between one day and 100 years. */
 export function requireDays(days: number): number {
-	if (days < 1 || days > 36_525) throw new DiscoError("FLAG_VALUE_INVALID", `option -days: ${days} is not 1 to 36525`);
+	if (days < 1 || days > 36_525)
+		throw new DiscoError("FLAG_VALUE_INVALID", `option -days must be between 1 and 36525 (got ${days})`);
 	return days;
 }

@@ -13,7 +13,7 @@ import { certificateMode, keyMode, requireAbsent, writeNew } from "./files.ts";
 
 export const certCreate = simpleCommand({
 	usage: "[options]",
-	about: `Create a certificate in the current directory, signed by the CA of "tls ca create": DC-server-DOMAIN-N.pem and its key.
+	about: `Create a certificate in the current directory, signed by the CA from "tls ca create": DC-server-DOMAIN-N.pem and its key.
 
   disco tls cert create -server -dc=dc1
   disco tls cert create -client`,
@@ -21,25 +21,26 @@ export const certCreate = simpleCommand({
 		"additional-dnsname": { kind: "list", usage: "Additional DNS name; may be repeated", placeholder: "name" },
 		"additional-ipaddress": { kind: "list", usage: "Additional IP address; may be repeated", placeholder: "address" },
 		ca: { kind: "string", usage: "CA certificate (default: DOMAIN-agent-ca.pem)", placeholder: "path" },
-		cli: { kind: "bool", usage: "Make a certificate for the command line" },
-		client: { kind: "bool", usage: "Make a certificate for a client agent" },
-		days: { kind: "int", usage: "Days until it expires (default: 365)" },
+		cli: { kind: "bool", usage: "Create a certificate for the command line" },
+		client: { kind: "bool", usage: "Create a certificate for a client agent" },
+		days: { kind: "int", usage: "Days until the certificate expires (default: 365)" },
 		dc: { kind: "string", usage: "Datacenter of the agent (default: dc1)" },
 		domain: { kind: "string", usage: "Domain of the agents (default: consul)" },
 		key: { kind: "string", usage: "CA private key (default: DOMAIN-agent-ca-key.pem)", placeholder: "path" },
 		node: { kind: "string", usage: "Name of the server's node (with -server)" },
-		server: { kind: "bool", usage: "Make a certificate for a server" },
+		server: { kind: "bool", usage: "Create a certificate for a server" },
 	},
 	async run({ values, rest }, io) {
 		requireArguments(rest, 0, 0, "options only");
 		const kinds = (["server", "client", "cli"] as const).filter((each) => values[each] === true);
 		const [kind] = kinds;
 		if (kind === undefined || kinds.length > 1) {
-			throw new DiscoError("ARGUMENT_INVALID", "give exactly one of -server, -client and -cli");
+			throw new DiscoError("ARGUMENT_INVALID", "specify exactly one of -server, -client and -cli");
 		}
 		if (values.node !== undefined && kind !== "server") {
-			throw new DiscoError("ARGUMENT_INVALID", "-node is for -server only");
+			throw new DiscoError("ARGUMENT_INVALID", "-node can only be used with -server");
 		}
+
 		const domain = requireName("domain", values.domain ?? "consul");
 		const dc = requireName("dc", values.dc ?? "dc1");
 		if (values.node !== undefined) requireName("node", values.node);
@@ -50,6 +51,7 @@ export const certCreate = simpleCommand({
 				throw new DiscoError("FLAG_VALUE_INVALID", `option -additional-ipaddress: "${address}" is not an IP address`);
 			}
 		}
+
 		const ca = readCa(values.ca ?? `${domain}-agent-ca.pem`, values.key ?? `${domain}-agent-ca-key.pem`);
 		const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 		const name = `${kind}.${dc}.${domain}`;
@@ -64,17 +66,19 @@ export const certCreate = simpleCommand({
 				nowMs: nodeClock.nowMs(),
 				dnsNames: [...(values["additional-dnsname"] ?? []), ...nodeNames, name, "localhost"],
 				ipAddresses: [...ipAddresses, ...local],
-				// A client agent uses its certificate for its HTTPS API, too.
+				// A client agent also uses its certificate to serve its HTTPS API.
 				usages: kind === "cli" ? ["client"] : ["server", "client"],
 			},
 			ca.key,
 		);
+
 		const prefix = `${dc}-${kind}-${domain}`;
 		let number = 0;
 		while (existsSync(`${prefix}-${number}.pem`)) number++;
 		const certificateFile = `${prefix}-${number}.pem`;
 		const keyFile = `${prefix}-${number}-key.pem`;
 		requireAbsent(certificateFile, keyFile);
+
 		writeNew(keyFile, privateKey.export({ type: "sec1", format: "pem" }).toString(), keyMode);
 		writeNew(certificateFile, certificate, certificateMode);
 		io.stdout(`Written: ${certificateFile}\nWritten: ${keyFile}\n`);
@@ -83,8 +87,8 @@ export const certCreate = simpleCommand({
 });
 
 /**
- * Reads the authority's certificate and key. Fails with `TLS_FILE_UNREADABLE` before anything is written, also if they do not belong
- * together.
+ * Reads the CA's certificate and key. Fails with `TLS_FILE_UNREADABLE` if either is unusable or they do not match. This
+ * happens before anything is written.
  */
 function readCa(
 	certificateFile: string,
@@ -92,20 +96,24 @@ function readCa(
 ): { readonly certificate: X509Certificate; readonly key: KeyObject } {
 	const certificates = load(certificateFile, "certificate", certificatesIn);
 	if (certificates === undefined)
-		throw unreadable(`${certificateFile} does not have the authority's certificate in PEM format`);
+		throw unreadable(`${certificateFile} does not contain a CA certificate in PEM format`);
+
 	const text = load(keyFile, "key", readPemText);
 	const fault = keyFault({ path: keyFile, text });
 	if (fault !== undefined) throw unreadable(fault);
+
 	const key = createPrivateKey(text);
 	if (!["rsa", "ec", "ed25519"].includes(key.asymmetricKeyType ?? ""))
 		throw unreadable(
-			`${keyFile} has a key of type ${key.asymmetricKeyType}; use an authority with an RSA, EC or Ed25519 key`,
+			`${keyFile} contains a key of type ${key.asymmetricKeyType}; use a CA with an RSA, EC or Ed25519 key`,
 		);
-	// The file may have a whole chain, in any order.
+
+	// The file may contain a whole chain, in any order.
 	const certificate = certificateBlocks(certificates)
 		.map((block) => new X509Certificate(block))
 		.find((each) => each.checkPrivateKey(key));
-	if (certificate === undefined) throw unreadable(`${keyFile} is not the key of ${certificateFile}; give -ca and -key`);
+	if (certificate === undefined)
+		throw unreadable(`${keyFile} is not the key for ${certificateFile}; specify a matching pair with -ca and -key`);
 	return { certificate, key };
 }
 
@@ -114,7 +122,7 @@ function load<Value>(path: string, what: string, read: (path: string) => Value):
 		return read(path);
 	} catch (error) {
 		throw unreadable(
-			`the authority's ${what} ${path} cannot be read: ${fileReason(error)}; make one with disco tls ca create`,
+			`failed to read the CA ${what} ${path}: ${fileReason(error)}; create a CA with disco tls ca create`,
 		);
 	}
 }

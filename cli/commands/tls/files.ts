@@ -2,7 +2,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { DiscoError } from "../../../lib/errors.ts";
 import { fileReason } from "../../output/file-reason.ts";
 
-/** All users may read certificates, and only the owner may read keys. */
+/** Certificates are readable by everyone, and keys only by their owner. */
 export const certificateMode = 0o644;
 export const keyMode = 0o600;
 
@@ -10,11 +10,14 @@ export const keyMode = 0o600;
 export function requireAbsent(...paths: readonly string[]): void {
 	for (const path of paths) {
 		if (existsSync(path))
-			throw new DiscoError("FILE_EXISTS", `${path} exists already and is not overwritten; move it away first`);
+			throw new DiscoError(
+				"FILE_EXISTS",
+				`${path} already exists and will not be overwritten; move or delete it first`,
+			);
 	}
 }
 
-/** Creates a file. Fails with `FILE_UNWRITABLE`, also if it exists. */
+/** Creates a new file. Fails with `FILE_UNWRITABLE` if it cannot be written or already exists. */
 export function writeNew(path: string, text: string, mode: number): void {
 	try {
 		writeFileSync(path, text, { mode, flag: "wx" });

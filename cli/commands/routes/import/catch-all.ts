@@ -5,15 +5,19 @@ import { ownRouters } from "./own-routers.ts";
 import type { SetUp } from "./set-up.ts";
 
 const anyHostRule = /^hostregexp\(`(?:\{\w+:(?:\.|\[[a-z0-9.-]+\])[+*]\}|\^?\.[+*]\$?)`\)$/i;
-/** Each rule with a host is longer, so it beats a router with a lower priority. */
+/**
+ * Traefik's default priority is the length of the rule. Every rule with a host is at least this long, so it beats a
+ * router with a lower priority.
+ */
 const priorityMin = 9;
 
-/** Returns whether a router of a file or of Traefik's own container redirects all hosts to HTTPS. */
+/** Returns whether a router, defined in a file or on Traefik's own container, redirects all hosts to HTTPS. */
 export function redirectsAllHosts(setUp: SetUp, middlewares: ReadonlyMap<string, Middleware>): boolean {
 	const redirects = (name: string) =>
 		middlewares.get(setNameOf(name))?.settings.get("redirectscheme.scheme") === "https";
 	const isCatchAll = (router: Settings) =>
 		anyHostRule.test(router.get("rule") ?? "") && (Number(router.get("priority")) || priorityMin) >= priorityMin;
+
 	return [...setUp.routers, ...ownRouters(setUp)].some(
 		([, router]) => isCatchAll(router) && listOf(router.get("middlewares")).some(redirects),
 	);

@@ -11,16 +11,19 @@ import { changesOf, commit } from "./store.ts";
 const traefik = simpleCommand({
 	usage: "[options] FILE...",
 	about:
-		'Import the middlewares, routers, entry points and certificates of Traefik 2 or 3. A FILE is a dynamic or static file, acme.json, a directory of these, the output of "docker inspect", or - for standard input.',
+		'Import the middlewares, routers, entry points and certificates of Traefik 2 or 3. A FILE is a dynamic or static configuration file, acme.json, a directory of such files, the output of "docker inspect", or - for standard input.',
 	examples: [
 		"disco routes import traefik -dry /etc/traefik",
 		"disco routes import traefik traefik.yml dynamic.yml acme.json",
 	],
 	flags: {
 		dry: { kind: "bool", usage: "Print what would be imported, and change nothing" },
-		replace: { kind: "bool", usage: "Also replace sets and lists of users that have another source" },
-		prune: { kind: "bool", usage: "Remove the routes of earlier imports that these files do not have" },
-		split: { kind: "bool", usage: "Use several transactions if one is too small; repeat the import if it fails" },
+		replace: { kind: "bool", usage: "Also replace option sets and user lists that came from another source" },
+		prune: { kind: "bool", usage: "Remove previously imported routes that are not in these files" },
+		split: {
+			kind: "bool",
+			usage: "Use several transactions if the changes do not fit in one; rerun the import if it fails",
+		},
 		"key-file": {
 			kind: "string",
 			usage: "The balancer's key file, for acme.json (default: in its data directory)",
@@ -34,23 +37,27 @@ const traefik = simpleCommand({
 		const setUp = setUpOf(await readInputs(rest, io), io.env);
 		const plan = await planOf(setUp, (path) => readFile(path, io));
 		const dry = values.dry === true;
+
 		await withClient(values, io, async (client) => {
 			const context = { client, io, keyFile: values["key-file"] };
 			const changes = await changesOf(plan, client, values);
 			const services = new Set(Object.keys((await client.catalog.services()).value));
+
 			// Everything is checked before the first write.
 			const certificates = await Promise.all(setUp.acme.map((each) => importAcme(each, { ...context, dry: true })));
+
 			if (!dry) await commit(changes, client);
 			for (const document of dry ? [] : setUp.acme) {
 				await importAcme(document, { ...context, dry }).catch((cause: unknown) => {
 					if (changes.operations.length === 0) throw cause;
 					throw new DiscoError(
 						"IMPORT_REFUSED",
-						`the routes and sets were imported, but not the certificates: ${errorMessage(cause)}; repeat the import`,
+						`the routes and sets were imported, but not the certificates: ${errorMessage(cause)}; run the import again`,
 						{ cause },
 					);
 				});
 			}
+
 			io.stdout(reportOf(plan, { changes, certificates, services, dry }));
 		});
 		return 0;
@@ -58,5 +65,5 @@ const traefik = simpleCommand({
 });
 
 export const routesImport = commandGroup("Import the configuration of another balancer.", {
-	traefik: { summary: "Import the files of Traefik", load: async () => traefik },
+	traefik: { summary: "Import Traefik's configuration files", load: async () => traefik },
 });

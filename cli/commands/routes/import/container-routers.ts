@@ -1,4 +1,6 @@
-/** Hands the routers of files that lead to containers to the registrator, which knows their addresses. */
+/**
+ * Passes file-defined routers that point at containers on to the registrator, which knows the containers' addresses.
+ */
 import { setNameOf } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
 import { listOf, type Settings } from "../../../../registrator/mapping/labels/translation.ts";
 import type { ContainerTarget } from "./container-targets.ts";
@@ -6,15 +8,18 @@ import type { Middleware } from "./middlewares.ts";
 
 export interface ContainerRouter {
 	readonly name: string;
-	/** These include the middlewares of its service. */
+	/** The router's settings, including the middlewares of its service. */
 	readonly settings: Settings;
 	readonly target: ContainerTarget;
 }
 
-/** The translation of these middlewares depends on the rule, and they have no secrets. All others stay sets. */
+/**
+ * Matches the middlewares that are passed along as labels, because their translation depends on the rule and they hold
+ * no secrets. All others become option sets.
+ */
 const ofRule = /^(?:redirectscheme|redirectregex|addprefix)\./;
 
-/** Returns the value of `DISCO_TRAEFIK_ROUTERS`; empty if no router leads to a container. */
+/** Returns the value of `DISCO_TRAEFIK_ROUTERS`, which is empty if no router points at a container. */
 export function routersVariable(routers: readonly ContainerRouter[], defined: ReadonlyMap<string, Middleware>): string {
 	const byContainer = new Map<string, Map<string, string>>();
 	for (const [at, router] of routers.entries()) {
@@ -25,10 +30,11 @@ export function routersVariable(routers: readonly ContainerRouter[], defined: Re
 			byContainer.set(name, new Map([...(byContainer.get(name) ?? []), ...labels]));
 	}
 	if (byContainer.size === 0) return "";
+
 	const text = JSON.stringify(
 		Object.fromEntries([...byContainer].map(([name, all]) => [name, Object.fromEntries(all)])),
 	);
-	// Compose would read these characters in a file of variables as a variable and a comment.
+	// Escape `$` and `#`, because in an env file Compose would treat them as the start of a variable and of a comment.
 	return text.replaceAll("$", "\\u0024").replaceAll("#", "\\u0023");
 }
 
@@ -37,6 +43,7 @@ function labelsOf(name: string, { settings, target }: ContainerRouter, defined: 
 	const add = (section: string, pairs: Settings) => {
 		for (const [key, value] of pairs) labels.set(`http.${section}.${key}`, value);
 	};
+
 	const middlewares = listOf(settings.get("middlewares")).map((reference) => {
 		const own = reference.replace(/@.*/s, "");
 		const found = defined.get(setNameOf(own));
@@ -46,6 +53,7 @@ function labelsOf(name: string, { settings, target }: ContainerRouter, defined: 
 		add(`middlewares.${own}`, found.settings);
 		return own;
 	});
+
 	const { service } = target;
 	if (typeof service !== "string") add(`services.${name}`, service);
 	const router = new Map([...settings, ["service", typeof service === "string" ? `${service}@docker` : name]]);

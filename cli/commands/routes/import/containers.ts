@@ -1,4 +1,4 @@
-/** Reads what the output of `docker inspect` says about Traefik and the containers behind it. */
+/** Extracts information about Traefik and the containers behind it from the output of `docker inspect`. */
 import type { Container } from "../../../../registrator/docker/container.ts";
 import { Neighbourhood } from "../../../../registrator/mapping/labels/index.ts";
 import { isTraefik } from "../../../../registrator/mapping/labels/traefik-labels.ts";
@@ -7,7 +7,7 @@ import { metadataSpelling } from "../../../../registrator/mapping/metadata.ts";
 import { type MappingOptions, servicesFromContainer } from "../../../../registrator/mapping/services-from-container.ts";
 import { childOf } from "./tree.ts";
 
-/** The registrator of disco-edge gives services the same names and routes. */
+/** These options produce the same service names and routes as the registrator in disco-edge. */
 const mapping: MappingOptions = {
 	owner: "",
 	hostAddress: "",
@@ -29,7 +29,10 @@ export function variablesOf({ environment }: Container): readonly (readonly [nam
 	return environment.map((line) => [line.replace(/=.*/s, ""), line.replace(/^[^=]*=?/, "")]);
 }
 
-/** Returns the static configuration in the options of Traefik's container, or else in its variables. */
+/**
+ * Returns the static configuration from the command line of Traefik's container, or else from its environment
+ * variables.
+ */
 export function commandSettings(traefik: Container): Settings {
 	const words = [childOf(traefik.inspect, "config", "cmd") ?? []].flat().map(String);
 	const options = words.flatMap((word, at) => {
@@ -37,21 +40,27 @@ export function commandSettings(traefik: Container): Settings {
 		const next = words[at + 1] ?? "-";
 		return key === undefined ? [] : [[key, value ?? (next.startsWith("-") ? "true" : next)] as const];
 	});
+
 	const variables = variablesOf(traefik).flatMap(([name, value]) => {
 		const key = /^TRAEFIK_((?:ENTRYPOINTS|PROVIDERS|CERTIFICATESRESOLVERS|SERVERSTRANSPORT|CORE)_.*)/i.exec(name)?.[1];
 		return key === undefined ? [] : [[key.replaceAll("_", "."), value] as const];
 	});
+
 	const settings = new Map<string, string>();
 	for (const [name, value] of options.length > 0 ? options : variables) {
 		const key = name.toLowerCase().replaceAll(/\[(\d+)\]/g, ".$1");
 		const previous = /(?:middlewares|trustedips|sans)$/.test(key) ? settings.get(key) : undefined;
 		settings.set(key, previous === undefined ? value : `${previous},${value}`);
 	}
+
 	settings.delete("configfile");
 	return settings;
 }
 
-/** Returns the containers' names for login services, and the sets that their routes name if no other container runs. */
+/**
+ * Maps the containers to services as the registrator would if no other containers were running. Returns their names,
+ * for resolving forward auth services, and the option sets and user lists that their routes refer to.
+ */
 export function surveyOf(containers: readonly Container[], traefik: TraefikSettings) {
 	const neighbours = new Neighbourhood();
 	const services = containers
@@ -59,6 +68,7 @@ export function surveyOf(containers: readonly Container[], traefik: TraefikSetti
 		.flatMap(
 			(each) => neighbours.visit(each, () => servicesFromContainer(each, each, "", { ...mapping, traefik })).services,
 		);
+
 	const pairs = services.flatMap(({ meta }) => Object.entries(meta));
 	const valuesOf = (pattern: RegExp) => pairs.flatMap(([key, value]) => (pattern.test(key) ? value.split(",") : []));
 	return { neighbours, sets: valuesOf(/^route(?:_\d+)?_use$/), users: valuesOf(/^route(?:_\d+)?_auth$/) };

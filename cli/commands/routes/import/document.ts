@@ -14,17 +14,17 @@ import { invalid } from "./tree.ts";
 export interface InputFile {
 	readonly name: string;
 	readonly bytes: Uint8Array;
-	/** Set if the user named only its folder, which may have files of other programs. */
+	/** True if the user specified only the file's directory, which may also contain files of other programs. */
 	readonly isInDir?: boolean;
 }
 
 export interface Variables {
 	readonly values: CommandIo["env"];
-	/** Whether these include those of Traefik, so that a missing one was empty there, too. */
+	/** True if the values include Traefik's own environment, so that a missing variable was empty for Traefik too. */
 	readonly isComplete: boolean;
 }
 
-/** Traefik executes only dynamic files as templates. These keys begin a static file or a Compose file. */
+/** Matches the keys that identify a static or Compose file. Traefik only treats dynamic files as templates. */
 const plainFile = /^(?:["']?(?:entrypoints|providers|services)["']?\s*:|[ \t]*\[(?:entrypoints|providers)\b)/im;
 
 /** Returns whether a file begins like the output of `docker inspect`. */
@@ -38,14 +38,20 @@ export function parseDocument(file: InputFile, variables: Variables): unknown {
 	const written = decodeText(file.bytes, name);
 	const isTemplate = written.includes("{{") && !plainFile.test(written) && !isInspection(file);
 	const text = isTemplate ? executed(written, name, variables) : written;
+
 	if (/^\s*\[?\s*\{\s*"/.test(text) && jsonMistake(text) === undefined) return JSON.parse(text);
 	const pasted = text.split("\n").findIndex((line) => /^[^#"']*\u00a0/.test(line));
-	if (pasted >= 0) throw invalid(`${name}, line ${pasted + 1}: it has a no-break space; replace that by a normal one`);
+	if (pasted >= 0)
+		throw invalid(`${name}, line ${pasted + 1}: found a non-breaking space; replace it with a regular space`);
+
 	const firstLine = /^[ \t]*[^#\s].*/m.exec(text)?.[0] ?? "";
 	if (/^\s*(?:\[+\s*["\w]|[\w."-]+\s*=)/.test(firstLine) || /\.toml$/i.test(name)) return fromToml(text, name);
+
 	const documents = readYamlDocuments(text, { name, scalars: "source" }).filter((each) => each !== null);
 	if (documents.length > 1 && !file.isInDir)
-		throw invalid(`${name} has several documents, and Traefik reads only the first; give each one as a file`);
+		throw invalid(
+			`${name} contains several documents, but Traefik only reads the first; put each one in a separate file`,
+		);
 	return plainYaml(documents[0] ?? null);
 }
 
@@ -54,7 +60,7 @@ function fromToml(text: string, name: string): unknown {
 		return parseToml(text, { maxDepth: 100, integersAsBigInt: "asNeeded" });
 	} catch (error) {
 		if (!(error instanceof TomlError)) throw error;
-		// The further lines quote the file, which may have secrets.
+		// Use only the first line of the message. The rest quotes the file, which may contain secrets.
 		throw invalid(`${name}, line ${error.line}: ${error.message.split("\n")[0]}`);
 	}
 }
@@ -65,14 +71,16 @@ function executed(written: string, name: string, { values, isComplete }: Variabl
 		if (values[variable] === undefined && !isComplete) missing.add(variable);
 		return values[variable] ?? "";
 	});
-	// Traefik replaces sprig's split by Go's, and adds normalize.
+
+	// Traefik replaces Sprig's `split` with Go's, and adds `normalize`.
 	const split = goFunc("func(string, string) []string", (text: string, separator: string) => text.split(separator));
 	const { normalize } = ruleFunctions;
 	const sprig = { ...stringFunctions, ...sprigListFunctions, ...sprigDictFunctions, ...sprigMathFunctions };
 	const functions = new Map(Object.entries({ ...sprig, env, split, normalize }));
+
 	const text = parse({ name, text: written, functions }).execute({ functions, data: false });
 	if (missing.size === 0) return text;
 	throw invalid(
-		`${name} is a template that reads ${[...missing].join(", ")}; set each variable as Traefik had it, even if it was empty, or add the output of "docker inspect" for Traefik's container`,
+		`${name} is a template that reads ${[...missing].join(", ")}; set each variable to the value that it had for Traefik, even if it was empty, or add the output of "docker inspect" for Traefik's container`,
 	);
 }

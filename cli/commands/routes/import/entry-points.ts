@@ -14,7 +14,7 @@ import { groupsOf, isOn } from "./tree.ts";
 
 export interface EntryPoint {
 	readonly name: string;
-	/** The usual name for the balancer's port that replaces it; undefined if none does. */
+	/** The conventional name of the balancer port that replaces this entry point, or undefined if no port does. */
 	readonly role: "web" | "websecure" | undefined;
 	readonly settings: Settings;
 }
@@ -25,22 +25,27 @@ const translatedKey =
 export function entryPointsOf({ settings: all = new Map(), traefik }: SetUp): readonly EntryPoint[] {
 	return [...groupsOf(all, "entrypoints")].map(([name, settings]) => {
 		const inner = /^(?:0\.0\.0\.0|\[::\])?:(\d+)(?:\/tcp)?$/.exec(settings.get("address") ?? "")?.[1];
-		// Docker may publish the port under another number, or only at a private address.
+		// Docker may publish the port under a different number, or only on a private address.
 		const published = traefik?.bindings[`${inner}/tcp`];
 		const port =
 			published === undefined
 				? inner
 				: String(published.find(({ hostAddress }) => /^[0.:]*$/.test(hostAddress))?.hostPort);
+
 		if (port === "443" || secureEntryPoint.test(name)) return { name, role: "websecure", settings };
 		return { name, role: port === "80" || plainEntryPoint.test(name) ? "web" : undefined, settings };
 	});
 }
 
-/** Returns the options that the static configuration gives to all routes, and adds the rest to `leftOut`. */
+/**
+ * Returns the options that the static configuration applies to all routes. Settings that cannot be translated are added
+ * to `leftOut`.
+ */
 export function entryPointOptions(all: Settings, setUp: SetUp, leftOut: string[]): Options {
 	const entryPoints = entryPointsOf(setUp);
 	const served = entryPoints.filter(({ role }) => role !== undefined);
 	const redirects = ({ role, settings }: EntryPoint) => role === "web" && isOn(settings, "http.redirections");
+
 	const use = served
 		.filter((each) => !redirects(each))
 		.flatMap(({ settings }) => [
@@ -51,11 +56,13 @@ export function entryPointOptions(all: Settings, setUp: SetUp, leftOut: string[]
 		served.some(({ role, settings }) => role === "websecure" && isOn(settings, "http.tls")) ? "tls" : [],
 		isFalse(all.get("providers.docker.exposedbydefault")) ? "explicit" : [],
 	].flat();
+
 	leftOut.push(...entryPoints.flatMap(untranslated));
 	for (const name of groupsOf(all, "providers").keys()) {
 		if (!/^(?:docker|file|providersthrottleduration)$/.test(name))
 			leftOut.push(`provider ${shownName(name)}: only files and the labels of containers are read`);
 	}
+
 	const problem = entryPoints.flatMap((each) => problemOf(each) ?? [])[0] ?? constraintProblem(all, setUp.containers);
 	return {
 		...(use.length > 0 && { use: [...new Set(use)].join(",") }),
@@ -68,7 +75,10 @@ export function entryPointOptions(all: Settings, setUp: SetUp, leftOut: string[]
 function untranslated({ name, role, settings }: EntryPoint): readonly string[] {
 	const named = (text: string) => `entry point ${shownName(name)}: ${text}`;
 	if (role === undefined)
-		return [named("the balancer has one port for HTTP and one for HTTPS, so routers that name it are disabled")];
+		return [
+			named("the balancer has one port for HTTP and one for HTTPS, so routers that use this entry point are disabled"),
+		];
+
 	const texts = [...settings.keys()].flatMap((key) =>
 		translatedKey.test(key) ? [] : `${shownName(key)} is not translated`,
 	);
@@ -80,22 +90,28 @@ function problemOf({ name, role, settings }: EntryPoint): string | undefined {
 		return isTrue(settings.get("asdefault"))
 			? `the entry point ${shownName(name)} is the default, and may be private`
 			: undefined;
+
 	const stray = [...settings.keys()].find((key) => key.includes("middleware") && key !== "http.middlewares");
 	return (
 		stray &&
-		`${shownName(stray)} of the entry point ${shownName(name)} is not known, and may have been meant to protect it`
+		`${shownName(stray)} on the entry point ${shownName(name)} is not known, and may have been intended to protect it`
 	);
 }
 
-/** A constraint may keep containers private. It is harmless if it is one label that all containers with routers have. */
+/**
+ * Reports a constraint that may keep containers private. A constraint is harmless if it is a single label that every
+ * container with routers has.
+ */
 function constraintProblem(all: Settings, containers: SetUp["containers"]): string | undefined {
 	const constraints = all.get("providers.docker.constraints");
 	if (!constraints) return undefined;
+
 	const [, key, value] = /^Label\(`([^`]+)`,\s*`([^`]*)`\)$/.exec(constraints) ?? [];
 	const routed = containers.filter(
 		(each) =>
 			!isFalse(enableLabel(each)) && Object.keys(each.labels).some((name) => /^traefik\.http\.routers\./i.test(name)),
 	);
+
 	if (key !== undefined && routed.length > 0 && routed.every(({ labels }) => labels[key] === value)) return undefined;
-	return "providers.docker.constraints may keep containers private; give these traefik.enable=false, and import without it";
+	return "providers.docker.constraints may keep containers private; label those containers traefik.enable=false, then import without the constraint";
 }

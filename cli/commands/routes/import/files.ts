@@ -12,7 +12,7 @@ const filesMax = 1_000;
 
 export const readFile = (path: string, io: CommandIo) => dataArgument(`@${path}`, io, limit);
 
-/** Reads the files and folders of the command line, and standard input for `-`. */
+/** Reads the files and directories given on the command line, and standard input for `-`. */
 export async function readInputs(paths: readonly string[], io: CommandIo): Promise<readonly InputFile[]> {
 	const files: InputFile[] = [];
 	for (const path of new Set(paths)) {
@@ -20,11 +20,13 @@ export async function readInputs(paths: readonly string[], io: CommandIo): Promi
 			files.push({ name: "standard input", bytes: await io.stdin(limit.maxBytes) });
 			continue;
 		}
+
 		const names = await namesAt(path).catch((error: unknown) => {
-			throw new DiscoError("FILE_UNREADABLE", `${path} cannot be read: ${fileReason(error)}`, { cause: error });
+			throw new DiscoError("FILE_UNREADABLE", `failed to read ${path}: ${fileReason(error)}`, { cause: error });
 		});
-		if (names.length === 0) throw invalid(`${path} has no file *.yml, *.yaml, *.toml or acme*.json`);
+		if (names.length === 0) throw invalid(`${path} contains no *.yml, *.yaml, *.toml or acme*.json files`);
 		if (files.length + names.length > filesMax) throw invalid(`${path}: an import reads at most ${filesMax} files`);
+
 		for (const name of names) files.push({ name, bytes: await readFile(name, io), isInDir: name !== path });
 	}
 	return files;

@@ -5,7 +5,7 @@ import { setText } from "../../../../template/balancer/index.ts";
 import type { Provider } from "./middlewares.ts";
 import type { Plan } from "./plan.ts";
 
-/** The flags of a key say that an import wrote it last, and from which provider. */
+/** The KV flags that mark a key as last written by an import, for each provider. */
 const marks: Readonly<Record<Provider, number>> = { file: 0x7472_6601, docker: 0x7472_6602 };
 
 export interface StoredKey {
@@ -15,21 +15,26 @@ export interface StoredKey {
 }
 
 export interface KeyChanges {
-	/** Each one fails if its key has changed since it was read. */
+	/** Check-and-set operations, each of which fails if its key has changed since it was read. */
 	readonly operations: readonly TxnKvOperation[];
-	/** The keys with which the user has replaced what cannot be translated. */
+	/** The keys that the user wrote by hand to replace something that cannot be translated. */
 	readonly kept: ReadonlySet<string>;
 }
 
-/** Compares a plan with the stored keys. Error: `IMPORT_CONFLICT`, unless it may replace keys that it has not written. */
+/**
+ * Compares a plan with the stored keys. Throws `IMPORT_CONFLICT` if it would overwrite a key that no import wrote,
+ * unless `mayReplace` is set.
+ */
 export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, mayReplace: boolean): KeyChanges {
 	const operations: TxnKvOperation[] = [];
 	const kept = new Set<string>();
 	const conflicts: string[] = [];
+
 	const write = (key: string, value: string, flags: number) => {
 		const previous = stored.get(key);
 		if (previous?.text !== value) operations.push({ verb: "cas", key, value, flags, index: previous?.index ?? 0 });
 	};
+
 	const offer = (key: string, value: string, provider: Provider, isUnusable: boolean) => {
 		const previous = stored.get(key);
 		if (mayReplace || previous === undefined || previous.text === value || previous.flags === marks[provider])
@@ -37,15 +42,18 @@ export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, m
 		else if (isUnusable && previous.flags === 0) kept.add(key);
 		else conflicts.push(key);
 	};
-	// This comes first, so that routes are closed while an import in parts is incomplete.
+
+	// Write the default set first, so that routes fail closed while a split import is incomplete.
 	const defaultKey = `${routeKeys.options}default`;
 	if (plan.defaults.length > 0) write(defaultKey, withSets(stored.get(defaultKey)?.text ?? "", plan.defaults), 0);
+
 	for (const [name, { text, provider }] of plan.users) offer(routeKeys.users + name, text, provider, text === "");
 	for (const [name, { options, provider, isAssumed }] of plan.sets) {
 		const key = routeKeys.options + name;
 		if (!(isAssumed && stored.has(key)))
 			offer(key, setText(new Map(Object.entries(options))), provider, "problem" in options);
 	}
+
 	if (conflicts.length === 0) return { operations, kept };
 	throw new DiscoError(
 		"IMPORT_CONFLICT",
@@ -53,7 +61,7 @@ export function keyChanges(plan: Plan, stored: ReadonlyMap<string, StoredKey>, m
 	);
 }
 
-/** Adds names to the line `use` of a set, and keeps its other lines. */
+/** Adds names to the `use` line of an option set, and keeps its other lines. */
 function withSets(text: string, names: readonly string[]): string {
 	const line = /^[ \t]*use[ \t]*=(.*)$/im;
 	const previous = line.exec(text)?.[1];

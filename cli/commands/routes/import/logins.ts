@@ -4,7 +4,10 @@ import type { Neighbours } from "../../../../registrator/mapping/labels/translat
 import type { Middleware } from "./middlewares.ts";
 import type { SetUp } from "./set-up.ts";
 
-/** Returns the login services that have no route and are therefore not registered, each as `CONTAINER:PORT` by its name. */
+/**
+ * Returns the forward auth services that are not registered because they have no route, as a map from name to
+ * `CONTAINER:PORT`.
+ */
 export function unregisteredLogins(
 	middlewares: Iterable<Middleware>,
 	{ containers }: SetUp,
@@ -17,5 +20,6 @@ export function unregisteredLogins(
 		const named = containers.filter((each) => dockerNames(each).includes(host.toLowerCase()));
 		places.set(host, new Set([...(places.get(host) ?? []), ...named.map(({ name }) => `${name}:${port}`)]));
 	}
+
 	return new Map([...places].flatMap(([host, [only, second]]) => (only && !second ? [[host, only]] : [])));
 }

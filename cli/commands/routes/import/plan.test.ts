@@ -49,10 +49,10 @@ test.each([
 	["http: { middleware: {} }", "http.middleware is not a section"],
 	["http: { routers: [a] }", "must be a map"],
 	["http: { routers: { a: { rule: a, Rule: b } } }", "rule is set twice"],
-	["http: { middlewares: { Lan: { compress: {} } } }", "other settings in an earlier file"],
+	["http: { middlewares: { Lan: { compress: {} } } }", "different settings in an earlier file"],
 	['http: {{ env "DOMAIN" }}', "reads DOMAIN"],
 	["services: { web: { image: web } }", "docker inspect"],
-	["http:\u00a0{}", "no-break space"],
+	["http:\u00a0{}", "non-breaking space"],
 	["[frontends]", "Traefik 1"],
 ])("refuses %j", async (text, message) => {
 	await expect(plan(lan, text)).rejects.toThrow(message);

@@ -18,14 +18,14 @@ import { tlsOptionsSet } from "./tls-options.ts";
 import { type ReadFile, usersOf } from "./users.ts";
 import { balancerVariables } from "./variables.ts";
 
-/** The sets that `default` uses. Each source has its own, so that files can be imported one by one. */
+/** The option sets that `default` uses. Each source has its own set, so that files can be imported one at a time. */
 const shared = { entryPoints: "traefik-entry-points", redirect: "traefik-catch-all", tls: tlsSetNameOf("default") };
 const validName = /^\w[\w.-]{0,63}$/;
 
 export interface PlannedSet {
 	readonly options: Options;
 	readonly provider: Provider;
-	/** Set if it must not replace a stored one, which another file may have defined. */
+	/** True if this set must not overwrite a stored one, which another file may have defined. */
 	readonly isAssumed?: true;
 }
 
@@ -33,34 +33,40 @@ export interface PlannedSet {
 export interface Plan {
 	readonly sets: ReadonlyMap<string, PlannedSet>;
 	readonly defaults: readonly string[];
-	/** The sets that routes name, and that no given file defines. */
+	/** The sets that routes refer to but that none of the given files defines. */
 	readonly missing: readonly string[];
 	readonly users: ReadonlyMap<string, { readonly text: string; readonly provider: Provider }>;
 	readonly services: readonly ExternalService[];
-	/** The routers that the variables give to containers. */
+	/** The routers that are attached to containers through `variables`. */
 	readonly ofContainers: readonly ContainerRouter[];
-	/** The login services that the variables register. */
+	/** The forward auth services that are registered through `variables`. */
 	readonly logins: readonly string[];
 	readonly variables: readonly string[];
 	readonly leftOut: readonly string[];
 }
 
-/** Translates a set-up. It reads only the files of users. */
+/** Translates a Traefik setup into an import plan. `readFile` is only used for files that list users. */
 export async function planOf(setUp: SetUp, readFile: ReadFile): Promise<Plan> {
 	const leftOut = [...setUp.leftOut];
 	const middlewares = middlewaresOf(setUp);
 	const { services, ofContainers } = translateFileRouters(setUp, middlewares, leftOut);
+
 	const environment = {
 		...(setUp.settings && balancerVariables(setUp.settings, setUp, leftOut)),
 		...(ofContainers.length > 0 && { DISCO_LABELS: "traefik" }),
 		DISCO_TRAEFIK_ROUTERS: routersVariable(ofContainers, middlewares),
 	};
 	const survey = surveyOf(setUp.containers, traefikSettings(environment));
+
 	const sets = sharedSets(setUp, middlewares, leftOut);
 	const defaults = Object.values(shared).filter((name) => sets.has(name));
 	const taken = [...sets.keys()].find((name) => middlewares.has(name));
 	if (taken !== undefined)
-		throw new DiscoError("IMPORT_INVALID", `the import needs the name ${taken} for a set; rename that middleware`);
+		throw new DiscoError(
+			"IMPORT_INVALID",
+			`the import reserves the name ${taken} for an option set; rename that middleware`,
+		);
+
 	const wanted = new Set([
 		...[...middlewares].flatMap(([name, { isTraefiks }]) => (isTraefiks ? name : [])),
 		...survey.sets,
@@ -78,12 +84,16 @@ export async function planOf(setUp: SetUp, readFile: ReadFile): Promise<Plan> {
 		for (const member of listOf(options["use"])) wanted.add(member);
 		if (options["auth"] !== undefined) lists.add(options["auth"]);
 	}
+
 	if (wanted.has(shared.tls) && !sets.has(shared.tls) && setUp.hasDynamic)
 		sets.set(shared.tls, { options: {}, provider: "file", isAssumed: true });
 	for (const name of [...sets.keys()].filter((each) => !validName.test(each))) {
 		sets.delete(name);
-		leftOut.push(`${shownName(name)}: the name of a set has at most 64 letters, digits and . _ -`);
+		leftOut.push(
+			`${shownName(name)}: a set name must consist of at most 64 letters, digits, dots, underscores and hyphens`,
+		);
 	}
+
 	const users = new Map<string, { text: string; provider: Provider }>();
 	for (const middleware of middlewares.values()) {
 		const { name, conflict, provider } = middleware;
@@ -91,14 +101,19 @@ export async function planOf(setUp: SetUp, readFile: ReadFile): Promise<Plan> {
 		if (conflict !== undefined) leftOut.push(`users of ${name}: ${conflict}`);
 		users.set(name, { text: conflict === undefined ? await usersOf(middleware, readFile, leftOut) : "", provider });
 	}
+
 	const logins = unregisteredLogins(middlewares.values(), setUp, survey.neighbours);
 	const variables = Object.entries({
 		...environment,
 		DISCO_TRAEFIK_LOGINS: [...logins].map((pair) => pair.join("=")).join(),
 		DISCO_TLS_CIPHERS: ciphersVariable(setUp),
 	}).flatMap(([name, value]) => (value ? `${name}=${value}` : []));
+
 	if (setUp.traefik !== undefined && setUp.settings === undefined)
-		leftOut.push("Traefik's static file was not given; its entry points may protect all routes, so import it, too");
+		leftOut.push(
+			"Traefik's static configuration was not provided; import it too, because its entry points may protect all routes",
+		);
+
 	return {
 		sets,
 		defaults,
@@ -119,6 +134,7 @@ function sharedSets(
 ): Map<string, PlannedSet> {
 	const sets = new Map<string, PlannedSet>();
 	const add = (name: string, options: Options) => sets.set(name, { options: checked(options), provider: "file" });
+
 	if (setUp.settings !== undefined) add(shared.entryPoints, entryPointOptions(setUp.settings, setUp, leftOut));
 	if (redirectsAllHosts(setUp, middlewares)) add(shared.redirect, { https_only: "true" });
 	for (const [name, settings] of setUp.tlsOptions)
@@ -128,19 +144,24 @@ function sharedSets(
 
 function middlewareSet({ name, settings, conflict }: Middleware, neighbours: Neighbours): Options {
 	if (conflict !== undefined) return { problem: conflict };
+
 	const outcome = translateMiddleware({ middleware: name, settings, isSecure: true, neighbours });
 	if ("problem" in outcome) return { problem: problemText(outcome.problem) };
 	const warning = problemText(outcome.warnings.join("; "));
 	return checked({ ...outcome.options, ...(warning !== "" && { warning }) });
 }
 
-/** Returns the options with one line each, or only a problem if the balancer would refuse one. */
+/**
+ * Returns the options with each value on a single line. If the balancer would reject one of them, returns only the
+ * problem.
+ */
 function checked(given: Options): Options {
 	if (given["problem"] !== undefined) return { problem: given["problem"] };
-	// Go, too, sends a line break in a header as a blank.
+
+	// Go also sends a line break in a header as a space.
 	const pairs = Object.entries(given).map(([key, value]) => [key, value.replaceAll(/\s/g, " ")] as const);
 	const { problem } = parseSet(pairs.map((pair) => pair.join("=")).join("\n"));
-	// The address of a login service may have a secret.
+	// Leave the forward auth address out of the problem, because it may contain a secret.
 	return problem === undefined
 		? Object.fromEntries(pairs)
 		: { problem: problemText(problem.replace(/^(forward_auth): ".* is not /, "$1 is not ")) };

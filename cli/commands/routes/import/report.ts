@@ -12,14 +12,15 @@ interface Outcome {
 	readonly dry: boolean;
 }
 
-/** Returns the text about an import. It names options without their values, which may be secrets. */
+/** Formats the report of an import. Options are listed without their values, which may be secrets. */
 export function reportOf(plan: Plan, outcome: Outcome): string {
 	const { changes, certificates, dry } = outcome;
 	const imported = [...importedLines(plan), ...certificates.flatMap((each) => each.imported)];
+
 	const sections = {
 		[dry ? "Would import" : "Imported"]: imported.length > 0 ? imported : ["nothing"],
 		[dry ? "Would remove" : "Removed"]: changes.removed.map((name) => `service ${name}`),
-		"Kept, because you have written them": [...changes.kept],
+		"Kept, because you wrote them yourself": [...changes.kept],
 		"These disable the routes that use them": closingLines(plan, outcome),
 		"Left out": [
 			...[...plan.sets].flatMap(([name, { options }]) =>
@@ -30,6 +31,7 @@ export function reportOf(plan: Plan, outcome: Outcome): string {
 		],
 		"Start the balancer with these variables": plan.variables,
 	};
+
 	return Object.entries(sections)
 		.flatMap(([title, lines]) =>
 			lines.length > 0 ? `${[`${title}:`, ...new Set(lines)].map(showInvisible).join("\n  ")}\n` : [],
@@ -65,13 +67,15 @@ function closingLines({ sets, missing, logins }: Plan, { changes, services }: Ou
 		if (changes.kept.has(routeKeys.options + name)) return [];
 		if ("problem" in options)
 			return `set ${name}: ${options["problem"]}; "disco routes options set ${name} ..." replaces it`;
+
 		const login = options["forward_auth"]?.replace(/\/.*/, "");
 		if (login === undefined || services.has(login) || logins.includes(login)) return [];
-		return `set ${name}: the forward auth service ${login} is not registered; give its container SERVICE_<port>_NAME=${login}, or add the output of "docker inspect"`;
+		return `set ${name}: the forward auth service ${login} is not registered; set SERVICE_<port>_NAME=${login} on its container, or add the output of "docker inspect"`;
 	});
+
 	const unknown = missing.filter((name) => !changes.stored.has(routeKeys.options + name));
 	return [
 		...unusable,
-		...unknown.map((name) => `set ${name}: it is not defined; import the file or the container that has it`),
+		...unknown.map((name) => `set ${name}: it is not defined; import the file or the container that defines it`),
 	];
 }

@@ -1,4 +1,4 @@
-/** Translates the routers of dynamic files with the functions that translate those of labels. */
+/** Translates the routers in dynamic files, using the same functions as for routers in labels. */
 import { hash } from "node:crypto";
 import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
 import { translateMiddleware } from "../../../../registrator/mapping/labels/traefik-middlewares.ts";
@@ -18,24 +18,28 @@ import { type FileService, fileService } from "./services.ts";
 import type { SetUp } from "./set-up.ts";
 import { invalid } from "./tree.ts";
 
-/** Limits the work of comparing routers. */
+/** Limits the cost of comparing every router with every other one. */
 const routersMax = 1_000;
 
 export interface ExternalService {
 	readonly name: string;
-	/** Empty if its routes only redirect or refuse. */
+	/** Empty if the service's routes only redirect or reject requests. */
 	readonly urls: readonly string[];
-	/** Empty if it has no routes, so that an earlier import of it is removed. */
+	/** Empty if the service has no routes, in which case a previously imported copy is removed. */
 	readonly meta: Options;
 }
 
-/** Returns a service for each one that routers name, and the routers for the registrator. Adds what differs to `leftOut`. */
+/**
+ * Returns an external service for each service that the routers refer to, and the routers that the registrator will
+ * handle. Differences from Traefik's behavior are added to `leftOut`.
+ */
 export function translateFileRouters(
 	setUp: SetUp,
 	middlewares: ReadonlyMap<string, Middleware>,
 	leftOut: string[],
 ): { readonly services: readonly ExternalService[]; readonly ofContainers: readonly ContainerRouter[] } {
-	if (setUp.routers.size > routersMax) throw invalid(`an import takes at most ${routersMax} routers`);
+	if (setUp.routers.size > routersMax) throw invalid(`an import supports at most ${routersMax} routers`);
+
 	const names: string[] = [];
 	const services: FileService[] = [];
 	const ofContainers: ContainerRouter[] = [];
@@ -43,23 +47,28 @@ export function translateFileRouters(
 		const reference = (settings.get("service") ?? "").replace(/@file$/, "");
 		const service = fileService(reference, setUp);
 		if (/^(?!noop@).*@internal$/.test(reference)) {
-			leftOut.push(`Traefik router ${shownName(name)}: ${service.lack}`);
+			leftOut.push(`Traefik router ${shownName(name)}: ${service.unusableReason}`);
 			return [];
 		}
+
 		const own = setUp.services.has(reference) ? reference : `router-${name}`;
 		if (!names.includes(own)) services[names.push(own) - 1] = service;
-		// The translation groups routes by port, so the number of the service takes its place.
+		// The translation groups routes by port, so the service's index is used as its port.
 		const router = fileRouter(name, settings, { ...service, port: names.indexOf(own) }, setUp, middlewares);
 		const { target } = service;
 		if (target === undefined || "redirect" in router.options) return router;
-		// If the variable were lost, the container's own router would serve what this one protects.
+
+		// Do not rely on the variable here. If it were lost, the container's own router would expose what this router
+		// protects.
 		const hosts = router.matches.map(({ host }) => host);
 		if (router.protections.length > 0 && hasOwnRouterAt(target, hosts, setUp)) return router;
+
 		const all = [...listOf(settings.get("middlewares")), ...service.middlewares].join();
 		ofContainers.push({ name, settings: new Map([...settings, ["middlewares", all]]), target });
 		leftOut.push(...router.warnings);
 		return [];
 	});
+
 	const routers = settledRouters(translated);
 	const external = names.map((name, at) => {
 		const own = routers.filter(({ port }) => port === at);
@@ -86,6 +95,7 @@ function fileRouter(
 	defined: ReadonlyMap<string, Middleware>,
 ): TranslatedRouter {
 	const roles = new Map(entryPointsOf(setUp).map((each) => [each.name, each.role]));
+
 	const inline = new Map<string, Settings>();
 	const middlewares = listOf(written.get("middlewares")).map((reference) => {
 		const own = reference.replace(/@(?:file|docker)$/, "");
@@ -94,18 +104,22 @@ function fileRouter(
 		inline.set(own.toLowerCase(), settings);
 		return own;
 	});
+
 	const settings = new Map([...written, ["middlewares", middlewares.join()]]);
 	const ruleBytes = Buffer.byteLength(written.get("rule") ?? "");
 	const labels = { name: shownName(name).replaceAll(/[[\]]/g, "-"), settings, ruleBytes, stray: undefined };
 	const router = translateRouter(labels, service, inline, { roles, isV3: readsOnlyV3(setUp) });
-	if (service.lack === undefined || "redirect" in router.options) return router;
-	// The address stays free for a container.
+
+	if (service.unusableReason === undefined || "redirect" in router.options) return router;
+	// Leave the address unclaimed, so that a container can still serve it.
 	const matches = router.matches.map((match) => ({ ...match, isClaimed: false }));
-	const problem = `Traefik router ${router.name}: ${service.lack}`;
+	const problem = `Traefik router ${router.name}: ${service.unusableReason}`;
 	return { ...router, matches, isExact: false, isSchemeUnknown: false, problem };
 }
 
-/** Returns whether the translation of a middleware depends on the rule, or decides whether the router needs a service. */
+/**
+ * Returns whether the translation of a middleware depends on the rule, or decides whether the router needs a service.
+ */
 function needsRouter(middleware: string, settings: Settings): boolean {
 	const outcome = translateMiddleware({ middleware, settings, isSecure: true });
 	return "problem" in outcome || /^(?:https_only|redirect)$/.test(Object.keys(outcome.options).join());
@@ -115,10 +129,12 @@ function metaOf(own: readonly TranslatedRouter[], all: readonly TranslatedRouter
 	const routers = own
 		.map((each) => ({ ...each, matches: each.matches.filter(({ host }) => !each.isLocal || host !== anyHost) }))
 		.filter(({ matches }) => matches.length > 0);
+
 	const routes = own.flatMap((router) => routesOf(router, all));
-	// A router without a route must still keep containers from serving what it protects.
+	// A router that produces no route must still prevent containers from exposing what it protects.
 	const guard = routers.find(({ problem, protections }) => problem !== undefined && protections.length > 0);
 	if (routes.length === 0 && guard !== undefined) routes.push({ ...guard, addresses: [], options: {}, warnings: [] });
+
 	const [found] = metaByPort({ routes, routers }).values();
 	return Object.fromEntries(
 		found === undefined ? [] : [...fittingRoutes(found.meta), ...found.warnings].slice(0, pairsMax - 2),

@@ -1,6 +1,6 @@
 import type { SetUp } from "./set-up.ts";
 
-/** Returns whether Traefik is known to have read rules in the syntax of version 3, in which those of version 2 match nothing. */
+/** Returns whether Traefik is known to have used the v3 rule syntax, under which v2 rules match nothing. */
 export function readsOnlyV3({ traefik, settings }: SetUp): boolean {
 	const version = traefik?.labels["org.opencontainers.image.version"] ?? /traefik:(.*)/.exec(traefik?.image ?? "")?.[1];
 	return /^v?3\b/.test(version ?? "") && settings !== undefined && settings.get("core.defaultrulesyntax") !== "v2";

@@ -19,12 +19,12 @@ const sections = {
 const reasons: readonly (readonly [section: RegExp, reason: string])[] = [
 	[/^tcp\./, "give each service a tcp:// or tls:// route"],
 	[/^udp\./, "the balancer does not forward UDP"],
-	[/^tls\.(?:certificates|stores)$/, "name the directory of your certificates in DISCO_CERTIFICATES"],
+	[/^tls\.(?:certificates|stores)$/, "set DISCO_CERTIFICATES to the directory that contains your certificates"],
 ];
 const dynamicKey = /^(?:http|tcp|udp|tls)$/i;
 const staticKey = /^(?:entrypoints|providers|certificatesresolvers|serverstransport|api|log|accesslog|global)$/i;
 
-/** Everything that the files of one import say. */
+/** The merged contents of all the files in one import. */
 export interface SetUp extends Readonly<Record<(typeof sections)[keyof typeof sections], Map<string, Settings>>> {
 	readonly containers: readonly Container[];
 	readonly traefik: Container | undefined;
@@ -35,13 +35,14 @@ export interface SetUp extends Readonly<Record<(typeof sections)[keyof typeof se
 	readonly leftOut: string[];
 }
 
-/** Sorts files by their content, and merges them. Errors name the file. */
+/** Classifies the files by their content and merges them. Errors include the file name. */
 export function setUpOf(files: readonly InputFile[], env: CommandIo["env"]): SetUp {
 	const inspections = files.filter(isInspection);
 	const containers = inspections.flatMap(containersIn);
 	const [traefik, second] = containers.filter(isTraefik);
 	if (second !== undefined)
 		throw invalid(`${traefik?.name} and ${second.name} both run Traefik; inspect only one of them`);
+
 	const variables = {
 		values: { ...env, ...(traefik && Object.fromEntries(variablesOf(traefik))) },
 		isComplete: traefik !== undefined,
@@ -59,6 +60,7 @@ export function setUpOf(files: readonly InputFile[], env: CommandIo["env"]): Set
 		acme: [],
 		leftOut: [],
 	};
+
 	for (const file of files.filter((each) => !inspections.includes(each))) {
 		const tree = parseDocument(file, variables);
 		try {
@@ -67,6 +69,7 @@ export function setUpOf(files: readonly InputFile[], env: CommandIo["env"]): Set
 			throw error instanceof DiscoError ? invalid(`${file.name}: ${error.message}`) : error;
 		}
 	}
+
 	const options = traefik && commandSettings(traefik);
 	if (options?.size) setUp.settings ??= options;
 	return setUp;
@@ -81,20 +84,22 @@ function containersIn(file: InputFile): readonly Container[] {
 function addDocument(setUp: SetUp, tree: unknown, file: InputFile): void {
 	const top = entriesOf(tree);
 	const has = (pattern: RegExp) => top.some(([key]) => pattern.test(key));
-	if (
-		top.some(
-			([, value]) => childOf(value, "account") !== undefined || (!has(dynamicKey) && childOf(value, "certificates")),
-		)
-	) {
+
+	const isAcmeStore = top.some(
+		([, value]) => childOf(value, "account") !== undefined || (!has(dynamicKey) && childOf(value, "certificates")),
+	);
+	if (isAcmeStore) {
 		setUp.acme.push(tree);
 		return;
 	}
+
 	if (has(/^(?:frontends|backends|defaultentrypoints|account)$/i))
-		throw invalid("it is a file of Traefik 1, and the import reads those of Traefik 2 and 3");
+		throw invalid("it is a Traefik 1 file, but only Traefik 2 and 3 are supported");
+
 	if (!has(staticKey) && !has(dynamicKey)) {
 		const reason =
 			has(/^services$/) && !has(/^routers$/)
-				? 'it is a Compose file; give the output of "docker inspect $(docker ps -q)" instead'
+				? 'it is a Compose file; pass the output of "docker inspect $(docker ps -q)" instead'
 				: tree === null
 					? "it is empty"
 					: "it has none of Traefik's sections, such as http or entryPoints";
@@ -102,12 +107,14 @@ function addDocument(setUp: SetUp, tree: unknown, file: InputFile): void {
 		setUp.leftOut.push(`${file.name}: ${reason}`);
 		return;
 	}
+
 	if (has(staticKey)) {
 		const settings = settingsOf(Object.fromEntries(top.filter(([key]) => !dynamicKey.test(key))));
 		if (settingsText(setUp.settings ?? settings) !== settingsText(settings))
-			throw invalid("it is a second static file; give only the one that Traefik reads");
+			throw invalid("it is a second static configuration file; pass only the one that Traefik reads");
 		setUp.settings = settings;
 	}
+
 	for (const [key, value] of top) {
 		if (dynamicKey.test(key))
 			for (const [name, section] of mapAt(key, value)) addSection(setUp, `${key}.${name}`, section);
@@ -125,11 +132,14 @@ function addSection(setUp: SetUp, path: string, tree: unknown): void {
 		if (Object.keys(tree ?? {}).length > 0) setUp.leftOut.push(`${shownName(path)}${names.join()}: ${reason}`);
 		return;
 	}
+
 	const known = setUp[sections[key as keyof typeof sections]];
 	for (const [name, value] of mapAt(path, tree)) {
 		const settings = settingsOf(Object.fromEntries(mapAt(`${path}.${name}`, value)));
 		if (settingsText(known.get(name) ?? settings) !== settingsText(settings))
-			throw invalid(`${path}.${shownName(name)} has other settings in an earlier file; remove one`);
+			throw invalid(
+				`${path}.${shownName(name)} has different settings in an earlier file; remove one of the definitions`,
+			);
 		known.set(name, settings);
 	}
 }

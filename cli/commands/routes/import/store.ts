@@ -19,7 +19,10 @@ export interface Changes {
 	readonly removed: readonly string[];
 }
 
-/** Returns the operations that register a service. One without URLs has an instance with port 0, which only carries its Meta. */
+/**
+ * Returns the operations that register a service. A service without URLs gets one instance with port 0, which only
+ * carries its metadata.
+ */
 function registrationOf(service: ExternalService): readonly TxnOperation[] {
 	const { name, urls, meta } = service;
 	if (urls.length > 0) return externalRoute(service);
@@ -43,6 +46,7 @@ export async function changesOf(
 			});
 		}
 	}
+
 	const keys = keyChanges(plan, stored, replace);
 	const imported = (await externalInstances(client)).flatMap(({ Service, Meta }) =>
 		isTranslated(Meta ?? {}) ? Service : [],
@@ -51,16 +55,17 @@ export async function changesOf(
 	const isGone = (name: string) =>
 		!written.includes(name) && (prune || plan.services.some((each) => each.name === name));
 	const removed = [...new Set(imported)].filter(isGone);
+
 	const services = await replacing(client, [...written, ...removed], plan.services.flatMap(registrationOf));
 	const operations = [...keys.operations.map((kv) => ({ kv })), ...services];
 	if (operations.length <= operationsMax || split) return { operations, stored, kept: keys.kept, removed };
 	throw new DiscoError(
 		"IMPORT_TOO_LARGE",
-		`nothing was imported, because it takes ${operations.length} changes, and a transaction has at most ${operationsMax}; add -split to write them in parts`,
+		`nothing was imported, because the import needs ${operations.length} changes and a transaction is limited to ${operationsMax}; add -split to use several transactions`,
 	);
 }
 
-/** Error: `IMPORT_REFUSED`, and those of the client. */
+/** Writes the changes in as few transactions as possible. Errors: `IMPORT_REFUSED`, and those of the client. */
 export async function commit({ operations }: Changes, client: Client): Promise<void> {
 	for (let at = 0; at < operations.length; at += operationsMax) {
 		const result = await client.txn.apply(operations.slice(at, at + operationsMax));

@@ -3,10 +3,13 @@ import type { Options, Settings } from "../../../../registrator/mapping/labels/t
 import { ciphersOf, commonCiphers } from "./ciphers.ts";
 import type { SetUp } from "./set-up.ts";
 
-/** This also matches misspelt or misplaced parts of `clientAuth`. */
+/** Matches the keys of `clientAuth`, even if they are misspelled or misplaced. */
 const aboutClients = /client|auth|cafile|cert/;
 
-/** Returns the set for TLS options. It closes its routes if the options may refuse clients that the balancer admits. */
+/**
+ * Translates TLS options into an option set. The set disables its routes if the TLS options could reject clients that
+ * the balancer would accept.
+ */
 export function tlsOptionsSet(name: string, settings: Settings, setUp: SetUp, leftOut: string[]): Options {
 	for (const [key, value] of settings) {
 		if (key === "snistrict" || /^(?:NoClientCert|VersionTLS12)$/i.test(value)) continue;
@@ -14,19 +17,21 @@ export function tlsOptionsSet(name: string, settings: Settings, setUp: SetUp, le
 			return { problem: `${shownName(key)} is not translated: the balancer does not ask for client certificates` };
 		if (key === "minversion" && !/^VersionTLS1[01]$/i.test(value))
 			return { problem: "minVersion is not translated: the balancer also accepts TLS 1.2" };
+
 		if (key === "ciphersuites") {
 			if (value === "") continue;
 			if (ciphersOf(settings).length === 0)
 				return {
-					problem: "cipherSuites is not translated: it has no ECDHE cipher that the balancer knows for TLS 1.2",
+					problem: "cipherSuites is not translated: it lists no ECDHE cipher that the balancer supports for TLS 1.2",
 				};
 			if (commonCiphers(setUp).length === 0)
 				return {
 					problem:
-						"cipherSuites is not translated: the balancer has one list, and the TLS options have no cipher in common",
+						"cipherSuites is not translated: the balancer uses a single cipher list, but the TLS options have no cipher in common",
 				};
 			continue;
 		}
+
 		leftOut.push(`TLS options ${shownName(name)}: ${shownName(key)} is not translated`);
 	}
 	return {};

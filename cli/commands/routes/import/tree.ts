@@ -1,9 +1,9 @@
-/** Reads parsed files of Traefik, whose keys may have any letter case. */
+/** Helpers for reading parsed Traefik files, whose keys are case-insensitive. */
 import { DiscoError } from "../../../../lib/errors.ts";
 import { shownName } from "../../../../registrator/mapping/labels/rows.ts";
 import type { Settings } from "../../../../registrator/mapping/labels/translation.ts";
 
-/** These maps turn something on even if they are empty. */
+/** Matches the maps that enable a feature even when they are empty. */
 const switches =
 	/(?:^|\.)(?:tls|compress|contenttype|sticky|cookie|http3|docker|swarm|\w+challenge|plugin\..*|encodedcharacters)$/;
 
@@ -17,7 +17,7 @@ export function entriesOf(tree: unknown): readonly (readonly [key: string, value
 	return isMap(tree) ? Object.entries(tree) : [];
 }
 
-/** Returns the value at a path of keys in lower case. Error: `IMPORT_INVALID`. */
+/** Returns the value at a path of lowercase keys. Error: `IMPORT_INVALID`. */
 export function childOf(tree: unknown, ...path: readonly string[]): unknown {
 	return path.reduce((parent, name) => {
 		const [first, second] = entriesOf(parent).filter(([key]) => key.toLowerCase() === name);
@@ -26,13 +26,14 @@ export function childOf(tree: unknown, ...path: readonly string[]): unknown {
 	}, tree);
 }
 
-/** Returns the labels that say the same as a tree. Error: `IMPORT_INVALID`. */
+/** Flattens a tree into the equivalent labels. Error: `IMPORT_INVALID`. */
 export function settingsOf(tree: unknown): Settings {
 	const settings = new Map<string, string>();
 	const set = (key: string, value: string) => {
 		if (settings.has(key)) throw twice(key);
 		settings.set(key, value.trim());
 	};
+
 	const add = (key: string, value: unknown): void => {
 		const isParent = value === null || isMap(value) || (Array.isArray(value) && value.some(isMap));
 		const children = isParent ? Object.entries(value ?? {}) : [];
@@ -41,6 +42,7 @@ export function settingsOf(tree: unknown): Settings {
 		if (!isParent || /custom\w+headers\./.test(key)) set(key, isParent ? "" : String(value));
 		else if (switches.test(key)) set(key, "true");
 	};
+
 	for (const [key, value] of entriesOf(tree)) add(key.toLowerCase(), value);
 	return settings;
 }
@@ -56,7 +58,7 @@ export function groupsOf(settings: Settings, prefix: string): ReadonlyMap<string
 	return groups;
 }
 
-/** Returns whether a key, or one below it, turns something on. */
+/** Returns whether a feature is enabled, either by its key or by any key below it. */
 export function isOn(settings: Settings, name: string): boolean {
 	return [...settings].some(([key, value]) =>
 		key === name ? value.toLowerCase() !== "false" : key.startsWith(`${name}.`),
@@ -64,5 +66,5 @@ export function isOn(settings: Settings, name: string): boolean {
 }
 
 function twice(key: string): DiscoError {
-	return invalid(`${shownName(key)} is set twice, in different spellings; remove one`);
+	return invalid(`${shownName(key)} is set twice, with different capitalization; remove one`);
 }

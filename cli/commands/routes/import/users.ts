@@ -7,10 +7,13 @@ import type { Middleware } from "./middlewares.ts";
 
 export type ReadFile = (path: string) => Promise<Uint8Array>;
 
-/** Returns the lines of the users that the balancer can check, and adds the others to `leftOut`. */
+/**
+ * Returns one `name:hash` line for each user that the balancer can authenticate. Other users are reported in `leftOut`.
+ */
 export async function usersOf({ name, settings }: Middleware, readFile: ReadFile, leftOut: string[]): Promise<string> {
 	const report = (text: string) =>
 		leftOut.push(`users of ${name}: ${text}; store them with "disco kv put ${routeKeys.users}${name} -"`);
+
 	const lines = [...listOf(settings.get("basicauth.users"))];
 	const path = settings.get("basicauth.usersfile");
 	try {
@@ -20,6 +23,7 @@ export async function usersOf({ name, settings }: Middleware, readFile: ReadFile
 		report(error.message);
 		if (lines.length === 0) return "";
 	}
+
 	const list = parseUsers(lines.join("\n"));
 	const problem = "problem" in list ? list.problem : list.leftOut;
 	if (problem !== undefined) report(problem);

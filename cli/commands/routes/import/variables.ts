@@ -14,25 +14,33 @@ const credentials = new Map([
 	["route53", "AWS_*"],
 ]);
 
-/** Returns the balancer's variables for a static configuration, without secrets. Adds the rest to `leftOut`. */
+/**
+ * Translates a static configuration into the balancer's environment variables, leaving out secrets. Settings that
+ * cannot be translated are added to `leftOut`.
+ */
 export function balancerVariables(all: Settings, setUp: SetUp, leftOut: string[]) {
 	const served = entryPointsOf(setUp).flatMap(({ role, settings }) => (role === undefined ? [] : [settings]));
 	const acme = resolverOf(all, leftOut);
+
 	const provider = acme.get("acme.dnschallenge.provider")?.toLowerCase() ?? "";
 	const secrets = credentials.get(provider);
-	if (secrets !== undefined) leftOut.push(`the credentials for ${provider}: give the balancer Traefik's ${secrets}`);
+	if (secrets !== undefined)
+		leftOut.push(`the credentials for ${provider}: copy ${secrets} from Traefik to the balancer`);
 	else if (provider !== "")
 		leftOut.push(
-			`the DNS provider ${shownName(provider)}: the balancer has ${[...credentials.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
+			`the DNS provider ${shownName(provider)}: the balancer only supports ${[...credentials.keys()].join(", ")}; use DISCO_ACME_DNS_COMMAND`,
 		);
+
 	if (acme.has("acme.eab.kid")) leftOut.push("the secret eab.hmacEncoded: set DISCO_ACME_EAB_HMAC to it");
 	if (isOn(acme, "acme.tlschallenge"))
 		leftOut.push("tlsChallenge: the balancer uses the HTTP-01 challenge on port 80, which must be open");
+
 	const proxies = joined(served.flatMap((each) => listOf(each.get("forwardedheaders.trustedips"))));
 	if (proxies !== "")
 		leftOut.push(
-			"forwardedHeaders.trustedIPs: behind these proxies, allow lists and rate limits use the address in X-Forwarded-For, while Traefik used the proxy's; leave out DISCO_TRUSTED_PROXIES to keep that",
+			"forwardedHeaders.trustedIPs: behind these proxies, allow lists and rate limits use the address in X-Forwarded-For, while Traefik used the proxy's; omit DISCO_TRUSTED_PROXIES to keep Traefik's behavior",
 		);
+
 	return {
 		DISCO_LABELS: isOn(all, "providers.docker") ? "traefik" : "",
 		DISCO_TRAEFIK_DEFAULT_RULE: defaultRuleOf(all, leftOut),
@@ -54,7 +62,7 @@ export function balancerVariables(all: Settings, setUp: SetUp, leftOut: string[]
 	};
 }
 
-/** Returns the default rule if the registrator can read it. */
+/** Returns the default rule if the registrator can parse it. */
 function defaultRuleOf(all: Settings, leftOut: string[]): string | undefined {
 	const text = all.get("providers.docker.defaultrule") ?? "";
 	try {
@@ -70,14 +78,19 @@ function joined(items: readonly string[]): string {
 	return [...new Set(items)].join(",");
 }
 
-/** The balancer has one authority. A resolver for production is preferred, and then one with DNS. */
+/**
+ * Picks one certificate resolver, because the balancer uses a single CA. Prefers production over staging, and then the
+ * DNS-01 challenge.
+ */
 function resolverOf(all: Settings, leftOut: string[]): Settings {
 	const rank = (each: Settings) =>
 		(!isOn(each, "acme") ? 4 : 0) +
 		(each.get("acme.caserver")?.includes("staging") ? 2 : 0) +
 		(isOn(each, "acme.dnschallenge") ? 0 : 1);
+
 	const [first, ...others] = [...groupsOf(all, "certificatesresolvers")].sort(([, a], [, b]) => rank(a) - rank(b));
-	for (const [name] of others) leftOut.push(`certificate resolver ${shownName(name)}: the balancer has only one`);
+	for (const [name] of others)
+		leftOut.push(`certificate resolver ${shownName(name)}: the balancer supports only one resolver`);
 	return first?.[1] ?? new Map();
 }
 
@@ -87,7 +100,7 @@ function wildcardDomains(all: Settings, { routers, containers }: SetUp): readonl
 		.flatMap((name) => (name.startsWith("*.") ? name.slice(2) : []));
 }
 
-/** Returns the addresses to which Traefik or Docker limited the entry points. */
+/** Returns the specific addresses that Traefik or Docker bound the entry points to. */
 function boundAddresses(entryPoints: readonly Settings[], { traefik }: SetUp): readonly string[] {
 	return entryPoints
 		.flatMap((settings) => {
