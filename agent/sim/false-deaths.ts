@@ -6,22 +6,21 @@ import { Simulation } from "./index.ts";
 interface JamOptions {
 	readonly seed: number;
 	readonly nodeCount: number;
-	/** Share of members that are jammed. They are the same ones during the whole run. */
+	/** Fraction of the members that are jammed. The same members are jammed throughout the run. */
 	readonly jammedShare: number;
-	/**
-	 * How long each jam lasts, and the pause between two jams. The pause is too short to hear the refutations of accused members.
-	 */
+	/** How long each jam lasts. */
 	readonly jamMs: number;
+	/** The pause between two jams. It is too short for the refutations of accused members to arrive. */
 	readonly freeMs: number;
 	readonly minutes: number;
-	/** Whether Lifeguard is active. Without it, members neither doubt their own health nor give suspects more time. */
+	/** Whether Lifeguard is enabled. Without it, members neither track their own health nor give suspects more time. */
 	readonly lifeguard: boolean;
 }
 
 /**
- * Returns how often members that were not jammed were declared failed, for each node and hour: by any member, and by members that
- * were not jammed either. Reproduces the anomaly in the Lifeguard paper (Dadgar et al. 2018): messages wait again and again while
- * timers run.
+ * Measures how often healthy (unjammed) members are declared failed, per node and hour. `byAnybody` counts accusations
+ * by any member, and `byOthers` only those by healthy members. Reproduces the anomaly from the Lifeguard paper (Dadgar
+ * et al. 2018), in which messages are repeatedly held up while timers keep running.
  */
 export async function falseDeaths(
 	options: JamOptions,
@@ -32,10 +31,12 @@ export async function falseDeaths(
 		faults: { delayMsMin: 1, delayMsMax: 5, lossRate: 0, duplicateRate: 0 },
 		diskDelayMsMax: 0,
 	});
+
 	const swim = lifeguard ? swimPresets.lan : { ...swimPresets.lan, awarenessMax: 1, suspicionMaxTimeoutMult: 1 };
 	const pool = new GossipPool({ simulation, nodeCount, swim });
 	await pool.bootSettled();
 	await simulation.run(31_000);
+
 	const jammed = Array.from({ length: Math.round(nodeCount * jammedShare) }, (_, index) => index);
 	for (const index of jammed) {
 		const jam = () => {
@@ -48,6 +49,7 @@ export async function falseDeaths(
 		simulation.clock.after(between(simulation.random, 0, jamMs), jam);
 	}
 	await simulation.run(minutes * 60_000);
+
 	const names = new Set(jammed.map((index) => `node-${index}`));
 	const wrong = pool.accusations.filter(({ of }) => !names.has(of));
 	const perNodeAndHour = (count: number) => count / nodeCount / (minutes / 60);

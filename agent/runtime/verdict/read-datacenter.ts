@@ -18,7 +18,7 @@ import { memberStatusNumbers } from "../../http/index.ts";
 import type { CheckRecord, KvRecord } from "../../state/index.ts";
 import { incidentsOf } from "./incident-keys.ts";
 
-/** Longest waits for the leader's address, and then for all other answers. */
+/** Timeouts for the request for the leader's address, and for each request after it. */
 const leaderMsMax = 2_000;
 const responseMsMax = 5_000;
 
@@ -27,27 +27,36 @@ interface Reading {
 	readonly token: string;
 	/** Empty for the agent's own datacenter. */
 	readonly datacenter: string;
-	/** The whole pool of the agent's own datacenter, so that a server that the token hides does not seem to have failed. */
+	/**
+	 * All gossip members of the agent's own datacenter, unfiltered, so that a server hidden from the token does not look
+	 * failed.
+	 */
 	readonly members: readonly MemberFact[];
 	/** Lists the keys of the open incidents. Undefined if no balancer can report to this agent. */
 	readonly readIncidents: ((options: ReadOptions) => Promise<Result<readonly KvRecord[]>>) | undefined;
 	readonly clock: Clock;
 }
 
-/** Asks the servers for the facts about a datacenter. A request that fails becomes a fact, too. Fails only if another datacenter does not answer. */
+/**
+ * Queries the servers for the facts about a datacenter. A failed request is recorded as a fact too. Throws only if the
+ * datacenter is a remote one and does not respond.
+ */
 export async function readDatacenter(reading: Reading) {
 	const { endpoints, token, datacenter, clock } = reading;
 	const { operator, internal, consumers, health } = endpoints;
+
 	const asked = await attempt(endpoints.status.leader(datacenter || undefined), leaderMsMax, clock);
 	if (asked instanceof Error && datacenter !== "") throw asked;
 	const leader = asked instanceof Error ? "" : asked;
+
 	const ended = new AbortController();
 	const consistency = leader === "" ? "stale" : "default";
 	const options: ReadOptions = { datacenter, token, consistency, minIndex: 0, maxWaitMs: 0, signal: ended.signal };
-	const noLeader = new DiscoError("NO_LEADER", "no server leads");
+	const noLeader = new DiscoError("NO_LEADER", "the cluster has no leader");
 	const read = <Value>(response: Promise<Value> | undefined) =>
 		response === undefined ? noLeader : attempt(response, responseMsMax, clock);
-	// A client agent that reaches no server would wait for one in each request.
+
+	// If a client agent cannot reach any server, skip these requests, because each of them would wait for one.
 	const any = asked instanceof Error ? undefined : options;
 	const ofLeader = leader === "" ? undefined : options;
 	const [configuration, autopilot, summaries, critical, warning, tools, deployKeys, incidentKeys] = await Promise.all([
@@ -67,19 +76,24 @@ export async function readDatacenter(reading: Reading) {
 		unanswered.push({ code, subject, error: response.message });
 		return undefined;
 	};
+
 	const services = noted(summaries, "services-unknown", "the list of services");
 	const failing = noted(critical, "services-unknown", "the critical checks");
 	const warned = noted(warning, "services-unknown", "the checks with warnings");
-	// Servers of Consul know no tools, and that is not a fault.
+
+	// Consul servers do not track tools, which is not an error.
 	const isUnsupported = errorCode(tools) === "CONSUMERS_UNKNOWN";
 	const announced = isUnsupported ? undefined : noted(tools, "routes-unknown", "the tools and their routes");
-	// A client agent's token need not be allowed to read the incidents. The leader still keeps them open.
+
+	// A client agent's token may lack permission to read the incidents. The leader keeps them open regardless.
 	const isDenied = ["PERMISSION_DENIED", "ACL_NOT_FOUND"].some((code) => code === errorCode(incidentKeys));
 	const hasBalancer = announced?.value.some(({ Routes }) => Routes !== undefined) === true;
 	const needsIncidents = hasBalancer && !isDenied && reading.readIncidents !== undefined;
 	const incidents = needsIncidents ? noted(incidentKeys, "routes-unknown", "the incidents of routes") : incidentKeys;
+
 	const judged = autopilot instanceof Error ? [] : autopilot.servers;
 	const members = datacenter === "" ? reading.members : judged.map(memberOf);
+
 	return {
 		leader,
 		members,
@@ -106,7 +120,7 @@ export async function readDatacenter(reading: Reading) {
 		summaries: services?.value,
 		unhealthy: await inSlices(firstChecks([failing?.value ?? [], warned?.value ?? []]), clock),
 		tools: announced?.value ?? [],
-		// Most tokens that may read the status may read no keys, which must not make it unknown.
+		// Most tokens that can read the status cannot read keys, and that must not turn the status into "unknown".
 		deployments: idleDeployments(deployKeys instanceof Error ? [] : deployKeys.value),
 		incidents: incidentsOf(incidents === undefined || incidents instanceof Error ? [] : incidents.value),
 		knowsAllTools: announced !== undefined && announced.filteredByAcls !== true,
@@ -116,6 +130,7 @@ export async function readDatacenter(reading: Reading) {
 	} satisfies Partial<Facts> & { readonly incidents: unknown };
 }
 
+/** Returns the progress of the deployments whose lock is not held by a session, by project. */
 function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, DeploymentProgress> {
 	const idle = new Map<string, DeploymentProgress>();
 	for (const { key, value, session } of records.slice(0, deploymentKeysMax)) {
@@ -128,11 +143,11 @@ function idleDeployments(records: readonly KvRecord[]): ReadonlyMap<string, Depl
 	return idle;
 }
 
-/** Returns the answer, or the error if it fails or takes too long. */
+/** Resolves with the result, or with the error if the request fails or times out. */
 function attempt<Value>(response: Promise<Value>, limitMs: number, clock: Clock): Promise<Value | Error> {
 	return new Promise((resolve) => {
 		const timer = clock.after(limitMs, () =>
-			resolve(new DiscoError("CALL_TIMEOUT", `no answer within ${limitMs / 1_000} s`)),
+			resolve(new DiscoError("CALL_TIMEOUT", `no response within ${limitMs / 1_000} s`)),
 		);
 		response
 			.then(resolve, (error: unknown) => resolve(error instanceof Error ? error : new Error(errorMessage(error))))
@@ -140,7 +155,10 @@ function attempt<Value>(response: Promise<Value>, limitMs: number, clock: Clock)
 	});
 }
 
-/** Stands for the gossip pool of another datacenter, of which only the servers are known. */
+/**
+ * Builds a gossip member from a server's autopilot entry. In a remote datacenter, the servers are the only known
+ * members.
+ */
 function memberOf({ id, node, address, serfStatus }: AutopilotHealth["servers"][number]): MemberFact {
 	const status = Object.entries(memberStatusNumbers).find(([name]) => name === serfStatus)?.[1] ?? 0;
 	return { Name: node, Addr: address, Port: 0, Tags: { role: "consul", id }, Status: status };
@@ -157,7 +175,10 @@ function lostServersOf({ lostServers = [] }: AutopilotHealth): Facts["lostServer
 	}));
 }
 
-/** Returns the first checks of each kind, so that many of one kind hide no other. The summaries of the services count all of them. */
+/**
+ * Returns the first few checks of each kind, so that many checks of one kind cannot crowd out the others. The service
+ * summaries still count all checks.
+ */
 function* firstChecks(lists: readonly (readonly CheckRecord[])[]): Steps<readonly CheckFact[]> {
 	const facts: CheckFact[] = [];
 	for (const checks of lists) {
@@ -166,6 +187,7 @@ function* firstChecks(lists: readonly (readonly CheckRecord[])[]): Steps<readonl
 			const owner = serviceId === "" ? "node" : "service";
 			const kind = checkId === "serfHealth" ? "agent" : isMaintenanceCheck(checkId) ? "maintenance" : owner;
 			if (++counts[kind] > problemsPerCodeMax) return;
+
 			facts.push({
 				Node: node,
 				CheckID: checkId,
@@ -178,5 +200,6 @@ function* firstChecks(lists: readonly (readonly CheckRecord[])[]): Steps<readonl
 			});
 		});
 	}
+
 	return facts;
 }

@@ -5,13 +5,13 @@ import { isIdentityName, nodeIdentityRules } from "../policy/index.ts";
 
 const own = { datacenter: "", token: "" };
 
-/** The ACL tokens that an admitted agent gets. */
+/** The ACL tokens that an agent receives when it is admitted. */
 export interface AgentAclTokens {
 	readonly agent: AclToken;
 	readonly dns: AclToken;
 }
 
-/** Creates the tokens of an agent: one for its own node, and one with which its DNS server finds services. */
+/** Creates an agent's tokens: one for its own node, and one that its DNS server uses to look up services. */
 export async function createAgentTokens(acl: AclEndpoints, node: string, datacenter: string): Promise<AgentAclTokens> {
 	const input = {
 		accessorId: "",
@@ -24,15 +24,17 @@ export async function createAgentTokens(acl: AclEndpoints, node: string, datacen
 		templatedPolicies: [],
 		local: true,
 	};
+
 	const grants = await nodeGrants(acl, node, datacenter);
 	const dns = [{ template: "builtin/dns", name: "", datacenters: [] }];
+
 	return {
 		agent: await acl.setToken({ ...input, description: `Agent of node ${node}`, ...grants }, true, own),
 		dns: await acl.setToken({ ...input, description: `DNS of node ${node}`, templatedPolicies: dns }, true, own),
 	};
 }
 
-/** Deletes the tokens of an agent, except those that an operator has deleted before. */
+/** Deletes an agent's tokens, ignoring those that an operator has already deleted. */
 export async function deleteTokens(acl: AclEndpoints, accessorIds: readonly string[]): Promise<void> {
 	for (const id of accessorIds) {
 		await acl.deleteToken(id, own).catch((error: unknown) => {
@@ -42,8 +44,8 @@ export async function deleteTokens(acl: AclEndpoints, accessorIds: readonly stri
 }
 
 /**
- * Returns what lets an agent write its own node. Nodes of a cluster that was open before keep their names, which may have characters that node
- * identities do not allow; they get a policy.
+ * Returns the grants that let an agent write its own node. When an open cluster is secured, its nodes keep their names,
+ * which may contain characters that node identities do not allow. Such nodes get a policy instead.
  */
 export async function nodeGrants(
 	acl: AclEndpoints,
@@ -54,12 +56,13 @@ export async function nodeGrants(
 	return { nodeIdentities: [], policies: [await nodePolicy(acl, node)] };
 }
 
-/** Returns a policy with the rights of a node identity. It is shared by all tokens of the node. */
+/** Finds or creates a policy that is equivalent to a node identity. All of the node's tokens share it. */
 async function nodePolicy(acl: AclEndpoints, node: string): Promise<AclReference> {
 	const name = `disco-node-${createHash("sha256").update(node).digest("hex").slice(0, 16)}`;
 	const read = { ...own, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	const known = (await acl.policy({ name }, read)).value;
 	if (known !== undefined) return { id: known.id };
+
 	const description = `Agent of node ${node}`;
 	const { id } = await acl.setPolicy(
 		{ id: "", name, description, rules: nodeIdentityRules(node), datacenters: [] },

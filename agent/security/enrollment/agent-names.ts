@@ -1,8 +1,8 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
 /**
- * Refuses names by which agents recognise the certificates of servers (`server.DATACENTER.DOMAIN`), and patterns that may include them. Otherwise,
- * a client agent could pose as a server. Fails with `NAME_REFUSED`.
+ * Rejects the names that identify server certificates (`server.DATACENTER.DOMAIN`), and wildcards that may match them.
+ * Otherwise, a client agent could impersonate a server. Fails with `NAME_REFUSED`.
  */
 export function refuseServerNames(dnsNames: readonly string[], domain: string): void {
 	const end = `.${domain.toLowerCase()}`;
@@ -11,7 +11,7 @@ export function refuseServerNames(dnsNames: readonly string[], domain: string): 
 		if (name.endsWith(end) && (/(?:^|\.)server\./.test(name) || name.includes("*")))
 			throw new DiscoError(
 				"NAME_REFUSED",
-				`the name "${given}" is reserved for servers; remove it from auto_encrypt.dns_san of this agent`,
+				`the name "${given}" is reserved for servers; remove it from this agent's auto_encrypt.dns_san`,
 			);
 	}
 }

@@ -17,24 +17,24 @@ import { certifyConsul, trustDomainOf } from "./consul-clients.ts";
 import type { EnrollmentSettings } from "./enrollment.ts";
 
 const rootDays = 3650;
-/** Days that the certificate of a service or agent is valid, as in Consul. */
+/** Validity in days of a service or agent certificate, as in Consul. */
 const leafDays = 3;
-/** Limits the length of a public key to sign, in PEM. */
+/** Maximum length of a PEM public key to sign. */
 const publicKeyLengthMax = 4096;
 
-/** Signs certificates of services and of Consul's agents. */
+/** Signs certificates for services and for Consul agents. */
 interface Issuer {
 	readonly trustDomain: string;
-	readonly authority: Ca;
-	/** Certificates (PEM) that lead from this authority to others. They follow each certificate. */
+	readonly ca: Ca;
+	/** The PEM certificates that link this CA to others. They are appended to every issued certificate. */
 	readonly chain: string;
 	readonly modifyIndex: number;
 }
 
 /**
- * Returns the endpoints of the datacenter's certificate authority. In a cluster that `disco cluster init` created, it is the one that signs the
- * agents' certificates. In others, the leader creates an authority on the first request and stores it in the replicated state, so that all servers
- * have the same one. No answer contains its private key.
+ * Returns the endpoints of the datacenter's CA. In a cluster created by `disco cluster init`, this is the CA that signs
+ * the agents' certificates. In other clusters, the leader creates a CA on the first request and stores it in the
+ * replicated state, so that all servers share it. No response contains its private key.
  */
 export function caEndpoints(
 	server: Server,
@@ -42,10 +42,10 @@ export function caEndpoints(
 		readonly clock: Clock;
 		readonly random: Random;
 		readonly datacenter: string;
-		/** The domain of DNS names. Certificates of servers are recognised by their names in it. */
+		/** The DNS domain. Server certificates are recognized by their names in this domain. */
 		readonly domain: string;
 		readonly pool: ServerPool | undefined;
-		/** Returns the settings of a cluster that `disco cluster init` created. */
+		/** Returns the enrollment settings if the cluster was created by `disco cluster init`. */
 		readonly enrollment: () => EnrollmentSettings | undefined;
 	},
 ): CaEndpoints {
@@ -55,21 +55,23 @@ export function caEndpoints(
 	async function existing(options: WriteOptions): Promise<CaRecord> {
 		const known = store.authority().value;
 		if (known !== undefined) return known;
+
 		if (pool?.knowNewCommands?.() === false) {
 			throw new DiscoError(
 				"SERVERS_OUTDATED",
-				"the certificate authority needs a newer disco on all servers; upgrade them first",
+				"the CA requires a newer version of disco on all servers; upgrade them first",
 				{ retryable: true },
 			);
 		}
+
 		const trustDomain = `${uuid(random)}.consul`;
 		const subject = { commonName: `disco CA ${trustDomain.slice(0, 8)}`, uris: [`spiffe://${trustDomain}`] };
 		const ca = createCa(subject, { days: rootDays, nowMs: clock.nowMs() });
-		// If several are created at the same time, the first one in the log is kept.
+		// If several CAs are created concurrently, the first one in the log wins.
 		await server.write(options, { kind: "authority", content: { trustDomain, ...ca } });
+
 		const created = store.authority().value;
-		if (created === undefined)
-			throw new DiscoError("NO_LEADER", "the certificate authority was not created; try again");
+		if (created === undefined) throw new DiscoError("NO_LEADER", "the CA could not be created; try again");
 		return created;
 	}
 
@@ -78,16 +80,17 @@ export function caEndpoints(
 		const settings = enrollment();
 		if (cluster !== undefined && settings !== undefined) {
 			const { signer, modifyIndex } = cluster;
-			const authority = issuerOf(signer, settings.signerAccess());
-			return { trustDomain: trustDomainOf(cluster), authority, chain: signer.chain.join(""), modifyIndex };
+			const ca = issuerOf(signer, settings.signerAccess());
+			return { trustDomain: trustDomainOf(cluster), ca, chain: signer.chain.join(""), modifyIndex };
 		}
-		const authority = await existing(options);
-		return { trustDomain: authority.trustDomain, authority, chain: "", modifyIndex: authority.modifyIndex };
+
+		const ca = await existing(options);
+		return { trustDomain: ca.trustDomain, ca, chain: "", modifyIndex: ca.modifyIndex };
 	}
 
-	function sign({ authority, chain }: Issuer, publicKey: string, subject: Subject): string {
+	function sign({ ca, chain }: Issuer, publicKey: string, subject: Subject): string {
 		try {
-			return signCertificate(authority, { publicKey, subject, days: leafDays, nowMs: clock.nowMs() }) + chain;
+			return signCertificate(ca, { publicKey, subject, days: leafDays, nowMs: clock.nowMs() }) + chain;
 		} catch (error) {
 			throw invalidKey(error);
 		}
@@ -103,25 +106,31 @@ export function caEndpoints(
 				return { index, value: value === undefined ? undefined : rootsOf(value) };
 			});
 		},
+
 		async signService({ service, publicKey }, options) {
 			await server.admit(options);
 			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
+
 			const by = await issuer(options);
 			const uri = `spiffe://${by.trustDomain}/ns/default/dc/${datacenter}/svc/${encodeURIComponent(service)}`;
 			// A common name has at most 64 characters.
 			const subject = { commonName: `${service.slice(0, 48)}.svc`, uris: [uri] };
 			return { uri, certificate: sign(by, publicKey, subject), index: by.modifyIndex };
 		},
+
 		async signAgent({ node, publicKey, dnsNames, ipAddresses }, options) {
 			await server.admit(options);
 			if (publicKey.length > publicKeyLengthMax) throw invalidKey();
+
 			const record = store.enrollment.get().value;
 			const settings = enrollment();
 			if (record !== undefined && settings !== undefined) {
-				// The names that the agent wants cannot be verified, so its certificate contains only those that follow from its node name.
+				// The names that the agent requests cannot be verified, so its certificate contains only those derived from its
+				// node name.
 				const own = { settings, record, datacenter, clock, random };
 				return { ...(await certifyConsul(server, own, { node, publicKey }, options)), index: record.modifyIndex };
 			}
+
 			refuseServerNames(dnsNames, domain);
 			const by = await issuer(options);
 			const uri = `spiffe://${by.trustDomain}/agent/client/dc/${datacenter}/id/${encodeURIComponent(node)}`;
@@ -133,7 +142,7 @@ export function caEndpoints(
 
 const cache = new WeakMap<CaRecord | EnrollmentRecord, CaRoots>();
 
-/** Returns the same object for the same record, as all answers do (see `Answer.value`). */
+/** Returns the same object for the same record, as all results must (see `Result.value`). */
 function cached<Key extends CaRecord | EnrollmentRecord>(record: Key, make: (record: Key) => CaRoots) {
 	const roots = cache.get(record) ?? Object.freeze(make(record));
 	cache.set(record, roots);
@@ -153,11 +162,12 @@ function rootsOfCluster(given: EnrollmentRecord): CaRoots {
 		const signerId = caId(signer.certificate);
 		const active = authorities.find((each) => caId(each) === signerId) ?? authorities[0];
 		const ordered = authorities.toSorted((a, b) => Number(b === active) - Number(a === active));
+
 		return {
 			trustDomain: trustDomainOf(record),
 			roots: ordered.map((certificate) => ({
 				certificate,
-				// The signer can be an intermediate authority.
+				// The signer may be an intermediate CA.
 				signingKeyId: signingKeyId(certificate === active ? signer.certificate : certificate),
 				createIndex,
 				modifyIndex,
@@ -167,5 +177,7 @@ function rootsOfCluster(given: EnrollmentRecord): CaRoots {
 }
 
 function invalidKey(cause?: unknown): DiscoError {
-	return new DiscoError("PUBLIC_KEY_INVALID", "the public key to sign cannot be read; it must be PEM", { cause });
+	return new DiscoError("PUBLIC_KEY_INVALID", "cannot parse the public key to sign; it must be in PEM format", {
+		cause,
+	});
 }

@@ -104,6 +104,8 @@ it("admits Consul's agents for a year, again with the same tokens, until they ar
 	expect(await signFor(authority, requestFor([agentUri("k1")]), write)).toMatchObject({ Agent: "k1" });
 	await expect(members.admitConsul({ node: "K1", publicKey }, write)).rejects.toThrow("lowercase letters");
 	const tokens = store.acl.tokens.list().value.length;
-	await expect(members.admitConsul({ node: "k2", publicKey: "x" }, write)).rejects.toThrow("cannot be read");
+	await expect(members.admitConsul({ node: "k2", publicKey: "x" }, write)).rejects.toThrow(
+		"cannot parse the agent's public key",
+	);
 	expect(store.acl.tokens.list().value).toHaveLength(tokens);
 });

@@ -11,19 +11,20 @@ import { hashOfKey } from "./join-permission.ts";
 
 const dayMs = 86_400_000;
 const agentsMax = 50_000;
-/** Days that the certificate of an agent is valid that cannot renew it. */
+/** Validity in days of a certificate for an agent that cannot renew it. */
 const yearDays = 365;
-/** Days that a certificate of `auto_encrypt` is valid, as in Consul. Agents renew it themselves. */
+/** Validity in days of an `auto_encrypt` certificate, as in Consul. Agents renew it themselves. */
 const renewedDays = 3;
 
 /** The settings with which a server admits agents. */
 export interface AdmissionSettings {
-	/** Returns what decrypts the key that signs certificates. */
+	/** Returns the credentials that decrypt the certificate signing key. */
 	readonly signerAccess: () => SignerAccess;
-	/** Returns `host:port` of some servers' server ports, and of some agents' gossip ports. */
+	/** Returns the RPC addresses (`host:port`) of some servers. */
 	readonly servers: () => readonly string[];
+	/** Returns the gossip addresses (`host:port`) of some agents. */
 	readonly joinAddresses: () => readonly string[];
-	/** Returns the key of the gossip encryption that is in use. */
+	/** Returns the gossip encryption key that is in use. */
 	readonly gossipKey: () => Promise<string>;
 }
 
@@ -35,7 +36,10 @@ interface Dependencies {
 	readonly random: Random;
 }
 
-/** Admits a client agent of Consul, or renews its certificate. It keeps its tokens, so that it can run until it has the new certificate. */
+/**
+ * Admits a Consul client agent, or renews its certificate. On renewal the agent keeps its tokens, so that it can run
+ * until it has the new certificate.
+ */
 export async function admitConsul(
 	server: Server,
 	deps: Dependencies & { readonly acl: AclEndpoints; readonly logger: Logger },
@@ -43,21 +47,25 @@ export async function admitConsul(
 	options: WriteOptions,
 ): Promise<Admission> {
 	const { settings, acl, record, datacenter, logger } = deps;
-	// Nodes of a cluster that was open before keep their names.
+	// When an open cluster is secured, its nodes keep their names.
 	if (record.stage === undefined && !isIdentityName(node)) throw refused(nodeNameInvalid(node));
+
 	const previous = admissionOf(server, node);
 	const present = await presentTokens(acl, previous);
 	const tokens = present ?? (await createAgentTokens(acl, node, datacenter));
 	const accessorIds = [tokens.agent.accessorId, tokens.dns.accessorId];
+
 	const days = publicKey === "" ? renewedDays : yearDays;
 	const agent = { node, publicKey, days, previous, accessorIds };
 	const { certificate } = await certify(server, deps, agent, options).catch(async (error: unknown) => {
 		if (present === undefined) await deleteTokens(acl, accessorIds);
 		throw error;
 	});
-	// One of them may be left if an operator has deleted the other one.
+
+	// One of the previous tokens may remain if an operator deleted only the other.
 	if (present === undefined) await deleteTokens(acl, previous?.accessorIds ?? []);
 	logger.info("admitted an agent", { node, kind: "client", program: "Consul" });
+
 	return {
 		kind: "client",
 		datacenter,
@@ -72,7 +80,10 @@ export async function admitConsul(
 	};
 }
 
-/** Signs the certificate that a client agent of Consul asks for itself (`auto_encrypt`), with a token that may write its node. */
+/**
+ * Signs the certificate that a Consul client agent requests for itself (`auto_encrypt`), using a token with write
+ * permission on its node.
+ */
 export async function certifyConsul(
 	server: Server,
 	deps: Dependencies,
@@ -84,8 +95,9 @@ export async function certifyConsul(
 	const wasRemoved = server.store.enrollment.admissions().some((each) => each.node === node);
 	if (previous === undefined && wasRemoved)
 		throw refused(
-			`this agent was removed from the cluster; to add it again: disco cluster token create -consul -node=${node} client`,
+			`this agent was removed from the cluster; to add it again, run: disco cluster token create -consul -node=${node} client`,
 		);
+
 	return certify(
 		server,
 		deps,
@@ -94,14 +106,17 @@ export async function certifyConsul(
 	);
 }
 
-/** Returns the record of the Consul agent with this name; undefined if no agent has it. Fails if another agent has the name. */
+/**
+ * Returns the record of the Consul agent with this name, or undefined if the name is free. Fails if the name belongs to
+ * an agent that is not a Consul agent.
+ */
 function admissionOf({ store }: Server, node: string): AdmissionRecord | undefined {
 	const found = store.enrollment.admissions().find((each) => each.node === node && !each.isRemoved);
 	if (found === undefined || found.isConsul === true) return found;
-	throw refused(`another agent has the name "${node}"; choose another one, or run: disco cluster remove ${node}`);
+	throw refused(`another agent has the name "${node}"; choose a different name, or run: disco cluster remove ${node}`);
 }
 
-/** Signs a certificate, and records the agent like those that joined by themselves. */
+/** Signs a certificate and records the agent in the same way as agents that join by themselves. */
 async function certify(
 	server: Server,
 	{ settings, record, datacenter, clock, random }: Dependencies,
@@ -114,6 +129,7 @@ async function certify(
 ) {
 	const { node, publicKey, days, previous, accessorIds } = agent;
 	if (previous === undefined) requireRoom(server);
+
 	const keyHash = publicKey === "" ? "" : hashOfKey(publicKey);
 	const nowMs = clock.nowMs();
 	const nodeId = previous?.nodeId ?? uuid(random);
@@ -126,6 +142,7 @@ async function certify(
 					{ node, nodeId, kind: "client", datacenter, publicKey, nowMs, days, uris: [uri] },
 					settings.signerAccess(),
 				);
+
 	const admission: AdmissionRecord = {
 		nodeId,
 		node,
@@ -139,15 +156,18 @@ async function certify(
 		expiresMs: nowMs + days * dayMs,
 		signerId: caId(record.signer.certificate),
 	};
+
 	if (!(await server.write(options, { kind: "enrollment", change: { kind: "admit", admission, usedToken: "" } })))
-		throw refused("another agent took the name at the same moment; try again");
+		throw refused("another agent took the name at the same time; try again");
 	return { certificate, uri };
 }
 
-/** Fails with `JOIN_REFUSED` if the cluster cannot have another agent. */
+/** Fails with `JOIN_REFUSED` if the cluster has reached its maximum number of agents. */
 export function requireRoom({ store }: Server): void {
 	if (store.enrollment.admissions().length >= agentsMax)
-		throw refused(`the cluster has ${agentsMax} agents; remove those that are gone: disco cluster remove NODE`);
+		throw refused(
+			`the cluster has reached its limit of ${agentsMax} agents; remove those that no longer exist: disco cluster remove NODE`,
+		);
 }
 
 /** Returns the agent's tokens, or undefined if one of them was deleted. */
@@ -161,7 +181,7 @@ async function presentTokens(
 	return agent === undefined || dns === undefined ? undefined : { agent, dns };
 }
 
-/** Returns the host in the URIs of a cluster's certificates. */
+/** Returns the trust domain, which is the host in the URIs of the cluster's certificates. */
 export function trustDomainOf({
 	trustDomain,
 	authorities,

@@ -13,39 +13,45 @@ import {
 import { createAgentTokens } from "./agent-acl-tokens.ts";
 import { createToolTokens } from "./tool-tokens.ts";
 
-/** Addresses at which the servers of a datacenter can be reached from others. */
+/** The addresses at which other datacenters can reach a datacenter's servers. */
 export type WanAddresses = Pick<PrimaryDatacenter, "join" | "servers">;
 
-/** The connections of a server with the other datacenters of its cluster. */
+/** A server's connections to the other datacenters of its cluster. */
 export interface EnrollmentElsewhere {
-	/** Returns how this datacenter can be reached; without addresses if its servers are not in the WAN pool. */
+	/** Returns this datacenter's WAN addresses. They are empty if its servers are not in the WAN pool. */
 	readonly own: () => WanAddresses;
 	/** Returns undefined in the primary datacenter. */
 	readonly primary: () => PrimaryConnection | undefined;
 }
 
-/** How another datacenter reaches the primary one. */
+/** A secondary datacenter's connection to the primary. */
 export interface PrimaryConnection {
 	readonly datacenter: PrimaryDatacenter;
-	/** The token for copying policies, roles and tokens. */
+	/** The token for replicating policies, roles and tokens. */
 	readonly token: string;
 	/** Fails with `DATACENTER_UNKNOWN`. */
 	readonly enrollment: () => EnrollmentEndpoints;
-	/** Gets a certificate for this datacenter's authority. It also works if the primary datacenter does not accept the present one any more. */
+	/**
+	 * Requests a certificate for this datacenter's CA. This works even if the primary datacenter no longer accepts the
+	 * current certificate.
+	 */
 	readonly renew: (ca: Applicant, trusted: readonly string[]) => Promise<Admission>;
 }
 
-/** The tokens that an agent or a datacenter gets. */
+/** The tokens issued to an agent or a datacenter. */
 export interface CreatedTokens {
 	readonly accessorIds: readonly string[];
 	readonly secrets: IdentityTokens;
 }
 
-/** Rights of the token with which a datacenter copies from the primary one. */
+/** The policy template of the token that a datacenter uses to replicate from the primary. */
 export const replicationTemplate = "disco/replication";
 const own = { datacenter: "", token: "" };
 
-/** Returns the node name of the record of a new datacenter. Fails with `JOIN_TOKEN_INVALID`, which says why it cannot be created. */
+/**
+ * Returns the node name under which a new datacenter is recorded. Fails with `JOIN_TOKEN_INVALID` and the reason if the
+ * datacenter cannot be created.
+ */
 export function newDatacenterEntry(
 	name: string,
 	here: EnrollmentElsewhere & {
@@ -57,23 +63,25 @@ export function newDatacenterEntry(
 	const { datacenter, uses, isTaken } = here;
 	const primary = here.primary()?.datacenter.datacenter;
 	const node = datacenterEntry(name);
+
 	if (!/^[a-z0-9_-]{1,63}$/.test(name))
-		throw invalid(
-			`the datacenter's name "${name}" is not 1 to 63 lowercase letters, digits, hyphens and underscores; choose another one`,
-		);
+		throw invalid(`invalid datacenter name "${name}": use 1 to 63 lowercase letters, digits, hyphens and underscores`);
 	if (primary !== undefined)
 		throw invalid(
-			`only the primary datacenter admits others; run: disco cluster token create -datacenter=${primary} datacenter ${name}`,
+			`only the primary datacenter can admit other datacenters; run: disco cluster token create -datacenter=${primary} datacenter ${name}`,
 		);
 	if (name === datacenter) throw invalid(`this is datacenter ${name}; choose another name for the new one`);
 	if (isTaken(node))
 		throw invalid(
-			`datacenter ${name} has joined already; to create it again, first run: disco cluster remove '${node}'`,
+			`datacenter ${name} has already joined; to create it again, first run: disco cluster remove '${node}'`,
 		);
 	if (uses !== 1)
-		throw invalid("the join token of a datacenter can be used once; its other agents join with its own tokens");
+		throw invalid(
+			"a datacenter's join token can be used only once; its other agents join with tokens created in that datacenter",
+		);
 	if (here.own().join.length === 0)
 		throw invalid("this server does not connect to other datacenters; set ports.serf_wan");
+
 	return node;
 }
 
@@ -88,6 +96,7 @@ export async function createTokens(
 	}: { readonly kind: AgentKind; readonly datacenter: string; readonly hasBalancer: boolean },
 ): Promise<CreatedTokens> {
 	if (kind === "datacenter") return createReplicationToken(node, acl);
+
 	const { agent, dns } = await createAgentTokens(acl, node, datacenter);
 	const ofTools = [...(await createToolTokens(acl, node, hasBalancer))];
 	return {
@@ -100,7 +109,10 @@ export async function createTokens(
 	};
 }
 
-/** Creates the token with which a new datacenter copies policies, roles and tokens. It is global, so that it also works there. */
+/**
+ * Creates the token that a new datacenter uses to replicate policies, roles and tokens. It is global, so that it also
+ * works in that datacenter.
+ */
 async function createReplicationToken(node: string, acl: AclEndpoints): Promise<CreatedTokens> {
 	const input: AclTokenInput = {
 		accessorId: "",
@@ -114,12 +126,13 @@ async function createReplicationToken(node: string, acl: AclEndpoints): Promise<
 		templatedPolicies: [{ template: replicationTemplate, name: "", datacenters: [] }],
 		local: false,
 	};
+
 	const { accessorId, secretId } = await acl.setToken(input, true, own);
 	await createDnsElsewhere(acl);
 	return { accessorIds: [accessorId], secrets: { agent: "", dns: "", replication: secretId } };
 }
 
-/** Returns the parts of an admission that only datacenters get. */
+/** Returns the fields of an admission that are specific to datacenters. */
 export function datacenterAdmission(
 	node: string,
 	primary: PrimaryDatacenter,
@@ -129,7 +142,10 @@ export function datacenterAdmission(
 	return { kind: "datacenter", datacenter: datacenterOfEntry(node), join: [], servers: [], primary, ...secrets };
 }
 
-/** Returns the tokens of an agent's admission, and outside of the primary datacenter what the agent needs to know about that one. */
+/**
+ * Returns the tokens for an agent's admission. In a secondary datacenter, it also returns what the agent needs to know
+ * about the primary.
+ */
 export function primaryAdmission(
 	kind: AgentKind,
 	elsewhere: EnrollmentElsewhere,
@@ -138,6 +154,7 @@ export function primaryAdmission(
 	const found = elsewhere.primary();
 	const secrets = tokens === undefined ? {} : { tokens: tokens.secrets };
 	if (found === undefined) return secrets;
+
 	const { datacenter, token: replication } = found;
 	if (kind !== "server") return { ...secrets, primary: { ...datacenter, join: [], servers: [] } };
 	return { primary: datacenter, ...(tokens === undefined ? {} : { tokens: { ...tokens.secrets, replication } }) };

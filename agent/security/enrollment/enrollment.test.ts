@@ -146,8 +146,8 @@ it("admits a datacenter with an authority for its own names, and a token for cop
 	const create = async (node: string, fields: Partial<JoinTokenInput> = {}) =>
 		members.createToken({ kind: "datacenter", ttlMs: 60_000, uses: 1, node, ...fields }, write);
 	await expect(create("dc1")).rejects.toThrow("this is datacenter dc1");
-	await expect(create("D 2")).rejects.toThrow(/^the datacenter's name "D 2" is not/);
-	await expect(create("dc2", { uses: 2 })).rejects.toThrow("can be used once");
+	await expect(create("D 2")).rejects.toThrow(/^invalid datacenter name "D 2": use/);
+	await expect(create("dc2", { uses: 2 })).rejects.toThrow("can be used only once");
 	const applicant = await apply({ kind: "datacenter", node: "dc2" }, { node: "*.dc2" });
 	const admission = await members.admit(applicant, write);
 	const certificate = new X509Certificate(admission.certificate);
@@ -161,7 +161,7 @@ it("admits a datacenter with an authority for its own names, and a token for cop
 	const own = (await acl.ownToken({ ...read, token: admission.tokens?.replication ?? "" })).value;
 	expect(own).toMatchObject({ local: false, templatedPolicies: [{ template: "disco/replication" }] });
 	expect(await members.agents(write)).toMatchObject([{ node: "*.dc2", kind: "datacenter" }]);
-	await expect(create("dc2")).rejects.toThrow("datacenter dc2 has joined already");
+	await expect(create("dc2")).rejects.toThrow("datacenter dc2 has already joined");
 });
 
 it("refuses tokens that are unknown, revoked, used, expired or for another node, and says what to do", async () => {
@@ -178,10 +178,10 @@ it("refuses tokens that are unknown, revoked, used, expired or for another node,
 	const revoked = await apply({});
 	await members.deleteToken(revoked.tokenId, write);
 	expect(await refusal(revoked)).toMatch(/unknown or was revoked/);
-	expect(await refusal(await apply({ node: "n9" }))).toBe('the join token is only for node "n9"');
+	expect(await refusal(await apply({ node: "n9" }))).toBe('the join token is valid only for node "n9"');
 	const used = await apply({});
 	expect(await refusal(used)).toBe("admitted");
-	expect(await refusal({ ...used, nodeId: id(3), node: "n3" })).toMatch(/^the join token was used already/);
+	expect(await refusal({ ...used, nodeId: id(3), node: "n3" })).toMatch(/^the join token has already been used/);
 	expect(await refusal(await apply({}, { nodeId: id(3) }))).toMatch(
 		/^another agent has the name "n2"; .*disco cluster remove n2$/,
 	);
@@ -217,9 +217,9 @@ it("gives nothing to an agent that does not have the key of the node that it nam
 	const { publicKey } = server;
 	// Every agent sees a server's certificate, and so its public key.
 	const posing = await apply({}, { nodeId: id(1), node: "n1", ...other, publicKey });
-	await expect(members.admit(posing, write)).rejects.toThrow("the request was not made for this connection");
+	await expect(members.admit(posing, write)).rejects.toThrow("the request was not signed for this connection");
 	const short = { binding: "", signature: sign("sha256", Buffer.alloc(0), key).toString("base64") };
-	await expect(members.admit({ ...server, ...short }, write)).rejects.toThrow("not made for this connection");
+	await expect(members.admit({ ...server, ...short }, write)).rejects.toThrow("not signed for this connection");
 	// A snapshot has the tokens of the agents.
 	const renewal = { ...server, tokenId: "", secret: "", agentToken: tokens?.agent ?? "" };
 	await expect(members.admit({ ...renewal, ...other }, write)).rejects.toThrow("was removed");
@@ -266,7 +266,7 @@ it("takes the vote of a removed server, but never that of the last one", async (
 	await members.remove("n2", write);
 	await members.remove("n2", write);
 	expect(servers.map(({ node }) => node)).toEqual(["n1"]);
-	await expect(members.remove("n1", write)).rejects.toThrow(/^"n1" is the only server that votes.*last copy/);
+	await expect(members.remove("n1", write)).rejects.toThrow(/^"n1" is the only voting server.*last copy/);
 	expect(await members.agents(write)).toMatchObject([{ isRemoved: false }, { isRemoved: true }]);
 });
 
@@ -356,7 +356,7 @@ it("keeps its agents and tokens when an old snapshot or one of another cluster i
 		expect(await valid(present.tokens?.agent)).toBe(true);
 		expect(await valid(management.token)).toBe(true);
 	}
-	await expect(members.admit({ ...used, ...agentOf(4) }, write)).rejects.toThrow("was used already");
+	await expect(members.admit({ ...used, ...agentOf(4) }, write)).rejects.toThrow("has already been used");
 });
 
 it("forgets agents that cannot return, unless its clock seems to be wrong", async () => {

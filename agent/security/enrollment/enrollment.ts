@@ -38,15 +38,15 @@ import { caRotation } from "./rotation.ts";
 import { replaceRoutesKey, runsBalancer } from "./routes-key.ts";
 import { type PoolAgent, stageEndpoints } from "./stages.ts";
 
-/** What a server of such a cluster knows besides the state. */
+/** The information that a server of a secure cluster needs in addition to the replicated state. */
 export interface EnrollmentSettings extends AdmissionSettings {
-	/** Returns all agents that gossip knows, except those that have left. */
+	/** Returns all agents known to gossip, except those that have left. */
 	readonly agents: () => readonly PoolAgent[];
 	/** Returns the names of agents that do not have the gossip key. */
 	readonly withoutKey: () => Promise<ReadonlySet<string>>;
 	/** Adds a new key to this server's gossip keys, and returns its reference. */
 	readonly createGossipKey: () => Promise<Uint8Array>;
-	/** Returns the key of this server with a reference. */
+	/** Returns this server's gossip key with the given reference. */
 	readonly gossipKeyWithReference: (reference: Uint8Array) => Uint8Array | undefined;
 	readonly elsewhere: EnrollmentElsewhere;
 	/** See `Identity.routesKey`. */
@@ -55,9 +55,9 @@ export interface EnrollmentSettings extends AdmissionSettings {
 	readonly incarnation?: number | undefined;
 }
 
-/** The data format with the command that deletes the records of agents. */
+/** The data format that introduced the command for deleting agent records. */
 const forgettingFormat = 4;
-/** Options of writes that the leader makes by itself. */
+/** Options for writes that the leader initiates itself. */
 const own: WriteOptions = { datacenter: "", token: "" };
 
 interface Dependencies {
@@ -87,38 +87,45 @@ export function enrollmentEndpoints(server: Server, deps: Dependencies): Enrollm
 
 	return {
 		...joinTokenEndpoints(server, { open, datacenter, clock }),
+
 		async agents(options) {
 			await open(options);
 			return server.store.enrollment.admissions();
 		},
 		admit: (applicant, options) => admit(server, { ...deps, rotation }, applicant, options),
+
 		async admitConsul(agent, options) {
 			const { settings, acl, record } = await open(options);
 			return admitConsul(server, { ...deps, settings, acl, record }, agent, options);
 		},
 		follow: followers.follow,
 		...stageEndpoints(server, { open, followers, pool: deps.pool, leadership, clock, logger }),
+
 		async authority(options) {
 			return rotation.status((await open(options)).record);
 		},
+
 		async rotateAuthority(isUrgent, options) {
 			await rotation.begin((await open(options)).record, isUrgent);
 			return rotation.status((await open(options)).record);
 		},
+
 		async replaceRoutesKey(key, options) {
 			await replaceRoutesKey(key, server, (await open(options)).record, followers);
-			logger.info("replaced the secret of the balancers");
+			logger.info("replaced the balancers' secret");
 		},
+
 		async remove(node, options) {
 			await open(options);
 			await removeNode(server, deps, node);
 			logger.info("removed an agent", { node });
 		},
+
 		...gossipKeyEndpoints(server, deps),
 	};
 }
 
-/** Fails as `remove` does. */
+/** Marks an agent as removed and deletes its tokens. Fails with the same errors as the `remove` endpoint. */
 async function removeNode(server: Server, deps: Dependencies, node: string): Promise<void> {
 	await removeAgent(node, {
 		admissions: server.store.enrollment.admissions(),
@@ -129,7 +136,7 @@ async function removeNode(server: Server, deps: Dependencies, node: string): Pro
 		if (each.node === node && each.isRemoved && deps.acl !== undefined) await deleteTokens(deps.acl, each.accessorIds);
 }
 
-/** Fails if this cluster has no authority, or if this server does not lead. */
+/** Returns the cluster's enrollment state. Fails if the cluster has no CA, or if this server is not the leader. */
 async function openCluster(server: Server, deps: Dependencies, options: WriteOptions) {
 	await server.admit(options);
 	const { settings, acl } = deps;
@@ -142,7 +149,7 @@ async function openCluster(server: Server, deps: Dependencies, options: WriteOpt
 	return { settings, acl, record };
 }
 
-/** Deletes the records of agents that cannot return. */
+/** Deletes the records and tokens of agents that can never rejoin. */
 async function forgetGone(server: Server, deps: Dependencies, acl: AclEndpoints, options: WriteOptions): Promise<void> {
 	const gone = goneAgents(server.store.enrollment.admissions(), deps.clock.nowMs());
 	if (gone.length === 0 || (deps.pool?.dataFormat?.() ?? forgettingFormat) < forgettingFormat) return;
@@ -162,18 +169,21 @@ async function admit(
 	if (applicant.agentToken === "") await forgetGone(server, deps, acl, options);
 	const used = await permitJoin(applicant, { table: server.store.enrollment, acl, nowMs: clock.nowMs() });
 	if (used !== undefined) requireRoom(server);
+
 	const previous = server.store.enrollment.admission(applicant.nodeId);
 	const kind = used?.kind ?? previous?.kind ?? "client";
 	const isRenewal = applicant.agentToken !== "";
 	const access = settings.signerAccess();
 	const addresses = provenAddresses(applicant, sealKeyOf(record.signer, access));
+
 	const routesKey = unsealRoutesKey(record.routesKey, access) ?? settings.routesKey;
 	const isRotated = routesKey !== undefined && routesKeyId(routesKey) === record.routesKey?.id;
-	// `used` is undefined for an agent that asks again, and the token may have been revoked meanwhile.
+	// `consumedToken` is undefined if the agent is retrying, and the token may have been revoked since.
 	const shown = server.store.enrollment.token(applicant.tokenId);
 	const hasBalancer = routesKey !== undefined && shown !== undefined && !shown.noBalancer;
 	const tokens = isRenewal ? undefined : await createTokens(acl, applicant.node, { kind, datacenter, hasBalancer });
 	const old = previous?.accessorIds ?? [];
+
 	const nowMs = clock.nowMs();
 	const certificate = signed(record, { ...applicant, kind, datacenter, nowMs, addresses }, access);
 	const admission: AdmissionRecord = {
@@ -189,23 +199,27 @@ async function admit(
 		accessorIds: tokens?.accessorIds ?? old,
 		isRemoved: false,
 	};
+
 	const change = { kind: "admit", admission, usedToken: used?.id ?? "" } as const;
 	if (!(await server.write(options, enrollment(change)))) {
 		await deleteTokens(acl, admission.accessorIds);
-		throw refused("another agent used the join token or the name at the same moment; try again");
+		throw refused("another agent used the join token or the name at the same time; try again");
 	}
+
 	if (!isRenewal) await deleteTokens(acl, old);
 	if (!isRenewal && kind === "server") await rotation.share(admission, record.signer);
-	logger.info(isRenewal ? "renewed the certificate of an agent" : "admitted an agent", {
+	logger.info(isRenewal ? "renewed an agent's certificate" : "admitted an agent", {
 		node: applicant.node,
 		kind,
 	});
+
 	const { domain, authorities } = record;
 	const shared = { domain, authorities, certificate, gossipKey: await settings.gossipKey() };
 	if (kind === "datacenter") {
 		const primary = { datacenter, ...settings.elsewhere.own() };
 		return { ...shared, ...datacenterAdmission(applicant.node, primary, tokens) };
 	}
+
 	return {
 		...shared,
 		kind,
@@ -228,28 +242,31 @@ function gossipKeyEndpoints(
 		async createGossipKey(options) {
 			const { settings } = await openCluster(server, deps, options);
 			const primary = settings.elsewhere.primary();
-			// All datacenters use the same key, and can fetch it from there.
+			// All datacenters share one key, so it is created in the primary, from which the others can fetch it.
 			if (primary !== undefined)
 				return primary.enrollment().createGossipKey({ ...options, datacenter: primary.datacenter.datacenter });
 			return Buffer.from(await settings.createGossipKey()).toString("base64");
 		},
+
 		async gossipKey(node, reference, options) {
 			const { settings } = await openCluster(server, deps, options);
-			// A token that may write every node does not make a program an agent.
+			// A token with write permission on every node does not prove that the caller is an agent.
 			if (!server.store.enrollment.isNameTaken(node, "")) throw agentUnknown(node);
+
 			const key = settings.gossipKeyWithReference(Buffer.from(reference, "base64"));
 			if (key !== undefined) return Buffer.from(key).toString("base64");
+
 			const primary = settings.elsewhere.primary();
 			if (primary === undefined)
 				throw new DiscoError("GOSSIP_KEY_UNKNOWN", "the leader does not have this gossip key; replace the key again");
-			// The key may have been created in the primary datacenter, which knows this one by its entry.
+			// The key may have been created in the primary datacenter, which identifies this datacenter by its entry name.
 			const there = { datacenter: primary.datacenter.datacenter, token: primary.token };
 			return primary.enrollment().gossipKey(datacenterEntry(deps.datacenter), reference, there);
 		},
 	};
 }
 
-/** Returns the certificate of an agent, or that of a datacenter's authority. */
+/** Issues the certificate for an agent, or for a datacenter's CA. */
 function signed(
 	record: EnrollmentRecord,
 	agent: Omit<CertifiedAgent, "kind"> & { readonly kind: AgentKind },

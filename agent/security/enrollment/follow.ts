@@ -4,30 +4,33 @@ import type { EnrollmentEndpoints, FollowReport, FollowResult, Leadership, Serve
 import type { EnrollmentRecord } from "../../state/index.ts";
 import { caId } from "../identity/index.ts";
 
-/** An agent still counts as reachable for this time after its last call, because it needs a moment between two calls. */
+/** An agent still counts as reachable for this long after its last call, because there is a short gap between calls. */
 const pauseMsMax = 30_000;
-/** Part of the time in which agents ask for new certificates, for each of them. */
+/** Time that each agent adds to the window over which certificate renewals are spread. */
 const spreadMsEach = 10;
 
-/** Returns the time in which the agents of a cluster ask for new certificates. */
+/** Returns the length of the window over which the cluster's agents renew their certificates. */
 export function renewalMsOf({ store }: Server): number {
 	return store.enrollment.admissions().length * spreadMsEach;
 }
 
-/** An agent that follows the changes of the enrollment. */
+/** An agent that watches the enrollment state for changes. */
 export interface Follower {
 	readonly report: FollowReport;
-	/** Whether it is connected to this cluster at the moment. */
+	/** Whether the agent is currently connected to this cluster. */
 	readonly isReachable: boolean;
 }
 
 export interface Followers {
 	readonly follow: EnrollmentEndpoints["follow"];
-	/** Returns what the agents have reported to this server since it leads, by node ID. */
+	/** Returns what the agents have reported to this server since it became the leader, by node ID. */
 	all(): ReadonlyMap<string, Follower>;
 }
 
-/** Remembers what agents report about themselves. Only the leader does, and a new leader soon hears from all agents again. */
+/**
+ * Tracks what agents report about themselves. Only the leader does this; after an election, all agents soon report to
+ * the new leader.
+ */
 export function createFollowers(
 	server: Server,
 	parts: {
@@ -37,28 +40,29 @@ export function createFollowers(
 ): Followers {
 	const { clock, leadership } = parts;
 	const known = new Map<string, { report: FollowReport; calls: number; endedMs: number }>();
-	/** End the calls that wait. */
+	/** Functions that abort the waiting calls. */
 	const waiting = new Set<(error: DiscoError) => void>();
-	let last: { readonly record: EnrollmentRecord; readonly answer: FollowResult } | undefined;
+	let last: { readonly record: EnrollmentRecord; readonly result: FollowResult } | undefined;
 
 	leadership?.observe((leads) => {
 		if (leads) return;
 		known.clear();
-		const error = new DiscoError("NO_LEADER", "this server does not lead any more", { retryable: true });
+		const error = new DiscoError("NO_LEADER", "this server is no longer the leader", { retryable: true });
 		for (const end of waiting) end(error);
 	});
 
 	function answerOf(record: EnrollmentRecord): FollowResult {
-		if (last?.record === record) return last.answer;
-		const answer = Object.freeze({
+		if (last?.record === record) return last.result;
+
+		const result = Object.freeze({
 			authorities: record.authorities,
 			signerId: caId(record.signer.certificate),
 			spreadMs: renewalMsOf(server),
 			...(record.routesKey === undefined ? {} : { routesKeyId: record.routesKey.id }),
 			...(record.stage === undefined ? {} : { stage: record.stage }),
 		});
-		last = { record, answer };
-		return answer;
+		last = { record, result };
+		return result;
 	}
 
 	return {
@@ -68,10 +72,12 @@ export function createFollowers(
 			const admission = enrollment.admission(report.nodeId);
 			if (admission === undefined || admission.isRemoved || admission.node !== report.node)
 				throw new DiscoError("AGENT_UNKNOWN", `no agent of this cluster has the name "${report.node}" and this ID`);
+
 			const follower = known.get(report.nodeId) ?? { report, calls: 0, endedMs: 0 };
 			follower.report = report;
 			follower.calls++;
 			known.set(report.nodeId, follower);
+
 			let end: (error: DiscoError) => void = () => {};
 			try {
 				return await new Promise((resolve, reject) => {
@@ -79,7 +85,7 @@ export function createFollowers(
 					waiting.add(end);
 					const result = server.read(options, (watchSet) => {
 						const { index, value: record } = enrollment.get(watchSet);
-						if (record === undefined) throw new DiscoError("MEMBERSHIP_OFF", "the cluster has no authority");
+						if (record === undefined) throw new DiscoError("MEMBERSHIP_OFF", "the cluster has no CA");
 						return { index, value: answerOf(record) };
 					});
 					result.then(resolve, reject);
@@ -90,6 +96,7 @@ export function createFollowers(
 				follower.endedMs = clock.monotonicMs();
 			}
 		},
+
 		all() {
 			const sinceMs = clock.monotonicMs() - pauseMsMax;
 			return new Map(

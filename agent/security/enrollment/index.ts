@@ -1,4 +1,4 @@
-/** How servers admit agents to a secure cluster, and renew its certificates and keys. */
+/** Admits agents to a secure cluster, and renews the cluster's certificates and keys. */
 
 export { deleteTokens, nodeGrants } from "./agent-acl-tokens.ts";
 export { caEndpoints } from "./ca.ts";

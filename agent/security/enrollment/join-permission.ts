@@ -8,22 +8,28 @@ import { isIdentityName } from "../policy/index.ts";
 import { replicationTemplate } from "./datacenter.ts";
 import { hashOf } from "./join-tokens.ts";
 
-/** Certificates of removed agents are recognised by this ID. */
+/** The certificates of removed agents are recognized by their node ID, so it must be a UUID. */
 const nodeIdPattern = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
-/** Returns the join token that the agent uses; undefined if it was admitted before. Fails with `JOIN_REFUSED`. */
+/**
+ * Checks whether an agent may join. Returns the join token that it consumes, or undefined if it was admitted before.
+ * Fails with `JOIN_REFUSED`.
+ */
 export async function permitJoin(
 	applicant: BoundJoinRequest,
 	{ table, acl, nowMs }: { readonly table: EnrollmentTable; readonly acl: AclEndpoints; readonly nowMs: number },
 ): Promise<JoinTokenRecord | undefined> {
 	const { nodeId, node, publicKey } = applicant;
-	// Every agent can call this method over RPC, so the signature is checked here, and not only where the agent has connected.
-	if (!isSigned(applicant)) throw refused("the request was not made for this connection");
+	// Any agent can call this method over RPC, so the signature is checked here as well as on the server that the agent
+	// connected to.
+	if (!isSigned(applicant)) throw refused("the request was not signed for this connection");
+
 	const known = table.admission(nodeId);
-	// The token of a datacenter can do everything, so its authority may have a new key.
+	// A datacenter's token has every permission, so its CA is allowed to present a new key.
 	const hasOwnKey =
 		known?.keyHash === hashOfKey(publicKey) || (known?.kind === "datacenter" && applicant.agentToken !== "");
 	const isSameAgent = known !== undefined && !known.isRemoved && hasOwnKey;
+
 	if (applicant.agentToken !== "") {
 		const isOwn = await isOwnToken(applicant.agentToken, known, acl);
 		if (!isSameAgent || known.node !== node || !isOwn)
@@ -32,6 +38,7 @@ export async function permitJoin(
 			);
 		return undefined;
 	}
+
 	const token = table.token(applicant.tokenId);
 	const advice = (kind: string) => `create another one on a server: disco cluster token create ${kind}`;
 	if (token === undefined || !isSecret(applicant.secret, token))
@@ -40,9 +47,10 @@ export async function permitJoin(
 		const hint = clockHint(applicant.clockMs, nowMs);
 		throw refused(`the join token expired ${duration(nowMs - token.expiresMs)} ago${hint}; ${advice(token.kind)}`);
 	}
-	if (token.node !== "" && token.node !== node) throw refused(`the join token is only for node "${token.node}"`);
+	if (token.node !== "" && token.node !== node) throw refused(`the join token is valid only for node "${token.node}"`);
+
 	if (!nodeIdPattern.test(nodeId)) throw refused(`the node ID "${nodeId}" is not a UUID`);
-	// Nodes of a cluster that was open before keep their names.
+	// When an open cluster is secured, its nodes keep their names.
 	const keepsName = token.kind === "datacenter" || table.get().value?.stage !== undefined;
 	if (!keepsName && !isIdentityName(node)) throw refused(nodeNameInvalid(node));
 	if (known !== undefined && !isSameAgent)
@@ -52,18 +60,20 @@ export async function permitJoin(
 	if (table.isNameTaken(node, nodeId))
 		throw refused(
 			token.kind === "datacenter"
-				? `this datacenter has joined already; to create it again, run: disco cluster remove '${node}'`
-				: `another agent has the name "${node}"; choose one with -node, or run: disco cluster remove ${node}`,
+				? `this datacenter has already joined; to create it again, run: disco cluster remove '${node}'`
+				: `another agent has the name "${node}"; choose a different name with -node, or run: disco cluster remove ${node}`,
 		);
-	// An agent that lost the answer asks again.
+
+	// An agent that missed the response retries, which must not use up the token again.
 	if (known?.kind === token.kind) return undefined;
-	if (token.usesLeft <= 0) throw refused(`the join token was used already; ${advice(token.kind)}`);
+	if (token.usesLeft <= 0) throw refused(`the join token has already been used; ${advice(token.kind)}`);
 	return token;
 }
 
 /**
- * Returns whether a token belongs to the agent. The token alone does not prove who asks, because snapshots contain it. The servers of a datacenter
- * may have got another token for copying, because the first one was stolen.
+ * Returns whether a token belongs to the agent. The token alone does not prove the caller's identity, because snapshots
+ * contain it. For a datacenter, any replication token is accepted, because the original may have been replaced after it
+ * was stolen.
  */
 async function isOwnToken(token: string, known: AdmissionRecord | undefined, acl: AclEndpoints): Promise<boolean> {
 	const read = { datacenter: "", token, consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
@@ -82,7 +92,7 @@ export function hashOfKey(publicKey: string): string {
 	try {
 		return caId(publicKey);
 	} catch {
-		throw refused("its public key cannot be read; it must be PEM");
+		throw refused("cannot parse the agent's public key; it must be in PEM format");
 	}
 }
 

@@ -8,11 +8,11 @@ import { isIdentityName } from "../policy/index.ts";
 import { type EnrollmentElsewhere, newDatacenterEntry } from "./datacenter.ts";
 
 const dayMs = 86_400_000;
-/** Longest life and highest number of uses of a join token. */
+/** Maximum lifetime and number of uses of a join token. */
 const tokenMsMax = 30 * dayMs;
 const usesMax = 10_000;
 const tokensMax = 1_000;
-/** Servers that a join token names. */
+/** Maximum number of server addresses in a join token. */
 const addressesMax = 3;
 
 interface Open {
@@ -31,13 +31,15 @@ export function joinTokenEndpoints(
 ): Pick<EnrollmentEndpoints, "createToken" | "tokens" | "deleteToken"> {
 	const { open, datacenter, clock } = parts;
 	const table = () => server.store.enrollment;
+
 	return {
 		async createToken({ kind, ttlMs, uses, node: name, noBalancer }, options) {
 			const { settings, record } = await open(options);
-			if (!(ttlMs > 0 && ttlMs <= tokenMsMax)) throw invalid("a join token is valid for at most 30 days");
+			if (!(ttlMs > 0 && ttlMs <= tokenMsMax)) throw invalid("a join token can be valid for at most 30 days");
 			if (!(uses >= 1 && uses <= usesMax)) throw invalid(`a join token can be used 1 to ${usesMax} times`);
 			if (noBalancer && kind !== "client")
 				throw invalid("-no-balancer is only for clients, because other tokens give control of the cluster");
+
 			const isDatacenter = kind === "datacenter";
 			const node = isDatacenter
 				? newDatacenterEntry(name, {
@@ -47,16 +49,19 @@ export function joinTokenEndpoints(
 						isTaken: (each) => table().isNameTaken(each, ""),
 					})
 				: name;
-			// No agent could use the token, unless it is one of a cluster that was open before.
+			// No agent could use a token for an invalid name, except in a cluster that used to be open.
 			if (!isDatacenter && name !== "" && record.stage === undefined && !isIdentityName(name))
 				throw invalid(nodeNameInvalid(name));
+
 			const nowMs = clock.nowMs();
-			// Forget those that cannot be used any more.
+			// Delete the tokens that expired more than a day ago.
 			for (const { id, expiresMs } of table().tokens()) {
 				if (expiresMs < nowMs - dayMs)
 					await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } });
 			}
-			if (table().tokens().length >= tokensMax) throw invalid(`there are ${tokensMax} join tokens; revoke some`);
+			if (table().tokens().length >= tokensMax)
+				throw invalid(`the limit of ${tokensMax} join tokens has been reached; revoke some first`);
+
 			const id = randomBytes(4).toString("hex");
 			const secret = randomBytes(16);
 			const token = {
@@ -70,6 +75,7 @@ export function joinTokenEndpoints(
 				...(noBalancer && { noBalancer }),
 			};
 			await server.write(options, { kind: "enrollment", change: { kind: "token-set", token } });
+
 			const text = encodeJoinToken({
 				kind,
 				id,
@@ -82,24 +88,26 @@ export function joinTokenEndpoints(
 			});
 			return { id, token: text };
 		},
+
 		async tokens(options) {
 			await open(options);
 			return table()
 				.tokens()
 				.map(({ secretHash: _, ...token }): ShownJoinToken => token);
 		},
+
 		async deleteToken(id, options) {
 			await open(options);
 			if (!(await server.write(options, { kind: "enrollment", change: { kind: "token-delete", id } })))
 				throw new DiscoError(
 					"JOIN_TOKEN_UNKNOWN",
-					`there is no join token with ID "${id}"; disco cluster token list shows them`,
+					`there is no join token with ID "${id}"; to list them, run: disco cluster token list`,
 				);
 		},
 	};
 }
 
-/** Returns the SHA-256 of some bytes in hexadecimal digits. */
+/** Returns the SHA-256 hash of the bytes in hexadecimal. */
 export function hashOf(bytes: Uint8Array): string {
 	return createHash("sha256").update(bytes).digest("hex");
 }

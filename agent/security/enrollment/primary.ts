@@ -17,22 +17,27 @@ import type { PrimaryConnection } from "./datacenter.ts";
 import type { Followers } from "./follow.ts";
 import { needOf } from "./rotation.ts";
 
-/** A new leader knows which agents are reachable after this time. */
+/** Time that a new leader needs to learn which agents are reachable. */
 const settleMs = 10_000;
-/**
- * How long a call waits for a change, and how long it waits while the agents here still have to follow one. The second time doubles with each call,
- * because an agent can be off for months.
- */
+/** How long a call normally waits for a change. */
 const waitMs = 300_000;
+/**
+ * How long a call waits while this datacenter's agents are still catching up with a change. It doubles with each call,
+ * because an agent can be offline for months.
+ */
 const movingWait = { firstMs: 1_000, maxMs: 30_000 };
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
-/** Failures in a row after which one is logged. The primary datacenter may be away for days. */
+/**
+ * Number of consecutive failures after which a single warning is logged. The primary datacenter may be unavailable for
+ * days.
+ */
 const failuresQuiet = 8;
 const own: WriteOptions = { datacenter: "", token: "" };
 
 /**
- * Follows the authorities of the primary datacenter while this server leads. If another one signs there, this datacenter gets a new authority of its
- * own from it, and its agents get new certificates. The primary datacenter learns when they have them, and removes its old authority only then.
+ * Tracks the primary datacenter's CAs while this server is the leader. When the primary switches to a new CA, this
+ * datacenter obtains a new CA of its own from it, and its agents get new certificates. The primary removes its old CA
+ * only after it learns that they have them.
  */
 export function followPrimary(
 	server: Server,
@@ -51,21 +56,27 @@ export function followPrimary(
 	const node = datacenterEntry(datacenter);
 	let ending: AbortController | undefined;
 
-	/** Returns what this datacenter as a whole trusts, and who signed its authority if all agents have certificates of that one. */
+	/**
+	 * Reports which CAs the whole datacenter trusts. Once all agents have certificates from this datacenter's current CA,
+	 * it also reports which CA signed that one.
+	 */
 	function reportOf(record: EnrollmentRecord): FollowReport {
 		const known = followers.all();
 		const agents = table()
 			.admissions()
 			.filter(({ isRemoved }) => !isRemoved);
+
 		const isTrusted = (id: string) =>
 			agents.every(({ nodeId }) => {
 				const follower = known.get(nodeId);
 				return follower?.isReachable !== true || follower.report.trusts.includes(id);
 			});
+
 		const renewing = { ...record, rotation: { startedMs: 0, isUrgent: false } };
 		const isRenewed = agents.every(
 			(each) => needOf(renewing, each, known.get(each.nodeId), clock.nowMs()) === undefined,
 		);
+
 		return {
 			nodeId: datacenterIdOf(record.signer.certificate),
 			node,
@@ -75,32 +86,38 @@ export function followPrimary(
 		};
 	}
 
-	/** Creates a new authority for this datacenter, which the present one of the primary datacenter signs. */
+	/** Creates a new CA for this datacenter, signed by the primary datacenter's current CA. */
 	async function renewed(record: EnrollmentRecord, { renew }: PrimaryConnection): Promise<Partial<EnrollmentContent>> {
 		const privateKey = createAgentKey();
 		const applicant = { node, nodeId: datacenterIdOf(record.signer.certificate), privateKey };
 		const { certificate, authorities } = await renew(applicant, record.authorities);
+
 		const pem = privateKey.export({ type: "pkcs8", format: "pem" }).toString();
 		const { sealKey, ...signer } = datacenterSigner(certificate, pem);
+
 		const sealKeys: Record<string, string> = {};
 		for (const { nodeId, kind, isRemoved, publicKey } of table().admissions())
 			if (kind === "server" && !isRemoved && publicKey !== undefined) sealKeys[nodeId] = sealFor(publicKey, sealKey);
 		return { authorities, signer: { ...signer, sealKeys } };
 	}
 
+	/** Applies the primary datacenter's list of CAs, and renews this datacenter's CA if the primary has a new signer. */
 	async function adopt(record: EnrollmentRecord, result: FollowResult, connection: PrimaryConnection): Promise<void> {
 		const { modifyIndex: index, createIndex: _, ...content } = record;
 		const { authorities, signerId } = result;
+
 		const isOfOther = signerId !== issuerIdOf(record);
 		if (!isOfOther && authorities.join() === record.authorities.join()) return;
+
 		const change = isOfOther ? await renewed(record, connection) : { authorities };
 		const set = { kind: "set", content: { ...content, ...change }, index } as const;
 		if (!(await server.write(own, { kind: "enrollment", change: set })))
-			throw new DiscoError("MEMBERSHIP_CHANGED", "another change was made at the same moment");
+			throw new DiscoError("MEMBERSHIP_CHANGED", "another change was made at the same time");
+
 		logger.info(
 			isOfOther
-				? "the primary datacenter has signed a new authority for this one"
-				: "the authorities of the primary datacenter have changed",
+				? "the primary datacenter signed a new CA for this datacenter"
+				: "the primary datacenter's CAs have changed",
 		);
 	}
 
@@ -108,6 +125,7 @@ export function followPrimary(
 		let index = 0;
 		let failures = 0;
 		let movingRounds = 1;
+
 		await pause(settleMs, clock, signal);
 		while (!signal.aborted) {
 			try {
@@ -116,6 +134,7 @@ export function followPrimary(
 				if (record !== undefined && connection !== undefined) {
 					const report = reportOf(record);
 					const isMoving = report.signerId === "" || report.trusts.length < record.authorities.length;
+
 					const {
 						datacenter: { datacenter: name },
 						token,
@@ -123,6 +142,7 @@ export function followPrimary(
 					const options = { datacenter: name, token, consistency: "default", minIndex: index, signal } as const;
 					const maxWaitMs = isMoving ? backoffMs(movingWait, movingRounds) : waitMs;
 					const result = await connection.enrollment().follow(report, { ...options, maxWaitMs });
+
 					await adopt(record, result.value, connection);
 					movingRounds = isMoving && result.index === index ? movingRounds + 1 : 1;
 					index = result.index < index ? 0 : result.index;
@@ -134,7 +154,7 @@ export function followPrimary(
 				index = 0;
 				failures++;
 				const level = failures === failuresQuiet ? "warn" : "debug";
-				logger[level]("failed to follow the authorities of the primary datacenter; trying again", {
+				logger[level]("failed to sync with the primary datacenter's CAs; retrying", {
 					error: errorMessage(error),
 				});
 			}
@@ -148,11 +168,12 @@ export function followPrimary(
 		ending = new AbortController();
 		void run(ending.signal);
 	}
+
 	leadership?.observe(begin);
 	begin();
 }
 
-/** Returns the `caId` of the key that signed this datacenter's authority. */
+/** Returns the `caId` of the key that signed this datacenter's CA. */
 function issuerIdOf({ signer, authorities }: EnrollmentRecord): string {
 	return signerIdOf({ certificate: signer.chain.join(""), authorities });
 }

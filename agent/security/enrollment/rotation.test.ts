@@ -67,7 +67,7 @@ it("removes agents that are away, and all join tokens, after a theft", async () 
 		["n1", false],
 		["n2", true],
 	]);
-	await expect(away.look()).rejects.toThrow('no agent of this cluster has the name "n2"');
+	await expect(away.sync()).rejects.toThrow('no agent of this cluster has the name "n2"');
 });
 
 it("does not remove agents that have not reached a new leader yet", async () => {

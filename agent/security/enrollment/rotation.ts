@@ -16,24 +16,36 @@ import { caId, createSigner, type SignerAccess, sealFor, sealKeyOf } from "../id
 import { trustDomainOf } from "./consul-clients.ts";
 import { type Follower, type Followers, renewalMsOf } from "./follow.ts";
 
-/** A new leader knows which agents are reachable after this time. */
+/** Time that a new leader needs to learn which agents are reachable. */
 const settleMs = 10_000;
-/** Before it removes those that are not, it waits longer, because an agent that has lost its leader pauses between its attempts. */
+/**
+ * A new leader waits longer before it removes unreachable agents, because an agent that has lost its leader backs off
+ * between attempts.
+ */
 const removalSettleMs = 60_000;
-/** After a theft, agents have this time to trust the new authority, and until the second one to get certificates from it, or longer if there are many. */
+/** In an urgent rotation (after a key theft), the time that agents have to trust the new CA. */
 const urgentTrustMs = 60_000;
+/**
+ * In an urgent rotation, the time from its start by which agents must have new certificates. Large clusters get longer.
+ */
 const urgentRenewMs = 180_000;
-/** Pause between two looks at the agents. It grows with the age of the rotation, because agents can be off for months. */
+/**
+ * Bounds of the pause between two checks of the agents. The pause grows with the rotation's age, because agents can be
+ * offline for months.
+ */
 const pauseMsMin = 500;
 const pauseMsMax = 30_000;
 const pausePart = 20;
-/** Connections of a revoked authority are closed when it is revoked, so old ones can be forgotten. */
+/**
+ * Maximum number of revoked CAs to remember. Old ones can be forgotten, because their connections were closed when they
+ * were revoked.
+ */
 const revokedMax = 8;
 const own: WriteOptions = { datacenter: "", token: "" };
 
 /**
- * Returns what an agent still has to do until the old authority can be removed; undefined if that is nothing. Agents that are not reachable need
- * not trust the new authority first, because it is signed by the old one.
+ * Returns what an agent must still do before the old CA can be removed, or undefined if it is ready. Unreachable agents
+ * do not have to trust the new CA first, because the old one has signed it.
  */
 export function needOf(
 	{ signer, rotation }: EnrollmentContent,
@@ -42,15 +54,21 @@ export function needOf(
 	nowMs: number,
 ): AgentNeed | undefined {
 	if (rotation === undefined || admission.isRemoved) return undefined;
+
 	const report = follower?.isReachable === true ? follower.report : undefined;
 	if (rotation.next !== undefined)
 		return report === undefined || report.trusts.includes(caId(rotation.next.certificate)) ? undefined : "trust";
-	// An agent that was killed while it renewed its certificate may still have the old one, so its own word counts.
+
+	// Prefer the agent's own report, because an agent that was killed during a renewal may still have its old
+	// certificate.
 	const signerId = report?.signerId ?? admission.signerId;
 	return signerId === caId(signer.certificate) || admission.expiresMs <= nowMs ? undefined : "certificate";
 }
 
-/** Returns whether an agent may get its new certificate soon. Other datacenters and Consul's agents do not report whether they are reachable. */
+/**
+ * Returns whether an agent might get its new certificate soon. Other datacenters and Consul agents do not report
+ * whether they are reachable.
+ */
 function mayStillRenew(waiting: { readonly admission: AdmissionRecord; readonly isReachable: boolean }): boolean {
 	const { kind, isConsul } = waiting.admission;
 	return waiting.isReachable || kind === "datacenter" || isConsul === true;
@@ -58,12 +76,12 @@ function mayStillRenew(waiting: { readonly admission: AdmissionRecord; readonly 
 
 function revocation({ revoked = [], signer }: EnrollmentContent, caCerts: readonly string[]) {
 	const subjectOf = (certificate: string) => new X509Certificate(certificate).subject;
-	// Otherwise, the servers would refuse every agent.
+	// Never revoke the signer's own subject, or the servers would reject every agent.
 	const subjects = caCerts.map(subjectOf).filter((each) => each !== subjectOf(signer.certificate));
 	return { revoked: [...subjects, ...revoked].slice(0, revokedMax) };
 }
 
-/** Returns the public keys of all servers, for which the key of a new authority is encrypted. Fails with `ROTATION_REFUSED`. */
+/** Returns the public keys of all servers, for which a new CA's key is encrypted. Fails with `ROTATION_REFUSED`. */
 export function serverKeys(
 	admissions: readonly AdmissionRecord[],
 	known: ReadonlyMap<string, Follower>,
@@ -72,6 +90,7 @@ export function serverKeys(
 	const keys: Record<string, string> = {};
 	for (const { nodeId, node, kind, isRemoved, publicKey, keyHash } of admissions) {
 		if (kind !== "server" || isRemoved) continue;
+
 		// Older versions did not store the key, but the server reports it.
 		const key = publicKey ?? known.get(nodeId)?.report.publicKey;
 		if (key !== undefined && caId(key) === keyHash) keys[nodeId] = key;
@@ -82,6 +101,7 @@ export function serverKeys(
 				{ retryable: true },
 			);
 	}
+
 	return keys;
 }
 
@@ -89,7 +109,7 @@ interface RotationDependencies {
 	readonly datacenter: string;
 	readonly signerAccess: () => SignerAccess;
 	readonly followers: Followers;
-	/** Deletes the tokens of an agent, and refuses its certificate. */
+	/** Deletes an agent's tokens and rejects its certificate from then on. */
 	readonly removeAgent: (node: string) => Promise<void>;
 	readonly pool: ServerPool | undefined;
 	readonly leadership: Leadership | undefined;
@@ -97,7 +117,10 @@ interface RotationDependencies {
 	readonly logger: Logger;
 }
 
-/** Replaces the authority of a cluster. The leader takes each step when the agents are ready for it, so a rotation continues after every crash. */
+/**
+ * Rotates the cluster's CA. The leader takes each step once the agents are ready for it, so a rotation resumes after
+ * any crash.
+ */
 export function caRotation(server: Server, deps: RotationDependencies) {
 	const { leadership, clock, logger } = deps;
 	const table = () => server.store.enrollment;
@@ -105,22 +128,24 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 	let leadsSinceMs = clock.monotonicMs();
 	let timer: Timer | undefined;
 
-	/** Looks at the agents again and again while a rotation is in progress. */
+	/** Polls the agents' progress while a rotation is under way. */
 	function watch(): void {
 		timer?.cancel();
 		const startedMs = table().get().value?.rotation?.startedMs;
 		if (startedMs === undefined || !leads()) return;
+
 		const pauseMs = Math.min(Math.max((clock.nowMs() - startedMs) / pausePart, pauseMsMin), pauseMsMax);
 		timer = clock.after(pauseMs, () => {
 			const record = table().get().value;
 			if (record === undefined || !leads()) return;
 			step(server, deps, record, leadsSinceMs)
 				.catch((error: unknown) =>
-					logger.warn("failed to replace the authority of the cluster; trying again", { error: errorMessage(error) }),
+					logger.warn("failed to rotate the cluster's CA; retrying", { error: errorMessage(error) }),
 				)
 				.finally(watch);
 		});
 	}
+
 	leadership?.observe((isLeading) => {
 		leadsSinceMs = clock.monotonicMs();
 		if (isLeading) watch();
@@ -137,7 +162,7 @@ export function caRotation(server: Server, deps: RotationDependencies) {
 	};
 }
 
-/** Returns false if the record has changed since it was read. */
+/** Writes a change to the enrollment record. Returns false if the record has changed since it was read. */
 export function replace(
 	server: Server,
 	{ modifyIndex, ...record }: EnrollmentRecord,
@@ -166,21 +191,25 @@ async function step(
 	const { signerAccess, removeAgent, clock, logger } = deps;
 	const { rotation } = record;
 	if (rotation === undefined || clock.monotonicMs() < leadsSinceMs + settleMs) return;
+
 	const { next, ...rest } = rotation;
 	const ageMs = clock.nowMs() - rotation.startedMs;
 	const waiting = needs(server, deps, record);
+
 	if (next !== undefined) {
 		if (waiting.length > 0 && !(rotation.isUrgent && ageMs > urgentTrustMs)) return;
-		// Fails if this server could not sign afterwards.
+		// Throws if this server would be unable to sign with the new CA.
 		sealKeyOf(next, signerAccess());
 		if (await replace(server, record, { signer: next, rotation: rest }))
-			logger.info("a new authority signs the certificates of the cluster");
+			logger.info("a new CA now signs the cluster's certificates");
 		return;
 	}
+
 	const isSettled = clock.monotonicMs() >= leadsSinceMs + removalSettleMs;
 	const isLate = ageMs > urgentRenewMs + renewalMsOf(server);
 	const isOver = rotation.isUrgent && isSettled && (isLate || !waiting.some(mayStillRenew));
 	if (waiting.length > 0 && !isOver) return;
+
 	for (const { admission } of waiting) await removeAgent(admission.node);
 	const { rotation: _, ...others } = record;
 	const { certificate } = record.signer;
@@ -190,14 +219,15 @@ async function step(
 		authorities: [certificate],
 		...(rotation.isUrgent ? revocation(record, removed) : {}),
 	};
+
 	const change = { kind: "set", content } as const;
 	if (await server.write(own, { kind: "enrollment", change: { ...change, index: record.modifyIndex } }))
-		logger.info("removed the old authority of the cluster", { "agents-removed": waiting.length });
+		logger.info("removed the cluster's old CA", { "agents-removed": waiting.length });
 }
 
 /**
- * Lets a new server, which has the key of `known`, sign with the next authority, too. That one may have begun to sign while the server was
- * admitted.
+ * Gives a new server, which has the key of `known`, the key of the next CA as well. That CA may have become the signer
+ * while the server was being admitted.
  */
 async function share(
 	server: Server,
@@ -209,12 +239,15 @@ async function share(
 		const sealKey = sealFor(publicKey, sealKeyOf(signer, signerAccess()));
 		return { ...signer, sealKeys: { ...signer.sealKeys, [nodeId]: sealKey } };
 	};
+
 	for (;;) {
 		const record = server.store.enrollment.get().value;
 		if (record === undefined) return;
+
 		const { signer, rotation } = record;
 		const isOther = signer.sealedKey !== known.sealedKey;
 		if (!isOther && rotation?.next === undefined) return;
+
 		const change = {
 			...(isOther ? { signer: shared(signer) } : {}),
 			...(rotation?.next === undefined ? {} : { rotation: { ...rotation, next: shared(rotation.next) } }),
@@ -223,7 +256,10 @@ async function share(
 	}
 }
 
-/** Begins a rotation, and returns whether it did. One that is in progress continues, unless the new one is urgent. */
+/**
+ * Starts a rotation and returns whether it did. A rotation in progress continues, unless the new one is urgent and the
+ * running one is not.
+ */
 async function begin(
 	server: Server,
 	deps: RotationDependencies,
@@ -231,24 +267,28 @@ async function begin(
 	isUrgent: boolean,
 ): Promise<boolean> {
 	const { datacenter, signerAccess, followers, pool, clock, logger } = deps;
-	requireDataFormat(pool, 4, "replacing the authority");
+	requireDataFormat(pool, 4, "rotating the CA");
+
 	const { signer, authorities, rotation } = record;
 	if (rotation !== undefined && (!isUrgent || rotation.isUrgent)) return false;
 	if (!authorities.includes(signer.certificate))
-		throw new DiscoError("ROTATION_REFUSED", "the authority belongs to the primary datacenter; run this command there");
+		throw new DiscoError("ROTATION_REFUSED", "the CA belongs to the primary datacenter; run this command there");
+
 	const nowMs = clock.nowMs();
-	// Two authorities must not have the same name, because connections are closed by it.
+	// Each CA needs a unique name, because revocation closes connections by that name.
 	const commonName = `disco ${datacenter} ${new Date(nowMs).toISOString()}`;
 	const { sealKey: _, ...next } = createSigner(commonName, {
 		nowMs,
 		servers: serverKeys(server.store.enrollment.admissions(), followers.all(), isUrgent),
 		...(isUrgent ? {} : { previous: { signer, access: signerAccess() } }),
 	});
+
 	if (isUrgent) {
-		// They name the old authority, with which a thief could pose as a server.
+		// Existing join tokens identify the old CA, with which a thief could impersonate a server.
 		for (const { id } of server.store.enrollment.tokens())
 			await server.write(own, { kind: "enrollment", change: { kind: "token-delete", id } });
 	}
+
 	const trusted = authorities.filter((each) => each !== rotation?.next?.certificate);
 	const change = {
 		authorities: [next.certificate, ...trusted],
@@ -256,18 +296,21 @@ async function begin(
 		rotation: { startedMs: nowMs, isUrgent, next },
 	};
 	if (!(await replace(server, record, change)))
-		throw new DiscoError("ROTATION_REFUSED", "another change was made at the same moment; try again", {
+		throw new DiscoError("ROTATION_REFUSED", "another change was made at the same time; try again", {
 			retryable: true,
 		});
-	logger.info("began to replace the authority of the cluster", { urgent: isUrgent });
+
+	logger.info("started rotating the cluster's CA", { urgent: isUrgent });
 	return true;
 }
 
 function status(server: Server, deps: RotationDependencies, record: EnrollmentRecord): CaStatus {
 	const { signer, rotation } = record;
+	const activeStep = rotation?.next === undefined ? "renew" : "trust";
+
 	return {
 		signerId: caId(signer.certificate),
-		step: rotation === undefined ? "none" : rotation.next === undefined ? "renew" : "trust",
+		step: rotation === undefined ? "none" : activeStep,
 		startedMs: rotation?.startedMs ?? 0,
 		isUrgent: rotation?.isUrgent === true,
 		waiting: needs(server, deps, record).map(({ admission, need, isReachable }) => ({

@@ -7,8 +7,8 @@ import { replace, serverKeys } from "./rotation.ts";
 import { isToolToken } from "./tool-tokens.ts";
 
 /**
- * Stores a new secret for the balancers, encrypted for each server that is still a member. Agents see its ID change, and fetch it by renewing their
- * certificates, which a removed agent cannot do. Fails with `ROTATION_REFUSED`.
+ * Stores a new secret for the balancers, encrypted for each server that is still a member. Agents see its ID change,
+ * and fetch it by renewing their certificates, which a removed agent cannot do. Fails with `ROTATION_REFUSED`.
  */
 export async function replaceRoutesKey(
 	key: string,
@@ -30,10 +30,10 @@ export async function replaceRoutesKey(
 	const sealed = Object.fromEntries(publicKeys.map(([nodeId, publicKey]) => [nodeId, sealFor(publicKey, key)]));
 
 	const isStored = await replace(server, record, { routesKey: { id: routesKeyId(key), sealed } });
-	if (!isStored) throw refused("another change was made at the same moment; try again");
+	if (!isStored) throw refused("another change was made at the same time; try again");
 }
 
-/** Returns whether an agent may have the balancers' secret, because it was admitted with a balancer's token. */
+/** Returns whether an agent was admitted with a balancer token, and may therefore have the balancers' secret. */
 export function runsBalancer({ accessorIds }: AdmissionRecord, { store }: Server): boolean {
 	return accessorIds.some((id) => isToolToken("balancer", store.acl.tokens.get(id).value));
 }

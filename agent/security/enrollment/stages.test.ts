@@ -91,7 +91,7 @@ it("leads through all stages and back, when the agents follow", async () => {
 		await follow();
 		expect(await change("next")).toMatchObject({ stage, agents: [{ node: "s1", isMoving: true }] });
 	}
-	await expect(change("next")).rejects.toThrow("this was the last stage");
+	await expect(change("next")).rejects.toThrow("this is the last stage");
 	for (const stage of clusterStages.slice(0, -1).toReversed()) {
 		await follow();
 		expect((await change("back")).stage).toBe(stage);

@@ -22,24 +22,27 @@ export interface PoolAgent {
 	readonly node: string;
 	readonly address: string;
 	readonly isServer: boolean;
-	/** False for Consul's agents, which report nothing about themselves. */
+	/** False for Consul agents, which report nothing about themselves. */
 	readonly isDisco: boolean;
 	readonly isAlive: boolean;
 }
 
-/** The leader's knowledge about an agent, in addition to its entry in the pool. */
+/** What the leader knows about an agent, in addition to its entry in the pool. */
 export interface AgentFacts {
 	readonly admission: Pick<AdmissionRecord, "isRemoved"> | undefined;
 	readonly follower: Follower | undefined;
-	/** Whether it has the key that encrypts gossip. */
+	/** Whether the agent has the gossip encryption key. */
 	readonly hasKey: boolean;
-	/** Whether it is connected to a server without TLS. */
+	/** Whether the agent is connected to a server without TLS. */
 	readonly isPlain: boolean;
 }
 
-/** Names in errors. */
+/** Maximum number of agents that an error lists. */
 const namesMax = 10;
-/** Access control counts at least this long before it refuses, because a blocking query may be repeated only after 5:20 minutes. */
+/**
+ * ACL denials are counted for at least this long before they are enforced, because a blocking query may be repeated
+ * only every 5 minutes and 20 seconds.
+ */
 const countedMsMin = 6 * 60_000;
 
 interface Open {
@@ -50,7 +53,7 @@ interface Open {
 	readonly record: EnrollmentRecord;
 }
 
-/** Returns the endpoints that lead an open cluster to a secure one, stage by stage. */
+/** Returns the endpoints that turn an open cluster into a secure one, stage by stage. */
 export function stageEndpoints(
 	server: Server,
 	{
@@ -69,7 +72,7 @@ export function stageEndpoints(
 		readonly logger: Logger;
 	},
 ): Pick<EnrollmentEndpoints, "stage" | "changeStage"> {
-	/** Only the leader has the counts, so a new leader begins again. */
+	/** When the current stage began. Only the leader has the counts, so a new leader starts over. */
 	let stageSinceMs = clock.monotonicMs();
 	leadership?.observe(() => {
 		stageSinceMs = clock.monotonicMs();
@@ -80,8 +83,10 @@ export function stageEndpoints(
 		const { enrollment } = server.store;
 		const reports = followers.all();
 		const plain = new Set([...reports.values()].flatMap(({ report: { plainPeers = [] } }) => plainPeers));
-		// Every member of the pool is asked for this, so it is only done before the first one encrypts.
+
+		// This queries every member of the pool, so it is done only in the stage before gossip is first encrypted.
 		const withoutKey = stage === "joined" ? await settings.withoutKey() : new Set<string>();
+
 		const agents = settings.agents().map((agent) => {
 			const facts: AgentFacts = {
 				admission: enrollment.admission(agent.nodeId),
@@ -91,6 +96,7 @@ export function stageEndpoints(
 			};
 			return { node: agent.node, isMoving: false, ...readiness(stage, agent, facts) };
 		});
+
 		return {
 			stage,
 			authorityIds: record.authorities.map(caId),
@@ -100,31 +106,37 @@ export function stageEndpoints(
 
 	return {
 		stage: async (options) => report(await open(options)),
+
 		async changeStage({ direction, isForced }, options) {
 			const opened = await open(options);
 			const { record } = opened;
 			const before = await report(opened);
+
 			const stage = clusterStages[clusterStages.indexOf(before.stage) + (direction === "next" ? 1 : -1)];
 			if (stage === undefined)
 				throw refused(
 					direction === "next"
-						? "the cluster is secure: this was the last stage"
+						? "the cluster is already secure: this is the last stage"
 						: "this is the first stage: nothing is required from any agent yet",
 				);
+
 			const unready = before.agents.filter(({ lacks }) => lacks !== "");
-			// Agents that stop to use TLS need servers that accept plain traffic. All other ways back are safe at any time.
+			// Going back is always safe, except that agents can stop using TLS only once the servers accept plaintext
+			// traffic.
 			const waits = direction === "next" || before.stage === "used";
 			if (waits && !isForced && unready.length > 0) throw refused(notReady(unready, stage));
 			if (stage === "enforced" && !isForced) requireCounted(clock.monotonicMs() - stageSinceMs);
-			requireDataFormat(pool, 4, "a cluster that becomes secure");
+			requireDataFormat(pool, 4, "securing an open cluster");
+
 			const { createIndex: _, modifyIndex: index, ...content } = record;
 			const change = { kind: "set", content: { ...content, stage }, index } as const;
 			if (!(await server.write(options, { kind: "enrollment", change })))
-				throw new DiscoError("STAGE_REFUSED", "the cluster was changed at the same moment; try again", {
+				throw new DiscoError("STAGE_REFUSED", "the cluster was changed concurrently; try again", {
 					retryable: true,
 				});
+
 			stageSinceMs = clock.monotonicMs();
-			logger.info("the cluster has entered another stage", { stage });
+			logger.info("the cluster entered a new stage", { stage });
 			return report({ ...opened, record: server.store.enrollment.get().value ?? record });
 		},
 	};
@@ -134,7 +146,7 @@ function requireCounted(countedMs: number): void {
 	if (countedMs >= countedMsMin) return;
 	const [counted, left] = [Math.floor(countedMs / 1000), Math.ceil((countedMsMin - countedMs) / 1000)];
 	throw refused(
-		`access control has counted requests for only ${counted} s, and a program that waits for changes may ask only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
+		`access control has counted requests for only ${counted} s, and a client that uses blocking queries may send one only every 6 minutes; try again in ${left} s, or begin the last stage now with -force`,
 	);
 }
 
@@ -145,30 +157,35 @@ function stageOf({ stage }: EnrollmentRecord): ClusterStage {
 
 type Readiness = Pick<StagedAgent, "lacks"> & Partial<StagedAgent>;
 
-/** Returns what an agent lacks for the stage after this one. */
+/** Returns what an agent still needs before the next stage. */
 export function readiness(
 	stage: ClusterStage,
 	{ isServer, isDisco, isAlive }: PoolAgent,
 	{ admission, follower, hasKey, isPlain }: AgentFacts,
 ): Readiness {
-	// In the first stage only servers join, because each of them must be able to admit agents.
+	// In the first stage only servers join, because every server must be able to admit agents.
 	if (stage === "offered" && !isServer) return { lacks: "" };
+
 	if (!isAlive) return { lacks: "it is not reachable; start it, or remove it with disco force-leave" };
 	if (!isDisco) return { lacks: consulLacks(stage, { hasKey, isPlain }) };
+
 	if (admission === undefined || admission.isRemoved) {
 		const kind = isServer ? "server" : "client";
-		return { lacks: `it has not joined; run on it the line that disco cluster token create ${kind} prints` };
+		return {
+			lacks: `it has not joined; on that machine, run the command that disco cluster token create ${kind} prints`,
+		};
 	}
+
 	if (follower?.isReachable !== true) return { lacks: "it has not reported to the leader yet", isMoving: true };
 	const { stage: present = "none" } = follower.report;
 	if (present !== stage) return { lacks: `it is still in stage "${present}"`, isMoving: true };
 	return hasKey ? { lacks: "" } : { lacks: "it does not have the gossip key yet", isMoving: true };
 }
 
-/** Consul's agents report nothing, but the pool knows their keys, and the servers their connections. */
+/** Consul agents report nothing, but the pool knows their keys and the servers know their connections. */
 function consulLacks(stage: ClusterStage, { hasKey, isPlain }: Pick<AgentFacts, "hasKey" | "isPlain">): string {
 	const advice =
-		"it is a Consul agent; write its configuration with disco cluster token create -consul, and restart it";
+		"it is a Consul agent; generate its configuration with disco cluster token create -consul, and restart it";
 	if (stage === "joined" && !hasKey) return `it does not have the gossip key: ${advice}`;
 	return stage === "used" && isPlain ? `it connects without TLS: ${advice}` : "";
 }

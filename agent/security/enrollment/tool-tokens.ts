@@ -2,8 +2,9 @@ import type { AclEndpoints, AclToken, AclTokenInput } from "../../endpoints/inde
 import { type Tool, toolName, tools } from "../identity/index.ts";
 
 /**
- * The rights of the tools on each machine. disco-template may not read keys, because a client's join token would otherwise give access to all of
- * them. `builtin/dns` lets it find services and nodes, also in other datacenters (`tokenElsewhere`).
+ * The policy templates of the tools on each machine. disco-template may not read keys, because a client's join token
+ * would otherwise give access to all keys. `builtin/dns` lets it look up services and nodes, including those in other
+ * datacenters (see `remoteTokenMapper`).
  */
 const templates: Readonly<Record<Tool, string>> = {
 	registrator: "disco/registrator",
@@ -11,7 +12,7 @@ const templates: Readonly<Record<Tool, string>> = {
 	balancer: "disco/balancer",
 };
 
-/** Returns the token of a tool on a node; an empty `secretId` lets the server choose one. */
+/** Returns the input for creating a tool's token on a node. If `secretId` is empty, the server generates one. */
 export function toolTokenInput(tool: Tool, node: string, secretId = ""): AclTokenInput {
 	return {
 		accessorId: "",

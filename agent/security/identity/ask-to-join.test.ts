@@ -74,7 +74,7 @@ it("gets a certificate for its own key, also if the first server is gone", async
 it("sends nothing to a server of another cluster, or to a client that poses as a server", async () => {
 	const other = await startServer({ issuer: foreign });
 	await expect(askToJoin(tokenFor(other.address), applicant())).rejects.toThrow(
-		/its authority is another one.*nothing was sent/,
+		/it has a different CA.*nothing was sent/,
 	);
 	const client = await startServer({ name: "client.dc1.consul" });
 	await expect(askToJoin(tokenFor(client.address), applicant())).rejects.toThrow(/server\.dc1\.consul/);
@@ -92,17 +92,19 @@ it("asks the next server if one cannot decide, but not if it has refused", async
 
 it("names this machine's clock if a certificate has expired by it", async () => {
 	const { address, received } = await startServer({ nowMs: validity.nowMs - 100 * 86_400_000 });
-	await expect(askToJoin(tokenFor(address), applicant())).rejects.toThrow(/expired by this machine's clock \(\d{4}-/);
+	await expect(askToJoin(tokenFor(address), applicant())).rejects.toThrow(
+		/expired according to this machine's clock \(\d{4}-/,
+	);
 	expect(received).toEqual([]);
 });
 
 it("refuses an altered answer, and one for another agent", async () => {
 	const cut = await startServer({ alter: (text) => text.slice(0, -10) });
-	await expect(askToJoin(tokenFor(cut.address), applicant())).rejects.toThrow("its answer is incomplete");
+	await expect(askToJoin(tokenFor(cut.address), applicant())).rejects.toThrow("its response is incomplete");
 	const empty = await startServer({ alter: () => "" });
-	await expect(askToJoin(tokenFor(empty.address), applicant())).rejects.toThrow("without an answer");
+	await expect(askToJoin(tokenFor(empty.address), applicant())).rejects.toThrow("without responding");
 	const other = await startServer({ signedKey: createKeyPair().publicKey });
-	await expect(askToJoin(tokenFor(other.address), applicant())).rejects.toThrow("for another key");
+	await expect(askToJoin(tokenFor(other.address), applicant())).rejects.toThrow("for a different key");
 });
 
 it("says which clock is wrong", async () => {

@@ -16,12 +16,12 @@ import {
 } from "./messages.ts";
 
 const attemptMsMax = 10_000;
-/** Clocks that differ by more than this are named in errors. */
+/** Errors mention a clock difference only if it is larger than this. */
 const clockDifferenceMsMax = 60_000;
-/** Codes of errors that a wrong clock can cause. */
+/** Error codes that a wrong clock can cause. */
 const clockFaults: ReadonlySet<string> = new Set(["CERT_HAS_EXPIRED", "CERT_NOT_YET_VALID"]);
 
-/** Codes of errors for a certificate whose authority is not trusted. */
+/** Error codes for a certificate from an untrusted CA. */
 const foreignFaults: ReadonlySet<string> = new Set([
 	"SELF_SIGNED_CERT_IN_CHAIN",
 	"DEPTH_ZERO_SELF_SIGNED_CERT",
@@ -40,12 +40,12 @@ export interface Applicant {
 	readonly privateKey: KeyObject;
 }
 
-/** Creates the key of a new agent. It never leaves the machine. */
+/** Creates a new agent's private key, which never leaves the machine. */
 export function createAgentKey(): KeyObject {
 	return generateKeyPairSync("ec", { namedCurve: "P-256" }).privateKey;
 }
 
-/** Returns the hash by which join tokens name an authority: SHA-256 of its public key. */
+/** Returns the hash that identifies a CA in join tokens: the SHA-256 of its public key. */
 export function caHash(certificate: string): Uint8Array {
 	return createHash("sha256")
 		.update(createPublicKey(certificate).export({ type: "spki", format: "der" }))
@@ -53,8 +53,9 @@ export function caHash(certificate: string): Uint8Array {
 }
 
 /**
- * Asks the servers of a join token for admission, one after the other. The secret is sent only to a server that has proved, with a certificate
- * of the authority in the token, that it belongs to the cluster. Fails with `JOIN_FAILED`, which says what every server answered.
+ * Requests admission from the servers in a join token, one after the other. The secret is sent only to a server that
+ * has proved its membership with a certificate from the token's CA. Fails with `JOIN_FAILED`, whose message lists each
+ * server's error.
  */
 export function askToJoin(token: JoinToken, applicant: Applicant): Promise<Admission> {
 	const credentials = { tokenId: token.id, secret: Buffer.from(token.secret).toString("base64"), agentToken: "" };
@@ -64,7 +65,10 @@ export function askToJoin(token: JoinToken, applicant: Applicant): Promise<Admis
 	});
 }
 
-/** Asks for a new certificate with the agent's own token. It also works after the old certificate has expired. Fails like `askToJoin`. */
+/**
+ * Requests a new certificate with the agent's own token. This works even after the old certificate has expired. Fails
+ * like `askToJoin`.
+ */
 export function askToRenew(
 	cluster: Cluster,
 	servers: readonly string[],
@@ -77,7 +81,7 @@ export function askToRenew(
 		} catch (error) {
 			if (!foreignFaults.has(errorCode(error) ?? "")) throw error;
 			throw new Error(
-				"the authority was replaced after a theft while this agent was off, or the server belongs to another cluster; join again with a new token and an empty data directory",
+				"the CA was replaced after a key theft while this agent was offline, or the server belongs to another cluster; join again with a new token and an empty data directory",
 			);
 		}
 	});
@@ -87,38 +91,46 @@ async function askServers(
 	servers: readonly string[],
 	askOne: (address: string) => Promise<Admission>,
 ): Promise<Admission> {
-	/** The addresses by what is wrong with them. */
+	/** The addresses that failed, grouped by error message. */
 	const faults = new Map<string, readonly string[]>();
 	for (const address of servers) {
 		try {
 			return await askOne(address);
 		} catch (error) {
-			// The server has decided, and others would decide alike.
+			// A rejection is final, because the other servers would decide the same.
 			if (error instanceof DiscoError && error.code === "JOIN_REFUSED") throw error;
 			const why = errorMessage(error);
 			faults.set(why, [...(faults.get(why) ?? []), address]);
 		}
 	}
+
 	const text = [...faults].map(([why, addresses]) => `${addresses.join(", ")}: ${why}`).join("; ");
 	throw new DiscoError("JOIN_FAILED", `no server admitted this agent: ${text}`, { retryable: true });
 }
 
-/** Reads the certificates that a server shows, without sending anything, and returns the authority that the token names. */
+/**
+ * Reads the certificates that a server presents, without sending it anything, and returns the CA that the token
+ * identifies.
+ */
 async function findCa(address: string, token: JoinToken): Promise<string> {
 	const socket = await open(address, { rejectUnauthorized: false });
 	const shown = chainOf(socket.getPeerCertificate(true));
 	socket.end();
+
 	const wanted = Buffer.from(token.authorityHash);
 	const ca = shown.find((certificate) => wanted.equals(caHash(certificate.toString())));
 	if (ca === undefined)
-		throw new Error("it does not belong to the cluster of this token (its authority is another one); nothing was sent");
+		throw new Error("it does not belong to the cluster of this token (it has a different CA); nothing was sent");
+
 	const sinceMs = Date.parse(ca.validFrom) - Date.now();
 	if (sinceMs > 0)
-		throw new Error(`this machine's clock is at least ${duration(sinceMs)} behind the servers'; set it, and try again`);
+		throw new Error(
+			`this machine's clock is at least ${duration(sinceMs)} behind the servers'; correct it and try again`,
+		);
 	return ca.toString();
 }
 
-/** How an agent recognises the servers of its cluster. */
+/** The facts by which an agent recognizes the servers of its cluster. */
 export interface Cluster {
 	readonly authorities: readonly string[];
 	readonly datacenter: string;
@@ -133,12 +145,13 @@ async function ask(
 ): Promise<Admission> {
 	const socket = await open(address, {
 		ca: [...authorities],
-		// The authority in a join token may be known only by a certificate that a former authority has signed.
+		// The CA in a join token may be known only from a certificate that a previous CA has signed.
 		allowPartialTrustChain: true,
 		rejectUnauthorized: true,
-		// Without this, a client of the same cluster could pose as a server.
+		// Without this, a client of the same cluster could impersonate a server.
 		servername: `server.${datacenter}.${domain}`,
 	});
+
 	const binding = socket.exportKeyingMaterial(bindingBytes, bindingLabel, Buffer.alloc(0));
 	const publicKey = publicKeyOf(applicant.privateKey);
 	const request: JoinRequest = {
@@ -149,15 +162,18 @@ async function ask(
 		signature: sign("sha256", binding, applicant.privateKey).toString("base64"),
 		clockMs: Date.now(),
 	};
+
 	socket.write(`${JSON.stringify(request)}\n`);
 	const { error, mayChange, admission } = answerOf(await textOf(socket));
 	if (admission === undefined) throw mayChange === true ? new Error(error) : new DiscoError("JOIN_REFUSED", error);
+
 	const certificate = new X509Certificate(admission.certificate);
-	if (!certificate.checkPrivateKey(applicant.privateKey)) throw new Error("it signed a certificate for another key");
+	if (!certificate.checkPrivateKey(applicant.privateKey))
+		throw new Error("it signed a certificate for a different key");
 	const aheadMs = Date.parse(certificate.validFrom) - Date.now();
 	if (aheadMs > 0)
 		throw new Error(
-			`its clock is at least ${duration(aheadMs)} ahead of this machine's, so the new certificate is not valid yet; set the clocks, and try again`,
+			`its clock is at least ${duration(aheadMs)} ahead of this machine's, so the new certificate is not valid yet; correct the clocks and try again`,
 		);
 	return admission;
 }
@@ -166,8 +182,8 @@ function answerOf(text: string): JoinResponse {
 	try {
 		return JSON.parse(text) as JoinResponse;
 	} catch {
-		// The parser's message would contain a part of the answer, which has secrets.
-		throw new Error("its answer is incomplete");
+		// The parser's message would quote part of the response, which contains secrets.
+		throw new Error("its response is incomplete");
 	}
 }
 
@@ -180,50 +196,59 @@ async function open(address: string, options: ConnectionOptions): Promise<TLSSoc
 		ALPNProtocols: [joinProtocol],
 		...options,
 	});
+
 	const timeout = AbortSignal.timeout(attemptMsMax);
 	try {
 		await once(socket, "secureConnect", { signal: timeout });
 	} catch (error) {
 		socket.on("error", () => undefined);
 		socket.destroy();
+
 		if (timeout.aborted)
-			throw new Error(`it did not answer within ${attemptMsMax / 1_000} s; ${unreachableAdvice(port)}`);
+			throw new Error(`it did not respond within ${attemptMsMax / 1_000} s; ${unreachableAdvice(port)}`);
 		if (unreachableCodes.has(errorCode(error) ?? ""))
 			throw new Error(`${errorMessage(error)}; ${unreachableAdvice(port)}`);
 		throw clockFaults.has(errorCode(error) ?? "")
-			? new Error(`${errorMessage(error)} by this machine's clock (${new Date().toISOString()}); is it right?`)
+			? new Error(
+					`${errorMessage(error)} according to this machine's clock (${new Date().toISOString()}); is the clock correct?`,
+				)
 			: error;
 	}
+
 	if (socket.alpnProtocol === joinProtocol) return socket;
 	socket.destroy();
-	throw new Error("it does not accept new agents; is this the server port of a cluster from disco cluster init?");
+	throw new Error(
+		"it does not accept new agents; is this the server port of a cluster created with disco cluster init?",
+	);
 }
 
 function unreachableAdvice(port: string): string {
 	return (
-		`check that it runs, and that TCP port ${port} is open. If other machines cannot reach this address, restart that server with -bind=ADDRESS, ` +
+		`check that it is running and that TCP port ${port} is open. If other machines cannot reach this address, restart that server with -bind=ADDRESS, ` +
 		"or behind NAT with -advertise=ADDRESS; join tokens contain the address, so create a new one"
 	);
 }
 
 async function textOf(socket: TLSSocket): Promise<string> {
-	const timer = setTimeout(() => socket.destroy(new Error("it did not answer")), attemptMsMax);
+	const timer = setTimeout(() => socket.destroy(new Error("it did not respond")), attemptMsMax);
 	const pieces: Buffer[] = [];
 	let sizeBytes = 0;
+
 	try {
 		for await (const piece of socket) {
 			pieces.push(piece as Buffer);
 			sizeBytes += (piece as Buffer).length;
-			if (sizeBytes > responseBytesMax) throw new Error("its answer is too long");
+			if (sizeBytes > responseBytesMax) throw new Error("its response is too long");
 		}
 	} finally {
 		clearTimeout(timer);
 	}
-	if (sizeBytes === 0) throw new Error("it closed the connection without an answer");
+
+	if (sizeBytes === 0) throw new Error("it closed the connection without responding");
 	return Buffer.concat(pieces).toString();
 }
 
-/** Returns the certificates of a chain. The last one is its own issuer. */
+/** Returns the certificates of a chain, starting with the leaf. Stops at a self-signed one, which is its own issuer. */
 function chainOf(leaf: DetailedPeerCertificate): readonly X509Certificate[] {
 	const chain: X509Certificate[] = [];
 	const seen = new Set<DetailedPeerCertificate>();
@@ -235,7 +260,7 @@ function chainOf(leaf: DetailedPeerCertificate): readonly X509Certificate[] {
 	return chain;
 }
 
-/** Returns a clause about the difference of two clocks, or an empty text if it is small. */
+/** Returns a note about the difference between two clocks, or an empty string if the difference is small. */
 export function clockHint(theirsMs: number, oursMs: number): string {
 	const differenceMs = Math.abs(theirsMs - oursMs);
 	if (theirsMs === 0 || differenceMs <= clockDifferenceMsMax) return "";

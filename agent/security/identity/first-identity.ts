@@ -24,11 +24,11 @@ export interface FirstServer
 	/** See `CertifiedAgent.addresses`. */
 	readonly addresses: readonly string[];
 	readonly nowMs: number;
-	/** The token with which the datacenter copies from the primary one. */
+	/** The token that the datacenter uses to replicate from the primary. */
 	readonly replication?: string;
 }
 
-/** An authority that agents use already, in PEM. */
+/** A CA that agents already use, in PEM format. */
 export interface GivenCa {
 	readonly certificate: string;
 	readonly privateKey: string;
@@ -40,6 +40,7 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 	const { publicKey, privateKey } = createKeyPair();
 	const access = { nodeId, privateKey, sealKey: signer.sealKey };
 	const agent = { node, nodeId, kind: "server", datacenter, nowMs, addresses, publicKey } as const;
+
 	return {
 		format: 1,
 		kind: "server",
@@ -60,7 +61,7 @@ export function firstIdentity({ signer, addresses, nowMs, replication, ...shared
 	};
 }
 
-/** Returns a signer that uses an existing authority. Fails with `AUTHORITY_INVALID` if that one cannot sign certificates. */
+/** Returns a signer that uses an existing CA. Fails with `AUTHORITY_INVALID` if the CA cannot sign certificates. */
 export function givenSigner({ certificate: text, privateKey }: GivenCa): Signer & { readonly sealKey: string } {
 	let certificate: X509Certificate;
 	let isOwnKey: boolean;
@@ -68,10 +69,16 @@ export function givenSigner({ certificate: text, privateKey }: GivenCa): Signer 
 		certificate = new X509Certificate(text);
 		isOwnKey = certificate.checkPrivateKey(createPrivateKey(privateKey));
 	} catch (error) {
-		throw invalid("its certificate or key cannot be read; give both as PEM, and the key without a passphrase", error);
+		throw invalid(
+			"its certificate or key cannot be read; provide both in PEM format, and the key without a passphrase",
+			error,
+		);
 	}
-	if (!isOwnKey) throw invalid("the key belongs to another certificate");
-	if (!certificate.ca) throw invalid("the certificate may not sign others; give the authority's own one");
+
+	if (!isOwnKey) throw invalid("the key belongs to a different certificate");
+	if (!certificate.ca)
+		throw invalid("the certificate is not allowed to sign other certificates; provide the CA's own certificate");
+
 	const sealKey = createSealKey();
 	return {
 		certificate: certificate.toString(),
@@ -83,5 +90,5 @@ export function givenSigner({ certificate: text, privateKey }: GivenCa): Signer 
 }
 
 function invalid(why: string, cause?: unknown): DiscoError {
-	return new DiscoError("AUTHORITY_INVALID", `this authority cannot be used: ${why}`, { cause });
+	return new DiscoError("AUTHORITY_INVALID", `this CA cannot be used: ${why}`, { cause });
 }

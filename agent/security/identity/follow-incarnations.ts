@@ -3,43 +3,46 @@ import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 
-/** A client agent moves when it has seen no server of its own incarnation for this time, because news of members arrive one by one. */
+/**
+ * A client agent switches after it has seen no server of its own incarnation for this long, because updates about
+ * members arrive one by one.
+ */
 const absentMs = 2_000;
 /**
- * A newer incarnation that runs next to the agent's own one for this time is a copy, not a successor. Gossip notices lost servers much sooner, so
- * these do not count as running.
+ * A newer incarnation that runs alongside the agent's own for this long is a copy, not a successor. Gossip detects
+ * failed servers much sooner, so they cannot be mistaken for running ones.
  */
 const copyAfterMs = 120_000;
-/** The error about two incarnations is repeated after this time. */
+/** Interval at which the error about two incarnations is logged again. */
 const reportMs = 600_000;
 const lookMs = 500;
-/** Limits the copies that an agent remembers. */
+/** Maximum number of copies that an agent remembers. */
 const copiesMax = 16;
 
-/** The part of an identity that says which servers the agent uses. */
+/** The part of an identity that determines which servers the agent uses. */
 export interface Allegiance {
 	/** The incarnation that the agent belongs to (default: 0). */
 	readonly incarnation?: number;
-	/** Newer incarnations to which a client agent never moves, because they ran next to its own one. */
+	/** Newer incarnations that a client agent never switches to, because they have run alongside its own. */
 	readonly copies?: readonly number[];
 }
 
 export interface IncarnationFollower {
-	/** Called when a server of the pool has changed. */
+	/** Call this when a server in the pool has changed. */
 	changed(): void;
 	close(): void;
 }
 
 /**
- * Reports servers of other incarnations, and moves a client agent to a newer one when all servers of its own are gone. An agent never moves back,
- * so that its writes are not divided between two clusters.
+ * Logs servers that belong to other incarnations, and switches a client agent to a newer incarnation once all servers
+ * of its own are gone. An agent never switches back, so that its writes are not split between two clusters.
  */
 export function followIncarnations(
 	start: Allegiance,
 	parts: {
 		readonly isServer: boolean;
 		readonly members: () => readonly TaggedMember[];
-		/** Stores the change, and then makes the agent use it. */
+		/** Stores the change and then applies it to the agent. */
 		readonly keep: (allegiance: Required<Allegiance>) => Promise<void>;
 		readonly clock: Clock;
 		readonly logger: Logger;
@@ -47,7 +50,10 @@ export function followIncarnations(
 ): IncarnationFollower {
 	const { isServer, members, keep, clock, logger } = parts;
 	let own: Required<Allegiance> = { incarnation: start.incarnation ?? 0, copies: start.copies ?? [] };
-	/** The time since which each other incarnation has run next to the agent's own one, or without it. */
+	/**
+	 * For each other incarnation, the time since which it has been running. The times restart whenever the agent's own
+	 * incarnation appears or disappears.
+	 */
 	let since = new Map<number, number>();
 	let hadOwn = true;
 	let reported = { names: "", atMs: 0 };
@@ -56,22 +62,26 @@ export function followIncarnations(
 	let hasChanged = false;
 	let isClosed = false;
 
-	/** Returns whether servers of another incarnation are alive. */
+	/** Checks the pool and acts on other incarnations. Returns whether any of their servers are alive. */
 	async function look(): Promise<boolean> {
 		const nowMs = clock.monotonicMs();
 		const alive = aliveIncarnations(members());
 		const hasOwn = alive.has(own.incarnation);
 		const others = [...alive.keys()].filter((each) => each !== own.incarnation);
+
 		since = new Map(others.map((each) => [each, (hasOwn === hadOwn ? since.get(each) : undefined) ?? nowMs]));
 		hadOwn = hasOwn;
+
 		const lasting = (ms: number) => others.filter((each) => nowMs - (since.get(each) ?? nowMs) >= ms);
 		const isSuccessor = (each: number) => !isServer && each > own.incarnation && !own.copies.includes(each);
 		const due = lasting(hasOwn ? copyAfterMs : absentMs).filter(isSuccessor);
+
 		if (due.length > 0 && hasOwn) await change({ ...own, copies: [...own.copies, ...due].slice(-copiesMax) });
 		else if (due.length > 0) {
 			await change({ ...own, incarnation: Math.max(...due) });
-			logger.warn(`the servers of this agent are gone; from now on it uses only ${incarnationName(own.incarnation)}`);
+			logger.warn(`this agent's servers are gone; from now on it uses only ${incarnationName(own.incarnation)}`);
 		} else report(lasting(absentMs).flatMap((each) => alive.get(each) ?? []));
+
 		return others.length > 0;
 	}
 
@@ -84,10 +94,11 @@ export function followIncarnations(
 		const names = servers.toSorted().join(", ");
 		const atMs = clock.monotonicMs();
 		if (names === reported.names && atMs - reported.atMs < reportMs) return;
+
 		reported = { names, atMs };
 		if (names === "") return;
 		logger.error(
-			"servers of another incarnation of this cluster are in the pool, because a backup was restored; they have other data, and this agent does not use them. disco status says what to do",
+			"servers of another incarnation of this cluster are in the pool, because a backup was restored; they have different data, and this agent does not use them; run disco status for advice",
 			{ servers: names, uses: incarnationName(own.incarnation) },
 		);
 	}
@@ -96,9 +107,10 @@ export function followIncarnations(
 		timer = undefined;
 		isLooking = true;
 		hasChanged = false;
+
 		void look()
 			.catch((error: unknown) => {
-				logger.error("failed to store the incarnation of the cluster; trying again", { error: errorMessage(error) });
+				logger.error("failed to store the cluster's incarnation; retrying", { error: errorMessage(error) });
 				since.clear();
 				return true;
 			})

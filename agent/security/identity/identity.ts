@@ -6,7 +6,10 @@ import { InOrder } from "../../../lib/async/in-order.ts";
 import { DiscoError, errorCode, errorMessage } from "../../../lib/errors.ts";
 import { makeDirs, writeFileAtomic } from "../../../lib/node/index.ts";
 
-/** What an agent of a cluster from `disco cluster init` needs to start: the content of `DATA_DIR/cluster/identity.json`. */
+/**
+ * The content of `DATA_DIR/cluster/identity.json`: everything that an agent needs to start in a cluster created by
+ * `disco cluster init`.
+ */
 export interface Identity {
 	readonly format: 1;
 	readonly kind: "server" | "client";
@@ -14,35 +17,46 @@ export interface Identity {
 	readonly domain: string;
 	readonly node: string;
 	readonly nodeId: string;
-	/** Certificates of the authorities to trust, the newest first. All certificates and keys are in PEM. */
+	/** The trusted CA certificates, newest first. All certificates and keys are in PEM format. */
 	readonly authorities: readonly string[];
-	/** The agent's certificate, and behind it those that lead to former authorities, or to that of the primary datacenter. */
+	/** The agent's certificate, followed by the chain that leads to previous CAs or to the primary datacenter's CA. */
 	readonly certificate: string;
 	readonly privateKey: string;
-	/** Key of the gossip encryption. */
+	/** The gossip encryption key. */
 	readonly gossipKey: string;
-	/** Addresses of other agents for gossip. */
+	/** Gossip addresses of other agents. */
 	readonly join: readonly string[];
-	/** `host:port` of some servers' server ports, for an agent that gossip does not reach. */
+	/** The RPC addresses (`host:port`) of some servers, for when gossip cannot reach the agent. */
 	readonly servers: readonly string[];
 	readonly tokens: IdentityTokens;
-	/** The secret with which balancers seal private keys, in base64. Only in a cluster of `disco cluster init -balancers`, and never readable in its state. */
+	/**
+	 * The secret with which balancers seal private keys, in base64. It exists only in a cluster created by
+	 * `disco cluster init -balancers`, and is never stored in plaintext in the replicated state.
+	 */
 	readonly routesKey?: string;
 	/** Absent in the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
-	/** Only on servers, which sign certificates. */
+	/** Present only on servers, because they sign certificates. */
 	readonly authorityKey?: CaKey;
-	/** How far a cluster is that was open before; absent in one that was secure from the start. */
+	/**
+	 * How far a previously open cluster has come in being secured. Absent in a cluster that was secure from the start.
+	 */
 	readonly stage?: ClusterStage;
-	/** The restore of the cluster that this agent belongs to (see incarnation.ts); absent if there was none. */
+	/**
+	 * Identifies the restore of the cluster that this agent belongs to (see incarnation.ts). Absent if the cluster was
+	 * never restored.
+	 */
 	readonly incarnation?: number;
-	/** See `Allegiance.copies`. */
+	/** See `IncarnationChoice.copies`. */
 	readonly copies?: readonly number[];
-	/** Only on the first server until it has created the cluster. */
+	/** Present only on the first server, until it has created the cluster. */
 	readonly founding?: Founding;
 }
 
-/** The programs that get a token of their own on each machine: disco-registrator, disco-template, and with `routesKey` its balancer. */
+/**
+ * The programs that get their own token on each machine: disco-registrator, disco-template and, if there is a
+ * `routesKey`, the balancer.
+ */
 export const tools = ["registrator", "template", "balancer"] as const;
 export type Tool = (typeof tools)[number];
 
@@ -50,38 +64,51 @@ export function toolName(tool: Tool): string {
 	return tool === "balancer" ? "the balancer" : `disco-${tool}`;
 }
 
-/** The tokens of the tools are absent if an older version has admitted the agent. */
+/** An agent's ACL tokens. The tools' tokens are absent if an older version admitted the agent. */
 export interface IdentityTokens extends Readonly<Partial<Record<Tool, string>>> {
 	readonly agent: string;
 	readonly dns: string;
-	/** Copies policies, roles and tokens from the primary datacenter. Only on servers of other datacenters. */
+	/**
+	 * Replicates policies, roles and tokens from the primary datacenter. Present only on servers of secondary
+	 * datacenters.
+	 */
 	readonly replication?: string;
 }
 
-/** The first datacenter of a cluster. Its authority has signed those of the others, which copy its policies, roles and tokens. */
+/**
+ * The first datacenter of a cluster. Its CA signs the CAs of the other datacenters, which replicate its policies, roles
+ * and tokens.
+ */
 export interface PrimaryDatacenter {
 	readonly datacenter: string;
-	/** Addresses of some of its servers for gossip between datacenters, and `host:port` of their server ports. Empty on client agents. */
+	/** The WAN gossip addresses of some of its servers. Empty on client agents. */
 	readonly join: readonly string[];
+	/** The RPC addresses (`host:port`) of some of its servers. Empty on client agents. */
 	readonly servers: readonly string[];
 }
 
-/** What the first server writes into the new state. */
+/** The data that the first server writes into the new state. */
 export interface Founding {
-	/** Empty in other datacenters than the primary one, from which they copy their tokens. */
+	/** Empty in secondary datacenters, which replicate their tokens from the primary. */
 	readonly managementToken: string;
-	/** Set until the data of a snapshot is complete (`disco cluster init -restore`). The agent must not start before. */
+	/**
+	 * Set until a snapshot has been fully restored (`disco cluster init -restore`). The agent must not start before then.
+	 */
 	readonly isRestoring?: true;
 }
 
 /**
- * The private key that signs certificates, encrypted, and the key that decrypts it. The replicated state has only the first one. A server also
- * stores the first one here, because it has to renew its own certificate if no other server answers.
+ * The encrypted private key that signs certificates, and the key that decrypts it. The replicated state holds only the
+ * encrypted key. A server stores it here as well, because it must be able to renew its own certificate when no other
+ * server responds.
  */
 export interface CaKey {
 	readonly sealed: string;
 	readonly sealKey: string;
-	/** `Signer.certificate` and `Signer.chain`; absent until the authority is replaced for the first time: the last of `Identity.authorities` signs. */
+	/**
+	 * `Signer.certificate` and `Signer.chain`. They are absent until the first CA rotation; until then, the last of
+	 * `Identity.authorities` is the signer.
+	 */
 	readonly certificate?: string;
 	readonly chain?: readonly string[];
 }
@@ -92,17 +119,17 @@ function identityPath(dataDir: string): string {
 	return join(dataDir, "cluster", "identity.json");
 }
 
-/** Returns the file that has the token of a tool. */
+/** Returns the path of the file that contains a tool's token. */
 export function toolTokenPath(dataDir: string, tool: Tool): string {
 	return join(dataDir, "cluster", `${tool}.token`);
 }
 
-/** Returns the file that has `Identity.routesKey`, for the option `-key-file` of a balancer. */
+/** Returns the path of the file that contains `Identity.routesKey`, for a balancer's `-key-file` option. */
 export function routesKeyPath(dataDir: string): string {
 	return join(dataDir, "cluster", "routes.key");
 }
 
-/** Reads the identity of an agent; undefined if the folder does not belong to such a cluster. Fails with `IDENTITY_INVALID`. */
+/** Reads an agent's identity, or returns undefined if the data directory has none. Fails with `IDENTITY_INVALID`. */
 export function readIdentity(dataDir: string): Identity | undefined {
 	const path = identityPath(dataDir);
 	let text: string;
@@ -112,10 +139,11 @@ export function readIdentity(dataDir: string): Identity | undefined {
 		if (errorCode(error) === "ENOENT" || errorCode(error) === "ENOTDIR") return undefined;
 		throw invalid(path, `it cannot be read: ${errorMessage(error)}`, error);
 	}
+
 	return parseIdentity(path, text);
 }
 
-/** Returns the content of an identity file. `path` is for errors. Fails with `IDENTITY_INVALID`. */
+/** Parses the content of an identity file. `path` is used in error messages. Fails with `IDENTITY_INVALID`. */
 export function parseIdentity(path: string, text: string): Identity {
 	let identity: Partial<Identity>;
 	try {
@@ -123,20 +151,23 @@ export function parseIdentity(path: string, text: string): Identity {
 	} catch (error) {
 		throw invalid(path, "it is damaged; remove it, and join the cluster again with a new token", error);
 	}
+
 	if (identity.format !== 1)
-		throw invalid(path, "a newer version of disco wrote it; run that one on this data directory");
+		throw invalid(path, "a newer version of disco wrote it; use that version with this data directory");
 	return identity as Identity;
 }
 
-/** Writes a new identity and the files with the secrets of the tools, all readable only for the agent's user. */
+/** Writes a new identity and the tools' secret files, all readable only by the agent's user. */
 export async function writeIdentity(dataDir: string, identity: Identity): Promise<void> {
 	makeDirs(join(dataDir, "cluster"), 0o700);
+
 	const secrets = new Map(tools.map((tool) => [toolTokenPath(dataDir, tool), identity.tokens[tool]]));
 	for (const [path, secret] of secrets.set(routesKeyPath(dataDir), identity.routesKey)) {
 		if (secret === undefined) await rm(path, { force: true });
 		else await writeFileAtomic(path, `${secret}\n`, fileModes);
 	}
-	// This comes last, because an interrupted command starts again only if the identity is missing.
+
+	// Write the identity last, because an interrupted command starts over only if the identity is missing.
 	await writeIdentityFile(dataDir, identity);
 }
 
@@ -147,8 +178,8 @@ function writeIdentityFile(dataDir: string, identity: Identity): Promise<void> {
 const changes = new InOrder();
 
 /**
- * Changes the stored identity. Several parts of an agent do this at any time, so `change` gets the present content, and changes are made one after
- * the other. Returns the new identity; undefined if the folder has none.
+ * Updates the stored identity. Several parts of an agent can do this at any time, so updates are serialized and
+ * `change` receives the current content. Returns the new identity, or undefined if the data directory has none.
  */
 export function changeIdentity(
 	dataDir: string,
@@ -157,6 +188,7 @@ export function changeIdentity(
 	return changes.run(async () => {
 		const identity = readIdentity(dataDir);
 		if (identity === undefined) return undefined;
+
 		const changed = change(identity);
 		if (changed.routesKey !== undefined && changed.routesKey !== identity.routesKey)
 			await writeFileAtomic(routesKeyPath(dataDir), `${changed.routesKey}\n`, fileModes);

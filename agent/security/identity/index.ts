@@ -1,4 +1,4 @@
-/** How agents get into a cluster that `disco cluster init` created, and what they know about it. */
+/** Joining a cluster created by `disco cluster init`, and the identity that each of its agents stores. */
 
 export {
 	incarnationOf,

@@ -1,30 +1,30 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { DiscoError } from "../../../lib/errors.ts";
 
-/** Admits a new agent or a new datacenter to a cluster, and lets it recognise that cluster. */
+/** Admits a new agent or datacenter to a cluster, and lets the newcomer recognize that cluster. */
 export interface JoinToken {
 	readonly kind: "server" | "client" | "datacenter";
-	/** 8 characters. Lists show it; it is not secret. */
+	/** 8 characters. The ID is not secret and appears in token lists. */
 	readonly id: string;
 	/** 16 bytes. */
 	readonly secret: Uint8Array;
-	/** SHA-256 of the public key of the cluster's authority. */
+	/** SHA-256 of the public key of the cluster's CA. */
 	readonly authorityHash: Uint8Array;
-	/** The datacenter of the servers that admit. */
+	/** The datacenter of the servers that accept the token. */
 	readonly datacenter: string;
-	/** The datacenter that the token creates; only for this kind. */
+	/** The datacenter that the token creates. Present only if `kind` is `datacenter`. */
 	readonly newDatacenter?: string;
 	readonly domain: string;
-	/** `host:port` of some servers' server ports. */
+	/** The RPC addresses (`host:port`) of some servers. */
 	readonly servers: readonly string[];
 }
 
-/** Secret scanners recognise tokens by this. */
+/** Secret scanners recognize tokens by this prefix. */
 const prefix = "disco-join-1-";
 const kinds = ["server", "client", "datacenter"] as const;
 const sizes = { id: 4, secret: 16, hash: 32, checksum: 4 };
 const fixedBytes = 1 + sizes.id + sizes.secret + sizes.hash;
-/** Limits the length of a token. Three addresses of 100 characters fit. */
+/** Maximum length of a token. It leaves room for three addresses of 100 characters. */
 const lengthMax = 1_000;
 
 export function encodeJoinToken(token: JoinToken): string {
@@ -40,24 +40,28 @@ export function encodeJoinToken(token: JoinToken): string {
 	return prefix + Buffer.concat([body, checksum(body)]).toString("base64url");
 }
 
-/** Decodes a token. Fails with `JOIN_TOKEN_INVALID`, which says what is wrong with it. */
+/** Decodes a token. Fails with `JOIN_TOKEN_INVALID` and a message that explains what is wrong. */
 export function decodeJoinToken(text: string): JoinToken {
 	const given = text.trim();
 	if (!given.startsWith("disco-join-"))
 		throw invalid("it does not begin with disco-join-; paste the whole token that a server printed");
-	if (!given.startsWith(prefix)) throw invalid("a newer version of disco made it; update disco on this machine");
+	if (!given.startsWith(prefix)) throw invalid("a newer version of disco created it; upgrade disco on this machine");
+
 	const encoded = given.slice(prefix.length);
 	if (given.length > lengthMax || !/^[\w-]+$/.test(encoded))
-		throw invalid("it contains other characters than letters, digits, hyphens and underscores; copy it again");
+		throw invalid("it contains characters other than letters, digits, hyphens and underscores; copy it again");
+
 	const bytes = Buffer.from(encoded, "base64url");
 	const body = bytes.subarray(0, -sizes.checksum);
 	if (body.length < fixedBytes || !timingSafeEqual(bytes.subarray(-sizes.checksum), checksum(body)))
 		throw invalid("it is incomplete or was changed; copy it again");
+
 	const part = (start: number, size: number) => body.subarray(start, start + size);
 	const kind = kinds[body[0] ?? 0];
-	if (kind === undefined) throw invalid("a newer version of disco made it; update disco on this machine");
+	if (kind === undefined) throw invalid("a newer version of disco created it; upgrade disco on this machine");
 	const [datacenter = "", domain = "", ...others] = body.subarray(fixedBytes).toString().split("\n");
 	const [newDatacenter = "", ...servers] = kind === "datacenter" ? others : ["", ...others];
+
 	return {
 		kind,
 		id: part(1, sizes.id).toString("hex"),

@@ -4,43 +4,49 @@ import type { ClusterStage } from "../../../lib/api/index.ts";
 import { decodeBody, integer, objectOf, text } from "../../../lib/json/index.ts";
 import type { CaKey, IdentityTokens, PrimaryDatacenter } from "./identity.ts";
 
-/** The protocol of a connection to the server port on which an agent without a certificate asks to join (ALPN). */
+/** The ALPN protocol that an agent without a certificate uses on the server port to ask to join. */
 export const joinProtocol = "disco/join";
-/** Label of the value that both sides derive from their connection. The new agent signs it, so a recorded request is useless. */
+/**
+ * Label of the channel binding, a value that both sides derive from their TLS connection. The new agent signs it, so a
+ * recorded request cannot be replayed.
+ */
 export const bindingLabel = "EXPORTER-disco-join";
 export const bindingBytes = 32;
-/** Maximum sizes of the request and the answer. */
+/** Maximum sizes of the request and the response. */
 export const requestBytesMax = 16 * 1024;
 export const responseBytesMax = 256 * 1024;
 
-/** One line of JSON from the new agent. */
+/** The request that a new agent sends, as one line of JSON. */
 export interface JoinRequest {
 	/** ID and secret (base64) of the join token. */
 	readonly tokenId: string;
 	readonly secret: string;
-	/** The agent's own token instead, for an agent whose certificate has expired. */
+	/** The agent's own token. An agent whose certificate has expired sends it instead of a join token. */
 	readonly agentToken: string;
 	readonly nodeId: string;
 	readonly node: string;
 	/** PEM. */
 	readonly publicKey: string;
-	/** Signature of the connection's value with the private key, in base64. */
+	/** The channel binding, signed with the private key, in base64. */
 	readonly signature: string;
-	/** The agent's time, so that an error can name the difference. */
+	/** The agent's current time, so that an error can mention a clock difference. */
 	readonly clockMs: number;
 }
 
-/** A request as a server passes it to the leader. */
+/** A request in the form in which a server forwards it to the leader. */
 export interface BoundJoinRequest extends JoinRequest {
-	/** The value of the connection that the new agent has signed, in base64. */
+	/** The channel binding that the new agent signed, in base64. */
 	readonly binding: string;
-	/** The address from which the agent has connected. */
+	/** The address that the agent connected from. */
 	readonly from?: string;
 	/** Proves that a server has seen this address: see `addressProof`. */
 	readonly fromProof?: string;
 }
 
-/** The answer to an admitted agent. A new datacenter gets the certificate of its own authority, and no addresses for the gossip of agents. */
+/**
+ * The response to an admitted agent. A new datacenter receives the certificate of its own CA, and no LAN gossip
+ * addresses.
+ */
 export interface Admission {
 	readonly kind: "server" | "client" | "datacenter";
 	readonly datacenter: string;
@@ -49,11 +55,11 @@ export interface Admission {
 	readonly certificate: string;
 	readonly gossipKey: string;
 	readonly join: readonly string[];
-	/** `host:port` of some servers' server ports. */
+	/** The RPC addresses (`host:port`) of some servers. */
 	readonly servers: readonly string[];
-	/** Absent if the agent only renews its certificate. */
+	/** Absent if the agent is only renewing its certificate. */
 	readonly tokens?: IdentityTokens;
-	/** See `Identity.routesKey`. A renewal has it only after a rotation. */
+	/** See `Identity.routesKey`. A renewal includes it only after the key has been rotated. */
 	readonly routesKey?: string;
 	/** Absent for agents of the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
@@ -68,7 +74,7 @@ export interface Admission {
 export interface JoinResponse {
 	/** Empty if the agent was admitted. */
 	readonly error: string;
-	/** Whether another server, or the same one later, may admit the agent. */
+	/** Whether a retry may succeed, on another server or later on the same one. */
 	readonly mayChange?: boolean;
 	readonly admission?: Admission;
 }
@@ -92,28 +98,29 @@ export function decodeJoinRequest(line: string): JoinRequest {
 	return { ...absent, clockMs: 0, ...decodeBody(line, requestBody) };
 }
 
-/** Like `decodeJoinRequest`, for a request that a server passes on. */
+/** Like `decodeJoinRequest`, for a request that a server has forwarded. */
 export function decodeBoundJoinRequest(line: string): BoundJoinRequest {
 	return { ...absent, binding: "", clockMs: 0, ...decodeBody(line, boundRequestBody) };
 }
 
 /**
- * Returns whether the sender of a request has the private key of `publicKey`. The size of the signed value is checked, so that nothing else that
- * was signed with the key, such as a TLS handshake, can be used instead.
+ * Returns whether the request's sender holds the private key for `publicKey`. The size of the signed value is checked,
+ * so that other data signed with the key, such as a TLS handshake, cannot be substituted.
  */
 export function isSigned({ publicKey, signature, binding }: BoundJoinRequest): boolean {
 	const signed = Buffer.from(binding, "base64");
 	try {
 		return signed.length === bindingBytes && verify("sha256", signed, publicKey, Buffer.from(signature, "base64"));
 	} catch {
-		// It is not a public key.
+		// `publicKey` is not a valid public key.
 		return false;
 	}
 }
 
 /**
- * Returns a code with which the server that a new agent has connected to confirms its address to the leader. Without it, any agent could call the
- * leader itself, get a certificate for another machine's address, and pose as that machine's HTTPS API.
+ * Returns the HMAC with which the server that a new agent connected to vouches for the agent's address to the leader.
+ * Without it, any agent could call the leader directly, get a certificate for another machine's address, and
+ * impersonate that machine's HTTPS API.
  */
 export function addressProof(
 	{ binding, from = "" }: Pick<BoundJoinRequest, "binding" | "from">,
@@ -122,7 +129,10 @@ export function addressProof(
 	return createHmac("sha256", sealKey).update(`${binding} ${from}`).digest("base64");
 }
 
-/** Returns the addresses that the agent's certificate may contain: the one from which it has connected, if a server confirms it. */
+/**
+ * Returns the addresses that the agent's certificate may contain: the address that it connected from, if a server
+ * vouches for it.
+ */
 export function provenAddresses(request: BoundJoinRequest, sealKey: string): readonly string[] {
 	const { from = "", fromProof = "" } = request;
 	const [given, right] = [Buffer.from(fromProof), Buffer.from(addressProof(request, sealKey))];

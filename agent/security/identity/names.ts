@@ -1,17 +1,20 @@
 /**
- * Returns the name under which the primary datacenter lists another one among its agents. It means all its nodes, as in a certificate, and no
- * node can have it.
+ * Returns the name under which the primary datacenter lists another datacenter among its agents. Like a wildcard in a
+ * certificate, it stands for all nodes of that datacenter, and no real node can have it.
  */
 export function datacenterEntry(datacenter: string): string {
 	return `*.${datacenter}`;
 }
 
-/** Returns the datacenter of an entry from `datacenterEntry`. */
+/** Returns the datacenter in a name built by `datacenterEntry`. */
 export function datacenterOfEntry(node: string): string {
 	return node.replace(/^\*\./, "");
 }
 
-/** Returns why an agent cannot have a name. Its token has a node identity, whose names are limited. */
+/**
+ * Returns the error message for an invalid node name. An agent's token has a node identity, which allows only certain
+ * characters.
+ */
 export function nodeNameInvalid(node: string): string {
-	return `the node name "${node}" has other characters than lowercase letters, digits, - and _; choose one with -node`;
+	return `the node name "${node}" contains characters other than lowercase letters, digits, - and _; choose a different name with -node`;
 }

@@ -10,7 +10,10 @@ export interface NewAgent {
 	readonly privateKey: KeyObject;
 }
 
-/** The authority of a new datacenter asks like an agent, but has a file of its own, because it is never the same one. */
+/**
+ * A new datacenter's CA requests admission like an agent, but uses a separate file, because it must never share an
+ * agent's ID and key.
+ */
 const fileNames = { agent: "new-agent.json", datacenter: "new-datacenter.json" } as const;
 
 function newAgentPath(dataDir: string, kind: keyof typeof fileNames): string {
@@ -18,8 +21,9 @@ function newAgentPath(dataDir: string, kind: keyof typeof fileNames): string {
 }
 
 /**
- * Returns the ID and key with which an agent asks to join. They are stored first: if the agent is killed before it has stored the answer, it asks
- * again with the same key, and the servers recognise it although its join token is used.
+ * Returns the ID and key with which an agent asks to join. They are stored before the request is sent. If the agent is
+ * killed before it has stored the response, it retries with the same key, and the servers recognize it even though its
+ * join token is used up.
  */
 export async function keptNewAgent(
 	dataDir: string,
@@ -29,6 +33,7 @@ export async function keptNewAgent(
 	const path = newAgentPath(dataDir, kind);
 	const kept = await readNewAgent(path);
 	if (kept !== undefined && (nodeId === "" || nodeId === kept.nodeId)) return kept;
+
 	const agent = { nodeId: nodeId || randomUUID(), privateKey: createAgentKey() };
 	const privateKey = agent.privateKey.export({ type: "pkcs8", format: "pem" });
 	makeDirs(join(dataDir, "cluster"), 0o700);
@@ -36,7 +41,7 @@ export async function keptNewAgent(
 	return agent;
 }
 
-/** Removes what `keptNewAgent` has stored. */
+/** Removes the files that `loadOrCreateNewAgent` has written. */
 export async function forgetNewAgent(dataDir: string): Promise<void> {
 	await rm(newAgentPath(dataDir, "agent"), { force: true });
 	await rm(newAgentPath(dataDir, "datacenter"), { force: true });
@@ -47,7 +52,7 @@ async function readNewAgent(path: string): Promise<NewAgent | undefined> {
 		const { nodeId, privateKey } = JSON.parse(await readFile(path, "utf8")) as Record<string, string>;
 		return nodeId === undefined ? undefined : { nodeId, privateKey: createPrivateKey(privateKey ?? "") };
 	} catch {
-		// It is missing or damaged; a new one only costs a use of the join token.
+		// The file is missing or damaged. A new key costs only one more use of the join token.
 		return undefined;
 	}
 }

@@ -20,7 +20,7 @@ export function createSealKey(): string {
 	return randomBytes(32).toString("base64");
 }
 
-/** Encrypts a text, so that a snapshot of the state alone does not reveal it. */
+/** Encrypts a string, so that a snapshot of the state alone does not reveal it. */
 export function seal(text: string, key: string): string {
 	const nonce = randomBytes(nonceBytes);
 	const cipher = createCipheriv(algorithm, Buffer.from(key, "base64"), nonce);
@@ -28,7 +28,7 @@ export function seal(text: string, key: string): string {
 	return Buffer.concat([nonce, cipher.getAuthTag(), sealed]).toString("base64");
 }
 
-/** Decrypts the output of `seal`. Fails with `SEAL_BROKEN` if the key is another one or the text was changed. */
+/** Decrypts the output of `seal`. Fails with `SEAL_BROKEN` if the key is wrong or the data was modified. */
 export function unseal(sealed: string, key: string): string {
 	const bytes = Buffer.from(sealed, "base64");
 	try {
@@ -41,8 +41,8 @@ export function unseal(sealed: string, key: string): string {
 }
 
 /**
- * Encrypts a text so that only the agent with this public key (P-256, PEM) can read it. Each text has a key of its own, which is agreed
- * between a new key pair and the agent's.
+ * Encrypts a string so that only the agent with this public key (P-256, PEM) can read it. Each string gets its own key,
+ * derived by ECDH from an ephemeral key pair and the agent's key.
  */
 export function sealFor(publicKey: string, text: string): string {
 	const own = generateKeyPairSync("ec", { namedCurve: "P-256" });
@@ -71,7 +71,7 @@ function agreedKey(privateKey: KeyObject, publicKey: KeyObject, salt: Uint8Array
 function broken(cause: unknown): DiscoError {
 	return new DiscoError(
 		"SEAL_BROKEN",
-		"this server cannot decrypt the key of the cluster's authority: its identity file belongs to another cluster; join it again",
+		"this server cannot decrypt the key of the cluster's CA: its identity file belongs to another cluster; join this server to the cluster again",
 		{ cause },
 	);
 }

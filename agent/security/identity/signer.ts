@@ -5,17 +5,26 @@ import { caHash } from "./ask-to-join.ts";
 import type { CaKey, Identity } from "./identity.ts";
 import { createSealKey, seal, sealFor, unseal, unsealOwn } from "./seal.ts";
 
-/** Days that the certificate of an agent is valid. Agents renew it after a third of them. */
+/** Validity in days of an agent's certificate. Agents renew it after a third of this time. */
 const certificateDays = 90;
 const caDays = 3650;
-/** Certificates are valid from this time before now, so that agents whose clocks are slow accept them. */
+/** Certificates are backdated by this much, so that agents with slow clocks accept them. */
 const slowClockMsMax = 3_600_000;
-/** Names of nodes that can be a part of a DNS name. Servers search the text of all names, so others must not get into it. */
+/**
+ * Node names that can be part of a DNS name. Other names must stay out of certificates, because servers search the text
+ * of all of a certificate's names.
+ */
 const dnsPattern = /^[\w.-]{1,63}$/;
-/** Former authorities through which new certificates can be verified. An agent that was off during more replacements has to join again. */
+/**
+ * Maximum number of previous CAs through which new certificates can be verified. An agent that was offline for more
+ * rotations than this must join again.
+ */
 const chainMax = 8;
 
-/** The key that signs the certificates of agents, as the replicated state has it (`SignerContent` in agent/state/enrollment-records.ts). */
+/**
+ * The key that signs agent certificates, as stored in the replicated state (`SignerContent` in
+ * agent/state/enrollment-records.ts).
+ */
 export interface Signer {
 	readonly certificate: string;
 	readonly chain: readonly string[];
@@ -23,7 +32,7 @@ export interface Signer {
 	readonly sealKeys: Readonly<Record<string, string>>;
 }
 
-/** The secrets with which a server decrypts the key of a signer. They are in its identity file. */
+/** The secrets from a server's identity file with which it decrypts a signer's key. */
 export interface SignerAccess {
 	readonly nodeId: string;
 	/** The private key of the server's certificate in PEM. */
@@ -32,11 +41,13 @@ export interface SignerAccess {
 	readonly sealKey: string;
 }
 
-/** Number of IDs that are cached, because the leader compares thousands of agents with the same authorities. */
+/** Number of IDs to cache. The leader compares thousands of agents with the same few CAs. */
 const cachedIdsMax = 32;
 const idCache = new BoundedMap<string, string>({ entriesMax: cachedIdsMax });
 
-/** Returns the ID of an authority: the SHA-256 of its public key in hexadecimal digits. All certificates of one key have the same ID. */
+/**
+ * Returns a CA's ID: the SHA-256 of its public key in hexadecimal. All certificates for the same key have the same ID.
+ */
 export function caId(certificate: string): string {
 	const cached = idCache.peek(certificate);
 	if (cached !== undefined) return cached;
@@ -45,35 +56,43 @@ export function caId(certificate: string): string {
 	return id;
 }
 
-/** The last access that could decrypt a signer's key, because thousands of agents renew their certificates together. */
+/**
+ * Caches each signer's seal key with the credentials that unlocked it, because thousands of agents may renew their
+ * certificates at the same time.
+ */
 const opened = new WeakMap<Signer, SignerAccess & { readonly found: string }>();
 
 /** Returns the seal key of a signer. Fails with `SEAL_BROKEN` if this server does not have it. */
 export function sealKeyOf(signer: Signer, { nodeId, privateKey, sealKey }: SignerAccess): string {
 	const last = opened.get(signer);
 	if (last?.nodeId === nodeId && last.privateKey === privateKey && last.sealKey === sealKey) return last.found;
+
 	const { sealedKey, sealKeys } = signer;
 	const given = Object.hasOwn(sealKeys, nodeId) ? sealKeys[nodeId] : undefined;
 	const found = given === undefined ? sealKey : unsealOwn(given, privateKey);
 	unseal(sealedKey, found);
+
 	opened.set(signer, { nodeId, privateKey, sealKey, found });
 	return found;
 }
 
-/** Returns what the identity file of a server contains about the signer. Fails with `SEAL_BROKEN`. */
+/** Returns the signer's data in the form that a server's identity file stores. Fails with `SEAL_BROKEN`. */
 export function caKeyOf(signer: Signer, access: SignerAccess): CaKey {
 	const { certificate, chain, sealedKey } = signer;
 	return { sealed: sealedKey, sealKey: sealKeyOf(signer, access), certificate, chain };
 }
 
-/** Returns the signer as the identity of a server knows it; undefined on a client. */
+/** Returns the signer that is stored in a server's identity, or undefined on a client. */
 export function ownSigner({ authorities, authorityKey }: Identity): Signer | undefined {
 	if (authorityKey === undefined) return undefined;
 	const { sealed: sealedKey, certificate = authorities.at(-1) ?? "", chain = [] } = authorityKey;
 	return { certificate, chain, sealedKey, sealKeys: {} };
 }
 
-/** Returns the `caId` of the key that signed the identity's certificate; empty if the identity does not contain that key. */
+/**
+ * Returns the `caId` of the key that signed the identity's certificate, or an empty string if the identity does not
+ * contain that key.
+ */
 export function signerIdOf({ certificate, authorities }: Pick<Identity, "certificate" | "authorities">): string {
 	const [own = "", ...chain] = certificate.match(/-----BEGIN [^-]+-----[^-]+-----END [^-]+-----\n?/g) ?? [];
 	const leaf = new X509Certificate(own);
@@ -86,8 +105,8 @@ export function signerAccess({ nodeId, privateKey, authorityKey }: Identity): Si
 }
 
 /**
- * Creates a signer with a new self-signed authority and a new seal key, which is encrypted for these servers. With `previous`, agents that trust
- * only that signer's authority accept the new one, too.
+ * Creates a signer with a new self-signed CA and a new seal key, which is encrypted for each of the given servers. If
+ * `previous` is given, agents that trust only the previous CA accept the new one too.
  */
 export function createSigner(
 	commonName: string,
@@ -99,9 +118,11 @@ export function createSigner(
 	},
 ): Signer & { readonly sealKey: string } {
 	const { nowMs, servers, previous } = parts;
+
 	const fromMs = nowMs - slowClockMsMax;
 	const { certificate, privateKey } = createCa({ commonName }, { days: caDays, nowMs: fromMs });
 	const sealKey = createSealKey();
+
 	return {
 		certificate,
 		chain: previous === undefined ? [] : chainFrom(previous, { certificate, commonName, nowMs: fromMs }),
@@ -111,7 +132,7 @@ export function createSigner(
 	};
 }
 
-/** Returns the certificates that lead from a new authority to the former ones, the newest first. The last one is self-signed. */
+/** Returns the certificates that link a new CA to the previous ones, newest first. The last one is self-signed. */
 function chainFrom(
 	{ signer, access }: { readonly signer: Signer; readonly access: SignerAccess },
 	next: { readonly certificate: string; readonly commonName: string; readonly nowMs: number },
@@ -127,13 +148,14 @@ function chainFrom(
 		},
 		createPrivateKey(unseal(signer.sealedKey, sealKeyOf(signer, access))),
 	);
+
 	const previous = signer.chain.length === 0 ? [signer.certificate] : signer.chain;
 	return [link, ...previous].slice(0, chainMax);
 }
 
 /**
- * Returns the signer of a datacenter whose authority another datacenter has signed. `certificates` (PEM) are that authority's own one and those that
- * lead from it to the authorities that agents trust.
+ * Returns the signer of a datacenter whose CA was signed by another datacenter. `certificates` (PEM) holds that CA's
+ * certificate, followed by the chain that leads to the CAs that agents trust.
  */
 export function datacenterSigner(certificates: string, privateKey: string): Signer & { readonly sealKey: string } {
 	const chain = certificates.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----\n?/g) ?? [];
@@ -141,20 +163,20 @@ export function datacenterSigner(certificates: string, privateKey: string): Sign
 	return { certificate: chain[0] ?? "", chain, sealedKey: seal(privateKey, sealKey), sealKeys: {}, sealKey };
 }
 
-/** Returns the ID of a datacenter's record, which is in the name of its authority; empty for another authority. */
+/** Extracts the ID of a datacenter's record from the name of its CA. Returns an empty string for any other CA. */
 export function datacenterIdOf(certificate: string): string {
 	return /^CN=disco \S+ ([\da-f-]{36})$/im.exec(new X509Certificate(certificate).subject)?.[1] ?? "";
 }
 
 /**
- * Signs the authority of another datacenter, which can then sign certificates for that datacenter only. Returns its certificate in PEM, followed by the
- * signer's `chain`, as for `datacenterSigner`. Fails with `SEAL_BROKEN`.
+ * Signs another datacenter's CA, which can then sign certificates for that datacenter only. Returns its certificate in
+ * PEM format followed by the signer's `chain`, as `datacenterSigner` expects. Fails with `SEAL_BROKEN`.
  */
 export function datacenterCertificateOf(
 	{ signer, domain }: { readonly signer: Signer; readonly domain: string },
 	ca: {
 		readonly datacenter: string;
-		/** ID of its record. Servers recognise the certificates of a removed datacenter by it. */
+		/** The ID of the datacenter's record. Servers use it to recognize the certificates of a removed datacenter. */
 		readonly id: string;
 		/** PEM. */
 		readonly publicKey: string;
@@ -167,7 +189,7 @@ export function datacenterCertificateOf(
 		publicKey,
 		nowMs: nowMs - slowClockMsMax,
 		commonName: `disco ${datacenter.slice(0, 20)} ${id}`,
-		// All agents have the second name, too, for programs on their machine.
+		// Every agent's certificate also contains `localhost`, for programs on the same machine.
 		permittedDomains: [`${datacenter}.${domain}`, "localhost"],
 	};
 	return signCa(issuerOf(signer, access), request) + signer.chain.join("");
@@ -184,20 +206,20 @@ export interface CertifiedAgent {
 	readonly nowMs: number;
 	/** Addresses at which other machines reach the agent's HTTPS API. */
 	readonly addresses?: readonly string[];
-	/** How long the certificate is valid (default: 90). */
+	/** Validity of the certificate in days (default: 90). */
 	readonly days?: number;
-	/** Further URIs in the certificate. */
+	/** Additional URIs for the certificate. */
 	readonly uris?: readonly string[];
 }
 
-/** Returns the certificate and the decrypted key of a signer. Fails with `SEAL_BROKEN`. */
+/** Returns a signer's certificate and its decrypted key. Fails with `SEAL_BROKEN`. */
 export function issuerOf(signer: Signer, access: SignerAccess): Ca {
 	return { certificate: signer.certificate, privateKey: unseal(signer.sealedKey, sealKeyOf(signer, access)) };
 }
 
 /**
- * Signs the certificate of an agent. Returns it in PEM, followed by the signer's `chain`: both belong into `Identity.certificate`. This is the
- * only place that signs certificates of agents. Fails with `SEAL_BROKEN`.
+ * Signs an agent's certificate. Returns it in PEM format followed by the signer's `chain`, which together make up
+ * `Identity.certificate`. This is the only function that signs agent certificates. Fails with `SEAL_BROKEN`.
  */
 export function certificateOf(
 	{ signer, domain }: { readonly signer: Signer; readonly domain: string },
@@ -205,18 +227,21 @@ export function certificateOf(
 	access: SignerAccess,
 ): string {
 	const { node, nodeId, kind, datacenter, publicKey, nowMs, addresses = [], days = certificateDays, uris = [] } = agent;
+
 	const subject = {
 		commonName: `${node.slice(0, 50)} ${kind}`,
-		// Programs on other machines reach the HTTPS API by the node's name or address, and check it.
+		// Programs on other machines reach the HTTPS API by the node's name or address, and verify the certificate against
+		// it.
 		dnsNames: [
 			`${kind}.${datacenter}.${domain}`,
 			...(dnsPattern.test(node) ? [`${node}.node.${datacenter}.${domain}`] : []),
 			"localhost",
 		],
 		ipAddresses: [...new Set(["127.0.0.1", "::1", ...addresses])],
-		// Servers recognise the certificate of a removed agent by this name.
+		// Servers use this URI to recognize the certificate of a removed agent.
 		uris: [...uris, `urn:uuid:${nodeId}`],
 	};
+
 	const validity = { days, nowMs: nowMs - slowClockMsMax };
 	return signCertificate(issuerOf(signer, access), { publicKey, subject, ...validity }) + signer.chain.join("");
 }

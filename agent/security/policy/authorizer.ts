@@ -18,13 +18,16 @@ export interface Permission {
 	readonly access: Access;
 }
 
-/** Answers whether a request is allowed. It is made from the token of the request. */
+/** Decides whether a request is allowed. It is built from the request's token. */
 export interface Authorizer {
-	/** `name` is the key, service or node of the request; empty for a resource without names (operator). */
+	/**
+	 * `name` is the key, service or node that the request is about. It is empty for a resource without names, such as
+	 * `operator`.
+	 */
 	allows(permission: Permission, name: string): boolean;
 	/** Returns whether all keys that begin with `prefix` may be deleted, including keys that do not exist yet. */
 	allowsTree(prefix: string): boolean;
 }
 
-/** Allows everything. It is used while ACLs are off. */
+/** Allows everything. Used while ACLs are disabled. */
 export const allowAll: Authorizer = { allows: () => true, allowsTree: () => true };

@@ -6,7 +6,7 @@ export interface BuiltinPolicy {
 	readonly rules: string;
 }
 
-/** The token of requests without one. It cannot be deleted. */
+/** The token that applies to requests without a token. It cannot be deleted. */
 export const anonymousToken = {
 	accessorId: "00000000-0000-0000-0000-000000000002",
 	secretId: "anonymous",
@@ -37,7 +37,7 @@ export function isRoleName(name: string): boolean {
 	return /^[\w-]{1,256}$/.test(name);
 }
 
-/** Returns rules for all resources, in the order and form in which servers return them. */
+/** Returns rules that grant `level` on all resources, in the order and format in which servers return them. */
 function everything(level: "read" | "write"): string {
 	const resources = [
 		"acl",
@@ -52,6 +52,7 @@ function everything(level: "read" | "write"): string {
 		"query",
 		"service",
 	];
+
 	return [...resources, "session"]
 		.map((resource) => {
 			if (["acl", "keyring", "operator", "mesh", "peering"].includes(resource)) return `\n${resource} = "${level}"`;

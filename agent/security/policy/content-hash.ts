@@ -1,7 +1,7 @@
 import { type Steps, sharedSteps, withoutPause } from "../../../lib/async/steps.ts";
 import { blake2b256, blake2b256InSteps } from "../../../lib/checksum/index.ts";
 
-/** The parts of policies, roles and tokens that their hash covers. */
+/** The fields that a policy's hash covers. The types below do the same for roles and tokens. */
 interface HashedPolicy {
 	readonly name: string;
 	readonly description: string;
@@ -34,8 +34,8 @@ interface HashedToken extends HashedGrants {
 }
 
 /**
- * Returns the hash that the API and replication show for a policy. Clients compare it to see whether the content has changed, so it is the
- * same as Consul's.
+ * Returns the hash of a policy, as used by the API and by replication. It matches Consul's, because clients compare it
+ * to detect changes.
  */
 export function policyHash(policy: HashedPolicy): Uint8Array {
 	return withoutPause(policyHashInSteps(policy));
@@ -49,7 +49,7 @@ export function* hashPolicies(policies: readonly HashedPolicy[]): Steps<void> {
 	}
 }
 
-/** Number of short policies that are hashed between two pauses. */
+/** Number of short policies to hash between yields. */
 const policiesPerStep = 16;
 
 function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {
@@ -60,7 +60,7 @@ function policyHashInSteps(policy: HashedPolicy): Steps<Uint8Array> {
 	return steps();
 }
 
-/** Rules can be long, and client agents ask for the policies of each token again and again. */
+/** Caches the hashes, because rules can be long and client agents request each token's policies repeatedly. */
 const policyHashes = new WeakMap<HashedPolicy, () => Steps<Uint8Array>>();
 
 /** Works like `policyHash`, for a role. */

@@ -6,15 +6,18 @@ import type { Decision } from "./rule-table.ts";
 /** The reasons why a request is allowed or denied. */
 export interface Explanation {
 	readonly allowed: boolean;
-	/** The rule that decided; undefined if the default policy did. */
+	/** The deciding rule, or undefined if the default policy decided. */
 	readonly decided: Rule | undefined;
-	/** Rules that match as well but do not apply, the strongest first. */
+	/** Rules that also match but do not apply, strongest first. */
 	readonly overruled: readonly Overruled[];
-	/** The smallest policy that would allow a denied request, if it were added. Empty if no policy can. */
+	/** The smallest policy that would allow a denied request if it were added. Empty if no policy can allow it. */
 	readonly missing: readonly RuleWords[];
 	/** Rules that no other policy can override. They have to be changed before the request can be allowed. */
 	readonly blocking: readonly Rule[];
-	/** A rule that would allow a denied request if it were for a prefix: `key "app/"` does not cover `app/db`. */
+	/**
+	 * An exact rule that would allow a denied request if it were a prefix rule. For example, `key "app/"` does not cover
+	 * `app/db`.
+	 */
 	readonly tooNarrow: Rule | undefined;
 }
 
@@ -23,26 +26,29 @@ export interface Overruled {
 	readonly because: string;
 }
 
-/** Explains the answer of `rights.allows` for the same arguments. */
+/** Explains the result of `permissions.allows` for the same arguments. */
 export function explain(permissions: Permissions, permission: Permission, name: string): Explanation {
 	const { resource, access } = permission;
 	const decision = permissions.find(resource, name);
 	const allowed = permissions.allows(permission, name);
+
 	const match = wholeResources.includes(resource) ? "whole" : "exact";
 	// Only keys have the level `list`.
 	const level = access === "list" && resource !== "key" ? "write" : access;
 	const needed = allowed ? [] : [{ wanted: { resource, match, name, level } as const, present: decision }];
+
 	const narrow = allowed ? undefined : permissions.findNarrow(resource, name);
 	const tooNarrow = narrow !== undefined && includes(narrow.level, access) ? narrow.rules[0] : undefined;
 	return { allowed, ...decidedBy(decision), ...remedy(needed), tooNarrow };
 }
 
-/** Explains the answer of `rights.allowsTree`. */
+/** Explains the result of `permissions.allowsTree`. */
 export function explainTree(permissions: Permissions, prefix: string): Explanation {
 	const { base, weaker } = permissions.findTree(prefix);
 	const tree: RuleWords = { resource: "key", match: "prefix", name: prefix, level: "write" };
 	const isCovered =
 		base === undefined ? defaultAllows(permissions.defaultPolicy, "key") : includes(base.level, "write");
+
 	const within = weaker.filter((decision) => decision !== base);
 	const needed = [
 		...(isCovered ? [] : [{ wanted: tree, present: base }]),
@@ -51,19 +57,22 @@ export function explainTree(permissions: Permissions, prefix: string): Explanati
 			return { wanted: { resource, match, name, level: "write" } as const, present: decision };
 		}),
 	];
+
 	const [first] = within;
 	const { decided, overruled } = decidedBy(isCovered && first !== undefined ? first : base);
 	return { allowed: permissions.allowsTree(prefix), decided, overruled, ...remedy(needed), tooNarrow: undefined };
 }
 
-/** Returns the deciding rule, and the others that match the same name. */
+/** Returns the deciding rule, and the other rules that match the same name. */
 function decidedBy(decision: Decision | undefined): Pick<Explanation, "decided" | "overruled"> {
 	if (decision === undefined) return { decided: undefined, overruled: [] };
+
 	const [decided, ...same] = decision.rules;
 	const overruled: Overruled[] = same.map((rule) => ({
 		rule,
 		because: rule.level === decided.level ? "says the same" : `${decided.level} takes precedence`,
 	}));
+
 	const because = decided.match === "exact" ? "the exact name takes precedence" : "a shorter prefix";
 	for (let { wider } = decision; wider !== undefined; wider = wider.wider) {
 		overruled.push(...wider.rules.map((rule) => ({ rule, because })));
@@ -71,7 +80,10 @@ function decidedBy(decision: Decision | undefined): Pick<Explanation, "decided" 
 	return { decided, overruled };
 }
 
-/** Returns the rules to add, or the rules that block them: a `deny` for the same name takes precedence over any added rule. */
+/**
+ * Returns the rules to add, or the rules that block them: a `deny` for the same name takes precedence over any added
+ * rule.
+ */
 function remedy(
 	needed: readonly { readonly wanted: RuleWords; readonly present: Decision | undefined }[],
 ): Pick<Explanation, "missing" | "blocking"> {

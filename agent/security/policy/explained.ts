@@ -3,7 +3,7 @@ import { compilePermissions } from "./permissions.ts";
 import { namedResources, type Policy, type Rule, ruleText, wholeResources } from "./rule.ts";
 import { explainNeed, type Need, smallestPolicy } from "./smallest-policy.ts";
 
-/** A need with its name in texts, for example `key:write`. */
+/** A need together with the display name of its permission, such as `key:write`. */
 export interface NamedNeed extends Need {
 	readonly permissionName: string;
 }
@@ -11,7 +11,7 @@ export interface NamedNeed extends Need {
 /** Consul's name for the permission to delete a tree of keys. */
 const tree = "key:write-prefix";
 
-/** All permissions by the names that users write. */
+/** All permissions, keyed by the names that users type. */
 export const permissionNames: ReadonlyMap<string, Need["permission"]> = new Map<string, Need["permission"]>([
 	...[...namedResources, ...wholeResources].flatMap((resource) =>
 		(["read", "write"] as const).map((access) => [`${resource}:${access}`, { resource, access }] as const),
@@ -25,12 +25,18 @@ export function nameOfPermission(permission: Need["permission"]): string {
 	return permission === "tree" ? tree : `${permission.resource}:${permission.access}`;
 }
 
-/** Returns whether a permission is for something with a name, such as a key, and not for a whole resource such as `operator`. */
+/**
+ * Returns whether a permission applies to named objects, such as keys, rather than to a whole resource such as
+ * `operator`.
+ */
 export function hasName(permission: Need["permission"]): boolean {
 	return permission === "tree" || namedResources.includes(permission.resource);
 }
 
-/** Explains whether policies allow some needs. The fields are those of the API and of `disco acl explain -format=json`. */
+/**
+ * Explains whether the policies satisfy the needs. The result has the fields of the API response and of
+ * `disco acl explain -format=json`.
+ */
 export function explainedNeeds(policies: readonly Policy[], defaultPolicy: DefaultPolicy, needs: readonly NamedNeed[]) {
 	const permissions = compilePermissions(policies, defaultPolicy);
 	const explained = needs.map((need) => {
@@ -46,6 +52,7 @@ export function explainedNeeds(policies: readonly Policy[], defaultPolicy: Defau
 			TooNarrow: tooNarrow === undefined ? null : ruleJson(tooNarrow),
 		};
 	});
+
 	return {
 		Allowed: explained.every(({ Allowed }) => Allowed),
 		Smallest: smallestPolicy(policies, defaultPolicy, needs)

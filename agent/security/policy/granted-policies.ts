@@ -23,12 +23,13 @@ export interface PolicyText {
 }
 
 /**
- * Returns the policies that are valid in a datacenter, including those of identities and templates. Unknown templates, for example from
- * newer versions, grant nothing.
+ * Returns the policies that apply in a datacenter, including those generated from identities and templates. Unknown
+ * templates, for example from newer versions, grant nothing.
  */
 export function grantedPolicies(granted: Granted, datacenter: string): readonly PolicyText[] {
 	const isValid = ({ datacenters }: { readonly datacenters: readonly string[] }) =>
 		datacenters.length === 0 || datacenters.includes(datacenter);
+
 	return [
 		...granted.policies.filter(isValid).map(({ name, rules }) => ({ name, rules })),
 		...granted.serviceIdentities

@@ -1,4 +1,4 @@
-/** Access control: reads the rules of policies, decides what they allow, and explains the decision. Pure. */
+/** Access control logic: parses policy rules, decides what they allow, and explains its decisions. It does no I/O. */
 export type { Access, Authorizer, Permission, Resource } from "./authorizer.ts";
 export { allowAll } from "./authorizer.ts";
 export {

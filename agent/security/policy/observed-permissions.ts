@@ -6,34 +6,40 @@ import type { Need } from "./smallest-policy.ts";
 import type { UseLog } from "./use-log.ts";
 
 /**
- * Returns a function that adds an observer to the rights of a token: what only the default policy allows is noted in the log. Every token gets
- * rights of its own, because lists are filtered once for all tokens that share them. The same rights get the same result for a minute; then
- * lists are filtered again, so that the log knows which uses continue.
+ * Returns a function that wraps a token's permissions so that anything allowed only by the default policy is recorded
+ * in `uses`. Each token gets its own wrapper, because lists are filtered only once for all tokens that share a
+ * permissions object. A wrapper is reused for a minute; after that, lists are filtered again, so that the log shows
+ * which uses are still occurring.
  *
- * With `countsOnly`, refusals are noted, too, and then allowed, except those about access control itself.
+ * With `countsOnly`, denials are also recorded and then allowed, except for the `acl` resource.
  */
 export function observer(uses: UseLog, countsOnly = false): <Found extends TokenPermissions>(found: Found) => Found {
 	const Kind = countsOnly ? CountedPermissions : ObservedPermissions;
 	let cache = new WeakMap<TokenPermissions, Map<string, TokenPermissions>>();
 	let byToken = new WeakMap<Authorizer, Map<string, Authorizer>>();
 	let { minute } = uses;
+
 	return <Found extends TokenPermissions>(found: Found): Found => {
 		if (uses.minute !== minute) {
 			cache = new WeakMap();
 			byToken = new WeakMap();
 			({ minute } = uses);
 		}
-		// A list is filtered once for the same rights, so every address has its own ones.
+
+		// Each client address needs its own wrapper too, because a list is filtered only once per permissions object.
 		const { address } = uses;
 		const present = cache.get(found)?.get(address);
 		if (present !== undefined) return present as Found;
+
 		const { permissions, accessorId } = found;
 		if (!isExplainable(permissions)) return found;
+
 		const observed = byToken.get(permissions) ?? new Map<string, Authorizer>();
 		byToken.set(permissions, observed);
 		const key = `${accessorId} ${address}`;
 		const own = observed.get(key) ?? new Kind(permissions, accessorId, uses);
 		observed.set(key, own);
+
 		const result = { ...found, permissions: own };
 		cache.set(found, (cache.get(found) ?? new Map()).set(address, result));
 		return result;
@@ -96,7 +102,10 @@ class ObservedPermissions implements Permissions {
 	}
 }
 
-/** Allows what the token may not do, and notes it. Access control itself stays protected, because a token that may change it can do everything. */
+/**
+ * Allows and records what the token would be denied. The `acl` resource stays protected, because a token that can
+ * change ACLs can do anything.
+ */
 class CountedPermissions extends ObservedPermissions {
 	override allows(permission: Permission, name: string): boolean {
 		if (super.allows(permission, name)) return true;

@@ -106,7 +106,7 @@ describe("parsePolicy", () => {
 		['acl = "list"', 'web:1:7: acl: "list" is not deny, read or write'],
 		["operator = true", "web:1:12: operator: a boolean is not deny, read or write"],
 		['mesh = "zap"', 'web:1:8: mesh: "zap" is not deny, read or write'],
-		['key "a" { }', 'web:1:5: key "a" has no policy; write key "a" { policy = "read" }'],
+		['key "a" { }', 'web:1:5: key "a" has no policy; use key "a" { policy = "read" }'],
 		['key = "read"', 'web:1:1: key needs a name and a block, as in key "web" { policy = "read" }'],
 		['{"key": {"a": "read"}}', 'web:1:10: key "a" needs a block, as in key "a" { policy = "read" }'],
 		['key "a" { policy = read }', "web:1:20: expected a value"],

@@ -12,7 +12,10 @@ import { nearest } from "../../../lib/text/nearest.ts";
 import type { Resource } from "./authorizer.ts";
 import { type Level, namedResources, type Policy, type Rule, wholeResources } from "./rule.ts";
 
-/** Accepted, because policies of clusters with a service mesh have them; disco has nothing that they could protect. */
+/**
+ * Resources that are accepted because policies from clusters with a service mesh contain them. disco has nothing for
+ * them to protect.
+ */
 const withoutEffect: readonly string[] = ["mesh", "peering"];
 const wholeKeys: readonly string[] = [...wholeResources, ...withoutEffect];
 const knownKeys: readonly string[] = [
@@ -21,17 +24,19 @@ const knownKeys: readonly string[] = [
 	...wholeKeys,
 ];
 
-/** Limits the number of faults that one error lists. */
+/** Maximum number of problems that one error lists. */
 const faultsMax = 20;
-/** Limits the number of warnings about a policy. */
+/** Maximum number of warnings for a policy. */
 const warningsMax = 100;
-/** Number of entries, blocks and strings that are looked at between two pauses. */
+/** Number of entries, blocks and strings to process between yields. */
 const perStep = 512;
 
 /**
- * Reads the rules of a policy, in HCL or JSON. Unknown resources are accepted with a warning, because Consul accepts them, too.
+ * Parses a policy's rules, in HCL or JSON. Unknown resources are accepted with a warning, because Consul accepts them
+ * too.
  *
- * Errors: `CONFIG_SYNTAX`, and `CONFIG_VALUE_INVALID` with a line for each fault. Every line begins with `NAME:LINE:COLUMN: `.
+ * Fails with `CONFIG_SYNTAX`, or with `CONFIG_VALUE_INVALID` and one line per problem. Every line begins with
+ * `NAME:LINE:COLUMN: `.
  */
 export function parsePolicy(text: string, name: string): Policy {
 	return withoutPause(readPolicy(text, name));
@@ -41,17 +46,19 @@ export function parsePolicy(text: string, name: string): Policy {
 export function* readPolicy(text: string, name: string): Steps<Policy> {
 	const reader = new RuleReader(name);
 	if (/\S/.test(text)) yield* reader.readAll(yield* readLenientConfig(text, name));
-	if (reader.faults.length > 0) {
-		const { faults } = reader;
-		const lines = faults.length > faultsMax ? [...faults.slice(0, faultsMax), "and more"] : faults;
+
+	if (reader.errors.length > 0) {
+		const { errors } = reader;
+		const lines = errors.length > faultsMax ? [...errors.slice(0, faultsMax), "and more"] : errors;
 		throw new DiscoError("CONFIG_VALUE_INVALID", lines.join("\n"));
 	}
+
 	return { name, rules: reader.rules, warnings: reader.warnings };
 }
 
 class RuleReader {
 	readonly rules: Rule[] = [];
-	readonly faults: string[] = [];
+	readonly errors: string[] = [];
 	readonly warnings: string[] = [];
 	readonly #policy: string;
 	#count = 0;
@@ -64,12 +71,14 @@ class RuleReader {
 		const wholes: ConfigEntry[] = [];
 		for (const entry of top.entries) {
 			if (this.#isPauseDue()) yield;
+
 			const key = entry.key.toLowerCase();
 			const resource = namedResources.find((each) => key === each || key === `${each}_prefix`);
 			if (resource !== undefined) yield* this.#readNamed(entry, resource, key === resource ? "exact" : "prefix");
 			else if (wholeKeys.includes(key)) wholes.push(entry);
 			else this.#unknown(entry, "resource", knownKeys);
 		}
+
 		for (const key of wholeKeys) this.#readWhole(lastOf(wholes, key, this.#replaced), key);
 	}
 
@@ -81,15 +90,20 @@ class RuleReader {
 	#readWhole(entry: ConfigEntry | undefined, key: string): void {
 		if (entry === undefined || entry.value.kind === "null") return;
 		if (entry.value.kind === "string" && entry.value.value === "") return;
+
 		const level = this.#level(entry.value, key, false);
 		const resource = wholeResources.find((each) => each === key);
 		if (level === undefined || resource === undefined) return;
 		this.rules.push({ resource, match: "whole", name: "", level, policy: this.#policy, line: entry.at.line });
 	}
 
-	/** Reads the blocks of a resource with names: `key "a" { ... }`, `{"key": {"a": { ... }}}`, and lists of these objects. */
+	/**
+	 * Reads the blocks of a resource with names: `key "a" { ... }`, `{"key": {"a": { ... }}}`, and lists of these
+	 * objects.
+	 */
 	*#readNamed({ key, value, at }: ConfigEntry, resource: Resource, match: "exact" | "prefix"): Steps<void> {
 		if (value.kind === "null") return;
+
 		const objects = value.kind === "list" ? value.items : [value];
 		for (const object of objects) {
 			if (this.#isPauseDue()) yield;
@@ -105,12 +119,14 @@ class RuleReader {
 		if (this.#isPauseDue()) yield;
 		const { key: name, value, at } = entry;
 		const path = `${key} ${quoteShort(name)}`;
+
 		if (value.kind === "string" && name.toLowerCase() === "policy") {
-			// `key_prefix { policy = "read" }` lacks its name, and Consul reads it as a rule for the name "policy".
-			this.#warn(at, `${key} has no name, so the rule is for the name "${name}"; write ${key} "NAME" { ... }`);
+			// `key_prefix { policy = "read" }` has no name, and Consul reads it as a rule for the name "policy".
+			this.#warn(at, `${key} has no name, so the rule is for the name "${name}"; use ${key} "NAME" { ... }`);
 			this.#add(this.#level(value, path, resource === "key"), { resource, match, name, at });
 			return;
 		}
+
 		for (const block of value.kind === "list" ? value.items : [value]) {
 			if (this.#isPauseDue()) yield;
 			if (block.kind === "object") yield* this.#readBlock(block, path, { resource, match, name, at });
@@ -124,10 +140,12 @@ class RuleReader {
 			if (this.#isPauseDue()) yield;
 			if (!fields.includes(entry.key.toLowerCase())) this.#unknown(entry, `field in ${path}:`, fields);
 		}
+
 		const policy = lastOf(block.entries, "policy", this.#replaced);
 		if (policy === undefined || policy.value.kind === "null") {
-			this.#fault(rule.at, `${path} has no policy; write ${path} { policy = "read" }`);
+			this.#fault(rule.at, `${path} has no policy; use ${path} { policy = "read" }`);
 		} else this.#add(this.#level(policy.value, path, rule.resource === "key"), rule);
+
 		const intentions = rule.resource === "service" ? lastOf(block.entries, "intentions", this.#replaced) : undefined;
 		const isSet = intentions?.value.kind !== "string" || intentions.value.value !== "";
 		if (intentions !== undefined && isSet) this.#level(intentions.value, `intentions of ${path}`, false);
@@ -138,19 +156,21 @@ class RuleReader {
 		this.rules.push({ resource, match, name, level, policy: this.#policy, line: at.line });
 	}
 
-	/** Reads a level without regard to case, as Consul does. */
+	/** Reads a level case-insensitively, as Consul does. */
 	#level(node: ConfigNode, path: string, hasList: boolean): Level | undefined {
 		const level = node.kind === "string" ? node.value.toLowerCase() : undefined;
 		if (level === "deny" || level === "read" || level === "write" || (hasList && level === "list")) return level;
-		const found =
-			node.kind === "string" ? quoteShort(node.value) : node.kind === "number" ? node.text : kinds[node.kind];
-		this.#fault(node.at, `${path}: ${found} is not ${hasList ? "deny, read, list or write" : "deny, read or write"}`);
+
+		const found = describeNode(node);
+		const expected = hasList ? "deny, read, list or write" : "deny, read or write";
+		this.#fault(node.at, `${path}: ${found} is not ${expected}`);
 		return undefined;
 	}
 
 	#unknown(entry: ConfigEntry, kind: string, known: readonly string[]): void {
 		// People write comments in JSON as {"//": "..."}.
 		if (entry.key === "//" || this.warnings.length >= warningsMax) return;
+
 		const meant = nearest(entry.key.toLowerCase(), known);
 		const advice = meant === undefined ? "" : `; did you mean ${meant}?`;
 		this.#warn(entry.at, `unknown ${kind} ${quoteShort(entry.key)} has no effect${advice}`);
@@ -161,7 +181,7 @@ class RuleReader {
 	};
 
 	#fault(at: Position, text: string): void {
-		if (this.faults.length <= faultsMax) this.faults.push(`${place(at)}: ${text}`);
+		if (this.errors.length <= faultsMax) this.errors.push(`${place(at)}: ${text}`);
 	}
 
 	#warn(at: Position, text: string): void {
@@ -170,6 +190,11 @@ class RuleReader {
 }
 
 const kinds = { bool: "a boolean", null: "null", list: "a list", object: "a block" } as const;
+
+function describeNode(node: ConfigNode): string {
+	if (node.kind === "string") return quoteShort(node.value);
+	return node.kind === "number" ? node.text : kinds[node.kind];
+}
 
 type RulePlace = Pick<Rule, "resource" | "match" | "name"> & { readonly at: Position };
 

@@ -6,8 +6,9 @@ import { compileInSteps, type DefaultPolicy, type Permissions } from "./permissi
 import type { Policy } from "./rule.ts";
 
 /**
- * Compiles the rights of tokens. Tokens with the same policies get the same object, so that lists filtered with it can be shared, too.
- * Policies are looked up by their text, so that nothing has to be removed from the cache when a policy changes.
+ * Compiles and caches the permissions of tokens. Tokens with the same policies get the same object, so that lists
+ * filtered with it can be shared too. Policies are keyed by their text, so nothing has to be invalidated when a policy
+ * changes.
  */
 export class PermissionsCache {
 	readonly #datacenter: string;
@@ -15,7 +16,7 @@ export class PermissionsCache {
 	readonly #policies: BoundedMap<string, () => Steps<Policy>>;
 	readonly #permissions: BoundedMap<string, () => Steps<Permissions>>;
 
-	/** Keeps at most `countMax` policies and `countMax` sets of policies, and removes the least recently used ones first. */
+	/** Keeps at most `countMax` policies and `countMax` policy sets, evicting the least recently used first. */
 	constructor(options: {
 		readonly datacenter: string;
 		readonly defaultPolicy: DefaultPolicy;
@@ -27,14 +28,17 @@ export class PermissionsCache {
 		this.#permissions = new BoundedMap({ entriesMax: options.countMax });
 	}
 
-	/** Fails with an error of `parsePolicy` if a stored policy cannot be read, because leaving it out could leave out a `deny`. */
+	/**
+	 * Throws the error from `parsePolicy` if a stored policy cannot be parsed, because skipping that policy could drop a
+	 * `deny`.
+	 */
 	permissionsOf(granted: Granted): Permissions {
 		return withoutPause(this.permissionsInSteps(granted));
 	}
 
-	/** Works like `permissionsOf`, in steps. Callers that need the same policy at the same time parse it only once. */
+	/** Works like `permissionsOf`, in steps. Concurrent callers that need the same policy parse it only once. */
 	permissionsInSteps(granted: Granted): Steps<Permissions> {
-		// The order of policies does not influence a decision.
+		// The order of policies does not affect any decision.
 		const texts = new Map(grantedPolicies(granted, this.#datacenter).map((text) => [keyOf(text), text]));
 		const keys = [...texts.keys()].sort();
 		return cached(this.#permissions, JSON.stringify(keys), () => this.#compile(keys, texts));
@@ -61,7 +65,7 @@ function cached<Value>(
 	return steps();
 }
 
-/** Number of small policies that are parsed between two pauses. */
+/** Number of small policies to parse between yields. */
 const policiesPerStep = 16;
 
 function keyOf({ name, rules }: PolicyText): string {

@@ -1,16 +1,17 @@
 import type { Authorizer } from "./authorizer.ts";
 
-/** The rights of a request's token, and the ID under which it may be shown. */
+/** The permissions of a request's token, and the ID that identifies the token in output. */
 export interface TokenPermissions {
-	/** May be shown and logged, unlike the secret. Empty while ACLs are off. */
+	/** Safe to display and log, unlike the secret. Empty while ACLs are disabled. */
 	readonly accessorId: string;
-	/** Tokens with the same policies have the same object, so that lists filtered with it can be shared. */
+	/** Tokens with the same policies share this object, so that lists filtered with it can be shared. */
 	readonly permissions: Authorizer;
 }
 
 /**
- * Finds the rights of tokens. A server finds them in its state and returns them immediately; a client agent may have to ask a server.
- * An empty secret stands for the anonymous token. Fails with `ACL_NOT_FOUND` (403 `ACL not found`) for an unknown or expired secret.
+ * Looks up the permissions of tokens. A server finds them in its state and returns them immediately; a client agent may
+ * have to ask a server. An empty secret means the anonymous token. Fails with `ACL_NOT_FOUND` (403 `ACL not found`) for
+ * an unknown or expired secret.
  */
 export interface PermissionsSource {
 	permissionsOf(secret: string): TokenPermissions | Promise<TokenPermissions>;

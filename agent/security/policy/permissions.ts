@@ -6,14 +6,14 @@ import { type Decision, RuleTable } from "./rule-table.ts";
 /** The decision for names that no rule matches (`acl.default_policy`). */
 export type DefaultPolicy = "allow" | "deny";
 
-/** Compiled policies. The functions that explain a decision use the same look-ups as those that take it. */
+/** Compiled policies. The functions that explain a decision use the same lookups as those that make it. */
 export interface Permissions extends Authorizer {
 	readonly defaultPolicy: DefaultPolicy;
 	/** Returns the decision that applies to a name, or undefined if the default policy applies. */
 	find(resource: Resource, name: string): Decision | undefined;
 	/**
-	 * Returns the decision of the longest exact rule for a shorter name that `name` begins with. It does not apply to `name`, but explains a
-	 * denial.
+	 * Returns the decision of the longest exact rule whose name is a proper prefix of `name`. That rule does not apply to
+	 * `name`, but it helps to explain a denial.
 	 */
 	findNarrow(resource: Resource, name: string): Decision | undefined;
 	/** Returns whether the permission applies to all names, including those that do not exist yet. */
@@ -25,13 +25,16 @@ export interface Permissions extends Authorizer {
 export interface TreeDecisions {
 	/** The decision of the longest prefix rule that covers the whole tree, or undefined if the default policy applies. */
 	readonly base: Decision | undefined;
-	/** Decisions within the tree with a lower level than `write`. A rule for the tree's own prefix can be `base`, too. */
+	/**
+	 * Decisions within the tree whose level is lower than `write`. A rule for the tree's own prefix can appear both here
+	 * and as `base`.
+	 */
 	readonly weaker: readonly Decision[];
 }
 
 const strengths: Readonly<Record<Level | Access, number>> = { deny: 0, read: 1, list: 2, write: 3 };
 
-/** Compiles the policies of a token. A rule for exactly the name decides, then the longest prefix, then the default policy. */
+/** Compiles a token's policies. An exact match takes precedence, then the longest prefix, then the default policy. */
 export function compilePermissions(policies: readonly Policy[], defaultPolicy: DefaultPolicy): Permissions {
 	return withoutPause(compileInSteps(policies, defaultPolicy));
 }
@@ -48,14 +51,14 @@ export function* compileInSteps(policies: readonly Policy[], defaultPolicy: Defa
 }
 
 /**
- * Returns whether the default policy allows access to a resource. It never covers `acl`, because a token that may write ACLs can grant
- * itself everything.
+ * Returns whether the default policy allows access to a resource. It never covers `acl`, because a token that may write
+ * ACLs can grant itself everything.
  */
 export function defaultAllows(defaultPolicy: DefaultPolicy, resource: Resource): boolean {
 	return defaultPolicy === "allow" && resource !== "acl";
 }
 
-/** Returns whether a level includes an access. */
+/** Returns whether a rule's level grants the requested access. */
 export function includes(level: Level, access: Access): boolean {
 	return strengths[level] >= strengths[access];
 }

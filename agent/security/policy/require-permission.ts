@@ -3,7 +3,10 @@ import type { Authorizer, Permission } from "./authorizer.ts";
 import type { Permissions } from "./permissions.ts";
 import type { TokenPermissions } from "./permissions-source.ts";
 
-/** Fails with `PERMISSION_DENIED` if the token does not have the permission. `name` is empty for resources without names. */
+/**
+ * Fails with `PERMISSION_DENIED` if the token does not have the permission. `name` is empty for resources without
+ * names.
+ */
 export function requirePermission(
 	{ accessorId, permissions }: TokenPermissions,
 	permission: Permission,
@@ -22,7 +25,10 @@ function isCompiled(permissions: Authorizer): permissions is Permissions {
 	return "allowsEvery" in permissions;
 }
 
-/** Returns the error for a request that a token does not allow. The text is Consul's, and never contains the token's secret. */
+/**
+ * Returns the error for a request that a token does not allow. The message matches Consul's, and never contains the
+ * token's secret.
+ */
 export function permissionDenied(accessorId: string, { resource, access }: Permission, name: string): DiscoError {
 	const on = name === "" ? "" : ` on ${JSON.stringify(name)}`;
 	return new DiscoError(

@@ -1,30 +1,30 @@
 import { type Steps, sortedInSteps } from "../../../lib/async/steps.ts";
 import type { Level, Rule } from "./rule.ts";
 
-/** All rules with the same kind of match and the same name, merged into one decision. */
+/** All rules with the same match type and name, merged into one decision. */
 export interface Decision {
 	readonly name: string;
 	readonly level: Level;
-	/** The rules, the deciding one first. */
+	/** The rules, with the deciding one first. */
 	readonly rules: readonly [Rule, ...Rule[]];
-	/** The decision that would apply without this one: that of the longest shorter prefix. */
+	/** The decision of the next shorter prefix, which would apply without this one. */
 	readonly wider: Decision | undefined;
 }
 
-/** The precedence of levels if several policies have a rule for the same name: the first of these that one of the rules sets applies. */
+/** If several policies have a rule for the same name, the level that comes first in this list wins. */
 const precedence: readonly Level[] = ["deny", "write", "list", "read"];
 
-/** Number of rules that are added between two pauses. */
+/** Number of rules to add between yields. */
 const rulesPerStep = 1024;
 
-/** The rules for one resource, prepared for look-ups by name. */
+/** The rules for one resource, indexed for lookups by name. */
 export class RuleTable {
 	readonly #exact = new Map<string, Decision>();
 	/** Sorted, so that a binary search finds the prefixes of a name. */
 	readonly #prefixes: readonly string[];
 	readonly #decisions: Decision[] = [];
 
-	/** Makes the table of the rules, which are all for the same resource. */
+	/** Builds a table from rules that are all for the same resource. */
 	static *of(rules: readonly Rule[]): Steps<RuleTable> {
 		const [exact, prefixes] = [new Map<string, Rule[]>(), new Map<string, Rule[]>()];
 		let count = 0;
@@ -33,16 +33,19 @@ export class RuleTable {
 			addByName(rule.match === "exact" ? exact : prefixes, rule);
 			if (++count % rulesPerStep === 0) yield;
 		}
+
 		const table = new RuleTable(yield* sortedInSteps([...prefixes.keys()]));
 		for (const name of table.#prefixes) {
 			// All shorter prefixes of this one are sorted before it.
 			table.#decisions.push(merged(prefixes.get(name) ?? [], table.longestPrefix(name)));
 			if (++count % rulesPerStep === 0) yield;
 		}
+
 		for (const [name, same] of exact) {
 			table.#exact.set(name, merged(same, table.longestPrefix(name)));
 			if (++count % rulesPerStep === 0) yield;
 		}
+
 		return table;
 	}
 
@@ -50,20 +53,21 @@ export class RuleTable {
 		this.#prefixes = prefixes;
 	}
 
-	/** Returns the decision for a name: that of the rule for exactly this name, otherwise that of the longest prefix. */
+	/** Returns the decision for a name: the exact match if there is one, otherwise the longest matching prefix. */
 	find(name: string): Decision | undefined {
 		return (this.#exact.size === 0 ? undefined : this.#exact.get(name)) ?? this.longestPrefix(name);
 	}
 
 	/** Returns the decision of the longest prefix that the name begins with. */
 	longestPrefix(name: string): Decision | undefined {
-		// Every prefix that sorts between the wanted one and the name begins with the wanted one.
+		// Any prefix that sorts between the longest match and the name starts with that match, so following `wider` finds
+		// it.
 		let found = this.#decisions[this.#firstAfter(name) - 1];
 		while (found !== undefined && !name.startsWith(found.name)) found = found.wider;
 		return found;
 	}
 
-	/** Returns the decision of the longest exact rule for a shorter name that `name` begins with. */
+	/** Returns the decision of the longest exact rule whose name is a proper prefix of `name`. */
 	narrow(name: string): Decision | undefined {
 		let longest: Decision | undefined;
 		for (const [start, decision] of this.#exact) {
@@ -73,20 +77,21 @@ export class RuleTable {
 		return longest;
 	}
 
-	/** Returns all decisions for names that begin with `prefix`, those of prefixes first. */
+	/** Returns the decisions for all names that begin with `prefix`, with prefix rules first. */
 	within(prefix: string): Decision[] {
 		const found: Decision[] = [];
 		for (let at = this.#firstFrom(prefix); this.#prefixes[at]?.startsWith(prefix); at++) {
 			const decision = this.#decisions[at];
 			if (decision !== undefined) found.push(decision);
 		}
+
 		for (const [name, decision] of this.#exact) if (name.startsWith(prefix)) found.push(decision);
 		return found;
 	}
 
 	/**
-	 * Returns the position of the first prefix that sorts after the name. It looks only at prefixes whose decision exists already, because
-	 * `of` calls it while it adds them.
+	 * Returns the position of the first prefix that sorts after the name. It considers only prefixes whose decision
+	 * already exists, because `of` calls it while adding them.
 	 */
 	#firstAfter(name: string): number {
 		let [low, high] = [0, this.#decisions.length];

@@ -1,6 +1,6 @@
 import type { Resource } from "./authorizer.ts";
 
-/** The level that a rule sets. Each one includes those before it; `list` exists only for keys. */
+/** The level that a rule grants. Each level includes the ones before it; `list` exists only for keys. */
 export type Level = "deny" | "read" | "list" | "write";
 
 /** One rule of a policy, and where it was written. */
@@ -13,18 +13,18 @@ export interface Rule {
 	readonly level: Level;
 	/** Name of the policy that contains the rule. */
 	readonly policy: string;
-	/** Line within the policy, from 1. */
+	/** Line within the policy, starting at 1. */
 	readonly line: number;
 }
 
-/** The parts of a rule that its text shows. */
+/** The fields of a rule that appear in its text. */
 export type RuleWords = Pick<Rule, "resource" | "match" | "name" | "level">;
 
 /** The rules of one policy. */
 export interface Policy {
 	readonly name: string;
 	readonly rules: readonly Rule[];
-	/** One line for each part of the text that has no effect, or a different one than it seems to have. */
+	/** One warning for each part of the text that has no effect, or not the effect that it appears to have. */
 	readonly warnings: readonly string[];
 }
 
@@ -40,10 +40,12 @@ export function ruleText({ resource, match, name, level }: RuleWords): string {
 	return `${resource}${match === "prefix" ? "_prefix" : ""} ${hclText(name)} { policy = "${level}" }`;
 }
 
-/** Quotes, backslashes, characters that a terminal does not show, and `${`, which begins a template in HCL. */
+/**
+ * Matches quotes, backslashes, characters that are invisible in a terminal, and `${`, which begins a template in HCL.
+ */
 const special = /["\\]|\$(?=\{)|(?! )[\p{C}\p{Z}\u115f\u1160\u3164\uffa0]/gu;
 
-/** Returns a text as an HCL string literal. */
+/** Quotes a string as an HCL string literal. */
 export function hclText(text: string): string {
 	return `"${text.replace(special, (character) => {
 		if (character === '"' || character === "\\") return `\\${character}`;

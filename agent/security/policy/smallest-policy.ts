@@ -15,8 +15,8 @@ export function explainNeed(permissions: Permissions, { permission, name }: Need
 }
 
 /**
- * Returns the smallest policy that would allow all needs if it were added to the others. It leaves out needs that no policy can allow
- * (`Explanation.blocking`).
+ * Returns the smallest policy that would satisfy all needs if it were added to the others. It omits needs that no
+ * policy can satisfy (see `Explanation.blocking`).
  */
 export function smallestPolicy(
 	policies: readonly Policy[],
@@ -24,6 +24,7 @@ export function smallestPolicy(
 	needs: readonly Need[],
 ): readonly RuleWords[] {
 	const rules = new Map<string, RuleWords>();
+
 	// The strongest needs come first, so that their rules cover weaker ones.
 	for (const need of [...needs].sort((a, b) => rank(a) - rank(b))) {
 		const added = [...rules.values()].map((rule) => ({ ...rule, policy: "", line: 0 }));
@@ -32,10 +33,14 @@ export function smallestPolicy(
 			rules.set(JSON.stringify([rule.resource, rule.match, rule.name]), rule);
 		}
 	}
+
 	return [...rules.values()];
 }
 
-/** Returns the position of a need in the order: first trees, those with the shortest prefix first, then single names by access. */
+/**
+ * Returns a need's sort key. Trees come first, shortest prefix first, followed by single names from the strongest
+ * access to the weakest.
+ */
 function rank({ permission, name }: Need): number {
 	if (permission === "tree") return name.length - Number.MAX_SAFE_INTEGER;
 	return ["write", "list", "read"].indexOf(permission.access);

@@ -3,30 +3,32 @@ import { permissionNames } from "./explained.ts";
 import { namedResources, type RuleWords } from "./rule.ts";
 import type { PermissionUse } from "./use-log.ts";
 
-/** Names below this number get a rule each. More of them get a rule for a prefix. */
+/** Up to this many names get one rule each. More names get a single prefix rule. */
 const exactMax = 5;
-/** Keys of one folder: so many of them become a rule for the folder. */
+/** This many keys in one directory are replaced by a rule for the directory. */
 const dirMin = 4;
 
 const accesses: readonly Access[] = ["write", "list", "read"];
 
 /**
- * Returns a small policy that allows what was seen, and similar things: other keys of a folder, and all services or nodes if there were many.
- * Nodes can always be read together, because they come and go.
+ * Returns a small policy that allows the observed uses and similar ones: other keys in the same directory, and all
+ * services or nodes if many were used. Read access to nodes is always granted for all nodes, because nodes come and go.
  */
 export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): readonly RuleWords[] {
 	const rules: RuleWords[] = [];
 	for (const access of accesses) {
 		for (const { permission: word, names, hasMore } of uses) {
 			const permission = permissionNames.get(word);
-			// Deleting a tree needs the permission to write everything in it.
+			// Deleting a tree requires write permission on everything in it.
 			const [resource, wanted] =
 				permission === "tree" ? (["key", "write"] as const) : [permission?.resource, permission?.access];
 			if (resource === undefined || wanted !== access) continue;
+
 			if (!namedResources.includes(resource)) {
 				if (!isCovered(rules, resource, "")) rules.push({ resource, match: "whole", name: "", level: access });
 				continue;
 			}
+
 			const missing = names.filter((name) => permission === "tree" || !isCovered(rules, resource, name));
 			const covering =
 				permission === "tree"
@@ -35,6 +37,7 @@ export function suggestedPolicy(uses: readonly Omit<PermissionUse, "ages">[]): r
 			rules.push(...covering.map((place) => ({ resource, ...place, level: access })));
 		}
 	}
+
 	return withoutRepeated(rules);
 }
 
@@ -43,7 +46,7 @@ interface Place {
 	readonly name: string;
 }
 
-/** Stronger rules come first, so a rule that matches is sufficient. */
+/** Stronger rules are added first, so any matching rule is sufficient. */
 function isCovered(rules: readonly RuleWords[], resource: Resource, name: string): boolean {
 	return rules.some(
 		(rule) => rule.resource === resource && (rule.match === "prefix" ? name.startsWith(rule.name) : rule.name === name),
@@ -58,7 +61,10 @@ function generalised(resource: Resource, access: Access, names: readonly string[
 	return names.length > exactMax ? everything : names.map((name) => ({ match: "exact", name }));
 }
 
-/** Replaces keys by their folder, and folders by the one above, as long as a folder has several of them. */
+/**
+ * Replaces keys with their directory, and directories with their parent, as long as a directory contains at least
+ * `dirMin` of them.
+ */
 function dirs(keys: readonly string[]): readonly Place[] {
 	let places: readonly Place[] = keys.map((name) => ({ match: "exact", name }));
 	for (;;) {
@@ -70,7 +76,7 @@ function dirs(keys: readonly string[]): readonly Place[] {
 	}
 }
 
-/** Returns the folder of a key or folder: `a/` for `a/b` and `a/b/`. */
+/** Returns the parent directory of a key or directory: `a/` for both `a/b` and `a/b/`. */
 function parent(name: string): string {
 	return name.slice(0, name.lastIndexOf("/", name.length - 2) + 1);
 }

@@ -10,12 +10,15 @@ export interface PolicyTemplate {
 	readonly rules: (name: string) => string;
 }
 
-/** Returns whether an identity may have this name. Services and nodes in the catalog may have other names, too. */
+/** Returns whether a name is valid for a service or node identity. The catalog allows more names than this. */
 export function isIdentityName(name: string): boolean {
 	return name.length <= 256 && /^[a-z0-9](?:[a-z0-9_-]*[a-z0-9])?$/.test(name);
 }
 
-/** Returns the rules of a service identity: it may register the service and its proxy, and find all others. */
+/**
+ * Returns the rules of a service identity, which may register the service and its proxy, and discover all other
+ * services.
+ */
 export function serviceIdentityRules(service: string): string {
 	return identityText([
 		exact("service", service, "write"),
@@ -25,12 +28,14 @@ export function serviceIdentityRules(service: string): string {
 	]);
 }
 
-/** Returns the rules of a node identity: its agent may register the node, and compare its services with the catalog. */
+/**
+ * Returns the rules of a node identity, whose agent may register the node and compare its services with the catalog.
+ */
 export function nodeIdentityRules(node: string): string {
 	return identityText([exact("node", node, "write"), all("service", "read")]);
 }
 
-/** All templates, in the order of their names. */
+/** All templates, sorted by name. */
 export const policyTemplates: readonly PolicyTemplate[] = [
 	template("builtin/dns", "Answer DNS queries", [all("node", "read"), all("service", "read"), all("query", "read")]),
 	{ name: "builtin/node", about: "Run an agent on a node", needsName: true, rules: nodeIdentityRules },
@@ -50,7 +55,7 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 	template("disco/balancer", "Serve routes with disco-template balancer", [
 		all("service", "read"),
 		all("node", "read"),
-		// For the name of the agent's node, and for the reports of the other balancers.
+		// Needed to read the name of the agent's node, and the reports of the other balancers.
 		all("agent", "read"),
 		all("session", "write"),
 		{ resource: "key", match: "prefix", name: "disco/routes/", level: "read" },
@@ -64,16 +69,16 @@ export const policyTemplates: readonly PolicyTemplate[] = [
 	]),
 	template("disco/metrics", "Read the metrics of agents", [all("agent", "read")]),
 	template("disco/registrator", "Register containers with disco-registrator", [all("service", "write")]),
-	template("disco/replication", "Copy policies, roles and tokens to another datacenter", [
+	template("disco/replication", "Replicate policies, roles and tokens to another datacenter", [
 		{ resource: "acl", match: "whole", name: "", level: "write" },
-		// The other datacenter follows the cluster's authorities under this name, which no node has.
+		// The other datacenter tracks the cluster's CAs under a name with this prefix, which no real node has.
 		{ resource: "node", match: "prefix", name: "*.", level: "write" },
 	]),
 	template("disco/template", "Render files from services, nodes and keys with disco-template", [
 		all("service", "read"),
 		all("node", "read"),
 		all("key", "read"),
-		// For `{{ node }}` without a name, which reads the agent's own.
+		// Needed for `{{ node }}` without a name, which reads the agent's own node.
 		all("agent", "read"),
 	]),
 ];
@@ -86,7 +91,10 @@ function textOf(rules: readonly RuleWords[]): string {
 	return rules.map((rule) => `${ruleText(rule)}\n`).join("");
 }
 
-/** Returns the text in Consul's layout, because clients see it in expanded tokens, and its bytes are also the policy's ID. */
+/**
+ * Formats rules exactly as Consul does, because clients see the text in expanded tokens, and its bytes also form the
+ * policy's ID.
+ */
 function identityText(rules: readonly RuleWords[]): string {
 	return rules.map((rule) => `\n${ruleText(rule).replace(/ \{ (.*) \}$/, " {\n\t$1\n}")}`).join("");
 }

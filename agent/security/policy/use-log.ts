@@ -1,10 +1,10 @@
 import { nameOfPermission } from "./explained.ts";
 import type { Need } from "./smallest-policy.ts";
 
-/** A permission that a token used and that only the default policy gave it. */
+/** The permissions that a token used and that only the default policy granted. */
 export interface TokenUses {
 	readonly accessorId: string;
-	/** The machine whose programs sent the requests; empty if it was not recorded. */
+	/** The address of the machine that sent the requests, or an empty string if it was not recorded. */
 	readonly address: string;
 	readonly uses: readonly PermissionUse[];
 }
@@ -13,7 +13,7 @@ export interface PermissionUse {
 	/** Such as `key:write`. */
 	readonly permission: string;
 	readonly names: readonly string[];
-	/** Whether there were more names than are remembered, which are the latest ones. */
+	/** Whether older names were dropped. Only the most recent names are kept. */
 	readonly hasMore: boolean;
 	/** Seconds since the last use of each name, in the order of `names`. */
 	readonly ages: readonly number[];
@@ -21,17 +21,17 @@ export interface PermissionUse {
 
 const tokensMax = 1_000;
 const namesMax = 1_000;
-/** Limits the names of all tokens together. Each permission keeps at least its latest name. */
+/** Maximum number of names across all tokens. Each permission still keeps at least its most recent name. */
 const allNamesMax = 50_000;
 
 interface Entry extends Pick<TokenUses, "accessorId" | "address"> {
-	/** The names have the time of their last use. Those that were used longest ago are first. */
+	/** `names` maps each name to the time of its last use, least recently used first. */
 	readonly permissions: Map<string, { readonly names: Map<string, number>; hasMore: boolean }>;
 }
 
-/** Remembers a limited number of uses, until the agent ends. */
+/** Records a limited number of uses in memory, until the agent stops. */
 export class UseLog {
-	/** By accessor ID and address. */
+	/** Keyed by accessor ID and address. */
 	readonly #tokens = new Map<string, Entry>();
 	readonly #source: () => string;
 	readonly #nowMs: () => number;
@@ -39,18 +39,18 @@ export class UseLog {
 	#version = 0;
 	#noted = 0;
 
-	/** `source` returns the address of the present request, and `nowMs` the time of a clock that never goes back. */
+	/** `source` returns the address of the current request, and `nowMs` reads a monotonic clock. */
 	constructor(source: () => string = () => "", nowMs: () => number = () => 0) {
 		this.#source = source;
 		this.#nowMs = nowMs;
 	}
 
-	/** Returns the address of the present request; empty if it is not recorded. */
+	/** The address of the current request, or an empty string if it is not recorded. */
 	get address(): string {
 		return this.#source();
 	}
 
-	/** Changes every minute. Callers then repeat earlier decisions, so that they are noted again. */
+	/** Changes every minute. Callers then re-evaluate earlier decisions, so that those are recorded again. */
 	get minute(): number {
 		return Math.floor(this.#nowMs() / 60_000);
 	}
@@ -60,7 +60,7 @@ export class UseLog {
 		return this.#version;
 	}
 
-	/** Counts the uses that this agent has seen itself. */
+	/** The number of uses that this agent has observed itself. */
 	get noted(): number {
 		return this.#noted;
 	}
@@ -70,7 +70,7 @@ export class UseLog {
 		this.#add({ accessorId, address: this.#source() }, nameOfPermission(permission), name, this.#nowMs());
 	}
 
-	/** Adds what another agent has seen. */
+	/** Adds the uses that another agent has observed. */
 	merge(seen: readonly TokenUses[]): void {
 		const nowMs = this.#nowMs();
 		for (const { uses, ...by } of seen) {
@@ -104,12 +104,14 @@ export class UseLog {
 			entry = { accessorId, address, permissions: new Map() };
 			this.#tokens.set(key, entry);
 		}
+
 		const { permissions } = entry;
 		let use = permissions.get(permission);
 		if (use === undefined) {
 			use = { names: new Map(), hasMore: false };
 			permissions.set(permission, use);
 		}
+
 		const { names } = use;
 		const before = names.get(name);
 		if (before !== undefined) {
@@ -118,6 +120,7 @@ export class UseLog {
 			names.set(name, lastMs);
 			return;
 		}
+
 		if (!use.hasMore) this.#version++;
 		const [oldest] = names;
 		if (oldest !== undefined && (names.size >= namesMax || this.#nameCount >= allNamesMax)) {
@@ -126,6 +129,7 @@ export class UseLog {
 			names.delete(oldest[0]);
 			this.#nameCount--;
 		}
+
 		names.set(name, lastMs);
 		this.#nameCount++;
 	}

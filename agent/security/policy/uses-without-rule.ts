@@ -3,12 +3,13 @@ import type { Permissions } from "./permissions.ts";
 import { explainNeed } from "./smallest-policy.ts";
 import type { PermissionUse } from "./use-log.ts";
 
-/** Returns the uses that these rights do not allow. The default policy of the rights must be `deny`. */
+/** Returns the uses that `permissions` does not allow. Its default policy must be `deny`. */
 export function usesWithoutRule(uses: readonly PermissionUse[], permissions: Permissions): readonly PermissionUse[] {
 	return uses.flatMap((use) => {
 		const permission = permissionNames.get(use.permission);
-		// A newer agent may have reported it.
+		// Keep unknown permissions, because a newer agent may have reported them.
 		if (permission === undefined) return [use];
+
 		const missing = [...use.names.keys()].filter(
 			(at) => !explainNeed(permissions, { permission, name: use.names[at] ?? "" }).allowed,
 		);

@@ -13,6 +13,6 @@ test("a client has its server's certificate authority, which signs keys of servi
 	const root = new X509Certificate(value?.roots[0]?.certificate ?? "");
 	expect(new X509Certificate(signed.certificate).verify(root.publicKey)).toBe(true);
 	await expect(during(clock, client.authority.signService({ service: "web", publicKey: "x" }, write))).rejects.toThrow(
-		"the public key to sign cannot be read",
+		"cannot parse the public key to sign",
 	);
 });

@@ -9,7 +9,7 @@ import { isReserved, isUuid, reservedText } from "./ids.ts";
 import { shownToken } from "./links.ts";
 import { written } from "./policies.ts";
 
-/** Returns a token that may do everything. */
+/** Returns a token that has every permission. */
 export function managementToken(ids: {
 	readonly accessorId: string;
 	readonly secretId: string;
@@ -33,12 +33,13 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 	const { settings, tables, change, clock, random, logger } = family;
 
 	/**
-	 * Returns the index of the last bootstrap, or 0 before the first one. Fails if an operator has not allowed another bootstrap in the reset
-	 * file.
+	 * Returns the index of the last bootstrap, or 0 if there has been none. Fails unless an operator has allowed another
+	 * bootstrap by writing that index to the reset file.
 	 */
 	async function resetIndex(): Promise<number> {
 		const { bootstrapIndex } = tables();
 		if (bootstrapIndex === 0) return 0;
+
 		const given = await settings.resetFile.read();
 		const text =
 			given === 0
@@ -52,14 +53,17 @@ export function bootstrapEndpoint(family: AclFamily): Pick<AclEndpoints, "bootst
 		async bootstrap(secretId, options) {
 			const index = await resetIndex();
 			if (secretId !== "") requireSecret(secretId);
+
 			// The file is removed before the write, so that it cannot allow another bootstrap after a snapshot was restored.
 			if (index !== 0) await settings.resetFile.remove();
+
 			const token = managementToken({
 				accessorId: uuid(random),
 				secretId: secretId || uuid(random),
 				description: "Bootstrap Token (Global Management)",
 				createdMs: clock.nowMs(),
 			});
+
 			await change(options, { kind: "bootstrap", token, resetIndex: index });
 			logger.info("the first management token was created", { accessor: token.accessorId });
 			return shownToken(tables(), written(tables().tokens.get(token.accessorId).value, "token"));

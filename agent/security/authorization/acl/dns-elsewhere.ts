@@ -2,16 +2,17 @@ import type { AclEndpoints } from "../../../endpoints/index.ts";
 import type { AclTables, AclTokenRecord } from "../../../state/index.ts";
 
 /**
- * Accessor ID of the global token for DNS queries about other datacenters. Agents have local tokens for DNS, so that they can join while the primary
- * datacenter is away, but other datacenters do not know these.
+ * Accessor ID of the global token for DNS queries about other datacenters. Agents use local tokens for DNS, so that
+ * they can join while the primary datacenter is unavailable, but other datacenters do not know those tokens.
  */
 const accessorId = "d15c0000-0000-4000-8000-000000000053";
 const template = "builtin/dns";
 
-/** Creates the token in the primary datacenter, from which all others copy it. */
+/** Creates the token in the primary datacenter, from which the others replicate it. */
 export async function createDnsElsewhere(acl: AclEndpoints): Promise<void> {
 	const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 	if ((await acl.token(accessorId, read)).value !== undefined) return;
+
 	const input = {
 		accessorId,
 		secretId: "",
@@ -24,13 +25,18 @@ export async function createDnsElsewhere(acl: AclEndpoints): Promise<void> {
 		templatedPolicies: [{ template, name: "", datacenters: [] }],
 		local: false,
 	};
+
 	await acl.setToken(input, true, { datacenter: "", token: "" });
 }
 
-/** Returns a function that returns the token to send to another datacenter: the one above instead of an agent's own, which has the same rights. */
+/**
+ * Returns a function that picks the secret to send to another datacenter. It replaces an agent's local DNS token with
+ * the global one, which has the same permissions.
+ */
 export function tokenElsewhere(tables: () => AclTables): (secret: string) => string {
 	return (secret) => {
 		if (secret === "") return secret;
+
 		const { tokens } = tables();
 		const token = tokens.withSecret(secret).value;
 		return token?.local === true && isForDns(token) ? (tokens.get(accessorId).value?.secretId ?? secret) : secret;

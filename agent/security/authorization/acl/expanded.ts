@@ -4,7 +4,10 @@ import { nodeIdentityRules, policyTemplates, serviceIdentityRules } from "../../
 import type { AclSettings } from "./family.ts";
 import { shownRole, shownToken } from "./links.ts";
 
-/** Returns a token with all policies that decide about its rights, including those generated from identities and templates. */
+/**
+ * Returns a token with all the policies that determine its permissions, including those generated from identities and
+ * templates.
+ */
 export function expandedToken(
 	tables: AclTables,
 	token: AclTokenRecord,
@@ -23,7 +26,10 @@ export function expandedToken(
 	};
 }
 
-/** Returns the policies that identities and templates stand for, each once. They are in no table, so their indexes are 0. */
+/**
+ * Returns the distinct policies generated from identities and templates. They are not stored in a table, so their
+ * indexes are 0.
+ */
 export function generatedPolicies(grants: Omit<AclGrants, "policies">): readonly AclPolicyRecord[] {
 	const generated = [
 		...grants.serviceIdentities.map(({ service, datacenters }) =>
@@ -38,10 +44,11 @@ export function generatedPolicies(grants: Omit<AclGrants, "policies">): readonly
 			return [generatedPolicy(rules, `templated policy ${JSON.stringify(template)}`, datacenters)];
 		}),
 	];
+
 	return [...new Map(generated.map((policy) => [policy.id, policy])).values()];
 }
 
-/** Consul's IDs of such policies are the rules in hexadecimal digits, followed by the FNV-1a hash of an empty text. */
+/** Consul's ID for a generated policy is its rules in hexadecimal, followed by the FNV-1a hash of the empty string. */
 const emptyHash = "6c62272e07bb014262b821756295c58d";
 
 function generatedPolicy(rules: string, source: string, datacenters: readonly string[]): AclPolicyRecord {

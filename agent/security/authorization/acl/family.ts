@@ -9,51 +9,59 @@ import type { SelectorFilter } from "./login/claims.ts";
 export interface AclSettings {
 	readonly defaultPolicy: "allow" | "deny";
 	readonly downPolicy: string;
-	/** Secret of the management token that the first leader creates; empty for none. */
+	/** Secret of the management token that the first leader creates. If empty, no such token is created. */
 	readonly initialManagement: string;
 	/** Whether the leader creates the policy `builtin/global-read-only`, which Consul 1.14 does not have. */
 	readonly hasReadOnlyPolicy: boolean;
-	/** Whether a method with `OIDCDiscoveryURL` and without `BoundAudiences` accepts tokens for any audience, as in Consul. */
+	/**
+	 * Whether an auth method with `OIDCDiscoveryURL` but no `BoundAudiences` accepts tokens for any audience, as in
+	 * Consul.
+	 */
 	readonly allowsAnyAudience?: boolean;
-	/** The file in which an operator confirms another bootstrap. */
+	/** The file that an operator writes to allow another bootstrap. */
 	readonly resetFile: ResetFile;
 	readonly selectorFilter: SelectorFilter;
-	/** Records the requests to this server that only the default policy allows. */
+	/** Records the requests to this server that are allowed only because of the default policy. */
 	readonly uses?: UseLog;
 	/** Absent in the primary datacenter. */
 	readonly primary?: PrimaryDatacenter;
 }
 
-/** The datacenter in which policies, roles and global tokens are written. All others copy them. */
+/** The datacenter in which policies, roles and global tokens are written. All other datacenters replicate them. */
 export interface PrimaryDatacenter {
 	readonly name: string;
 	/** Returns the endpoints of its servers. Fails with `DATACENTER_UNKNOWN`. */
 	readonly endpoints: () => AclEndpoints;
-	/** Returns the token for copying. To copy tokens, it needs `acl:write`, otherwise `acl:read`. */
+	/** Returns the replication token. It needs `acl:write` if tokens are replicated, and `acl:read` otherwise. */
 	readonly token: () => string;
-	/** Whether tokens are copied, too. Otherwise, global tokens are looked up in the primary datacenter. */
+	/** Whether tokens are replicated too. If not, global tokens are looked up in the primary datacenter. */
 	readonly copiesTokens: boolean;
 }
 
-/** `acl-bootstrap-reset` in the data folder. It contains the index of the last bootstrap. */
+/** The file `acl-bootstrap-reset` in the data directory. It contains the index of the last bootstrap. */
 export interface ResetFile {
-	/** Returns the index, or 0 without a valid file. */
+	/** Returns the index, or 0 if the file is missing or invalid. */
 	read(): Promise<number>;
 	remove(): Promise<void>;
 }
 
-/** The objects that all ACL endpoints use. */
+/** The dependencies shared by all ACL endpoints. */
 export interface AclFamily {
 	readonly server: Server;
 	readonly settings: AclSettings;
 	readonly datacenter: string;
 	readonly clock: Clock;
-	/** Returns whether the clock was compared with those of the other servers. Until then, no expired token is deleted. */
+	/**
+	 * Returns whether this server's clock has been compared with the other servers' clocks. Until then, expired tokens
+	 * are not deleted.
+	 */
 	readonly isClockCompared: () => boolean;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** Returns the present tables, because restoring a snapshot replaces them. */
+	/** Returns the current tables. This is a function because restoring a snapshot replaces them. */
 	readonly tables: () => AclTables;
-	/** Makes all changes or none. Returns false if a condition does not hold. Fails with `SERVERS_OUTDATED`. */
+	/**
+	 * Applies the changes atomically. Returns false if a precondition does not hold. Can fail with `SERVERS_OUTDATED`.
+	 */
 	readonly change: (options: WriteOptions, ...changes: readonly AclChange[]) => Promise<boolean>;
 }

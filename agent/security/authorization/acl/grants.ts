@@ -14,12 +14,15 @@ export function checkedIdentities(given: Identities, owner: "token" | "role", is
 		}
 		if (!isIdentityName(service)) throw aclInvalid(`Service identity ${JSON.stringify(service)} ${invalidName}`);
 	}
+
 	for (const { node, datacenter } of given.nodeIdentities) {
 		if (node === "") throw aclInvalid(`Node identity is missing the node name field on this ${owner}`);
 		if (datacenter === "") throw aclInvalid(`Node identity is missing the datacenter field on this ${owner}`);
 		if (!isIdentityName(node)) throw aclInvalid(`Node identity ${invalidName}`);
 	}
+
 	for (const { template, name } of given.templatedPolicies) requireTemplate(template, name, owner);
+
 	return {
 		serviceIdentities: mergedServices(given.serviceIdentities),
 		nodeIdentities: unique(given.nodeIdentities),
@@ -31,9 +34,11 @@ const invalidName = "has an invalid name. Only lowercase alphanumeric characters
 
 function requireTemplate(template: string, name: string, owner: "token" | "role"): void {
 	if (template === "") throw aclInvalid(`templated policy is missing the template name field on this ${owner}`);
+
 	const shown = JSON.stringify(template);
 	const found = policyTemplates.find((each) => each.name === template);
 	if (found === undefined) throw aclInvalid(`no such ACL templated policy with Name ${shown}`);
+
 	if (found.needsName && !isIdentityName(name)) {
 		throw aclInvalid(`validation error for templated policy ${shown}: the variable Name ${invalidName}`);
 	}
@@ -42,7 +47,10 @@ function requireTemplate(template: string, name: string, owner: "token" | "role"
 	}
 }
 
-/** Merges identities of the same service. One without datacenters stays valid everywhere. */
+/**
+ * Merges identities of the same service. An identity without datacenters is valid everywhere, and stays so after the
+ * merge.
+ */
 function mergedServices(given: AclGrants["serviceIdentities"]): AclGrants["serviceIdentities"] {
 	const merged = new Map<string, ReadonlySet<string>>();
 	for (const { service, datacenters } of given) {

@@ -5,14 +5,17 @@ import { hashPolicies } from "../../policy/index.ts";
 
 type Policies = Parameters<typeof hashPolicies>[0];
 
-/** Resolves with a value after the hashes of its policies were computed in slices, so that `policyHash` does not block. */
+/**
+ * Waits for a value, then precomputes the hashes of its policies in time slices, so that `policyHash` does not block
+ * the event loop.
+ */
 async function withHashes<Value>(value: Promise<Value>, policiesOf: (value: Value) => Policies): Promise<Value> {
 	const resolved = await value;
 	await inSlices(hashPolicies(policiesOf(resolved)), nodeClock);
 	return resolved;
 }
 
-/** Returns the endpoints whose answers contain policies, for callers that show their hashes. */
+/** Wraps the endpoints whose results contain policies, for callers that display the policies' hashes. */
 export function hashingPolicies(
 	acl: AclEndpoints,
 ): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "expandedToken"> {

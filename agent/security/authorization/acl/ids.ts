@@ -19,21 +19,27 @@ export function reservedText(): string {
 	return `UUIDs with the prefix "${reservedPrefix}" are reserved`;
 }
 
-/** Fails with Consul's text if no record of this kind can have the ID. */
+/** Fails with Consul's message if the ID is not a valid key for this kind of record. */
 export function requireKey(id: string, kind: AclKind): void {
 	const fault = faultOf(id, kind === "policy" || kind === "role");
 	if (fault !== undefined) throw aclInvalid(`failed acl ${kind} lookup: index error: ${fault}`);
 }
 
-/** Returns why the ID cannot be a key. Consul has different texts for its older and newer tables. */
+/**
+ * Returns why the ID is not a valid key, or undefined if it is valid. Consul words these errors differently for its
+ * older and newer tables.
+ */
 function faultOf(id: string, isNewer: boolean): string | undefined {
 	const bytes = new TextEncoder().encode(id);
 	if (bytes.length !== 36) return "UUID must be 36 characters";
+
 	const hyphens = id.split("-").length - 1;
 	if (hyphens > 4) return `${isNewer ? "Input" : "UUID"} should have maximum 4 "-"; got ${hyphens}`;
 	if (hyphens % 2 === 1) return `${isNewer ? "Input" : "UUID"} (without hyphens) must be even length`;
+
 	const wrong = bytes.find((byte) => !/[\da-f-]/i.test(String.fromCharCode(byte)));
 	if (wrong === undefined) return undefined;
+
 	const code = wrong.toString(16).toUpperCase().padStart(4, "0");
 	const shown = `U+${code} '${String.fromCharCode(wrong)}'`;
 	return `${isNewer ? "Invalid" : "invalid"} UUID: encoding/hex: invalid byte: ${shown}`;

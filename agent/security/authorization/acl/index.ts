@@ -31,7 +31,7 @@ const noReplication: AclReplicationStatus = {
 	lastError: "",
 };
 
-/** Returns the ACL endpoints of a server. They check no permissions: the guard in front of them does. */
+/** Returns the ACL endpoints of a server. They do not check permissions; the guard in front of them does. */
 export function aclEndpoints(
 	server: Server,
 	parts: {
@@ -52,17 +52,20 @@ export function aclEndpoints(
 		tables: () => server.store.acl,
 		async change(options, ...changes) {
 			if (pool?.knowNewCommands?.() === false) {
-				const text = "access control needs a newer disco on all servers; upgrade them first";
+				const text = "ACLs require a newer version of disco on all servers; upgrade them first";
 				throw new DiscoError("SERVERS_OUTDATED", text, { retryable: true });
 			}
 			return server.write(options, { kind: "acl", changes });
 		},
 	};
+
 	const writer = tokenWriter(family);
 	const validatorOf = createValidators(clock);
+
 	runLeaderDuties(family, leadership);
 	const { primary } = parts.settings;
 	const replication = primary === undefined ? undefined : startReplication(family, primary, leadership);
+
 	const own: AclEndpoints = {
 		...bootstrapEndpoint(family),
 		replication: async (options) => {

@@ -6,37 +6,43 @@ import { anonymousToken, globalManagement, globalReadOnly } from "../../policy/i
 import { managementToken } from "./bootstrap.ts";
 import type { AclFamily } from "./family.ts";
 
-/** Pause between two searches for expired tokens, and before a failed attempt is repeated. */
+/** Pause between sweeps for expired tokens, and before retrying a failed attempt. */
 const pauseMs = 1_000;
-/** A new server does not know the versions of the others yet; then the next attempt begins soon. */
+/**
+ * Pause before the first retries. It is short because a new server fails only until it learns the other servers'
+ * versions.
+ */
 const shortPauseMs = 100;
-/** Expired tokens that one command deletes. */
+/** Maximum number of expired tokens that one command deletes. */
 const deletedMax = 1_000;
 const local = { datacenter: "", token: "" };
 
-/** Creates the built-in policies and tokens while this server leads, and deletes expired tokens. */
+/** While this server is the leader, creates the built-in policies and tokens and deletes expired tokens. */
 export function runLeaderDuties(family: AclFamily, leadership: Leadership | undefined): void {
 	const { tables, change, clock, isClockCompared, logger } = family;
 	const leads = () => leadership?.leads() ?? true;
-	/** Counts the changes of leadership, so that an earlier loop ends. */
+	/** Counts leadership changes, so that a loop from an earlier term stops. */
 	let term = 0;
 	let failures = 0;
 
 	async function pass(isFirst: boolean): Promise<void> {
-		// Other datacenters copy them from the primary one.
+		// Other datacenters replicate the built-ins from the primary one.
 		if (isFirst && family.settings.primary === undefined) {
 			const missing = missingBuiltins(family);
 			if (missing.length > 0) await change(local, ...missing);
 		}
+
 		if (!isClockCompared()) return;
 		const expired = tables().tokens.expired(clock.nowMs(), deletedMax);
 		if (expired.length === 0) return;
+
 		await change(local, ...expired.map(({ accessorId }): AclChange => ({ kind: "token-delete", accessorId })));
 		logger.info("deleted expired tokens", { count: expired.length });
 	}
 
 	async function run(ownTerm: number, isFirst: boolean): Promise<void> {
 		if (ownTerm !== term || !leads()) return;
+
 		let failed = false;
 		try {
 			await pass(isFirst);
@@ -44,11 +50,12 @@ export function runLeaderDuties(family: AclFamily, leadership: Leadership | unde
 		} catch (error) {
 			failed = true;
 			failures++;
-			// The first attempts may come before gossip has shown the other servers.
+			// The first attempts may run before gossip has discovered the other servers.
 			const isEarly = errorCode(error) === "SERVERS_OUTDATED" && failures * shortPauseMs < 10_000;
 			if (!isEarly)
-				logger.warn("failed to update built-in or expired tokens; trying again", { error: errorMessage(error) });
+				logger.warn("failed to update built-in or expired tokens; retrying", { error: errorMessage(error) });
 		}
+
 		const delayMs = failed && failures * shortPauseMs < 10_000 ? shortPauseMs : pauseMs;
 		clock.after(delayMs, () => void run(ownTerm, isFirst && failed));
 	}
@@ -65,18 +72,21 @@ export function runLeaderDuties(family: AclFamily, leadership: Leadership | unde
 	begin();
 }
 
-/** Returns the changes that create what every datacenter with ACLs has. */
+/** Returns the changes that create the built-in policies and tokens that every datacenter with ACLs needs. */
 function missingBuiltins({ tables, settings, clock, random }: AclFamily): readonly AclChange[] {
 	const { policies, tokens, bootstrapIndex } = tables();
 	const changes: AclChange[] = [];
+
 	for (const builtin of settings.hasReadOnlyPolicy ? [globalManagement, globalReadOnly] : [globalManagement]) {
 		const known = policies.get(builtin.id).value;
-		// A newer version may have more resources. Name and description belong to the operator.
+		// Update the rules, because a newer version may cover more resources. Keep the name and description, which the
+		// operator may have changed.
 		if (known?.rules === builtin.rules) continue;
 		const { id, rules } = builtin;
 		const { name, description } = known ?? builtin;
 		changes.push({ kind: "policy-set", policy: { id, name, description, rules, datacenters: [] } });
 	}
+
 	const createdMs = clock.nowMs();
 	const { initialManagement: secretId } = settings;
 	if (secretId !== "" && tokens.withSecret(secretId).value === undefined) {
@@ -88,9 +98,11 @@ function missingBuiltins({ tables, settings, clock, random }: AclFamily): readon
 				: { kind: "token-set", token, expectedIndex: 0 },
 		);
 	}
+
 	if (tokens.get(anonymousToken.accessorId).value === undefined) {
 		const token = { ...managementToken({ ...anonymousToken, createdMs }), policies: [] };
 		changes.push({ kind: "token-set", token, expectedIndex: 0 });
 	}
+
 	return changes;
 }

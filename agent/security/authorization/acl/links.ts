@@ -3,7 +3,7 @@ import type { AclPolicyRecord, AclRoleRecord, AclTables, AclTokenRecord } from "
 import { aclInvalid } from "./errors.ts";
 import { requireKey } from "./ids.ts";
 
-/** Returns the IDs of the policies or roles that a token refers to, each once. */
+/** Returns the distinct IDs of the policies or roles that a token refers to. */
 export function linkedIds(tables: AclTables, kind: "policy" | "role", links: readonly AclReference[]): string[] {
 	const table = kind === "policy" ? tables.policies : tables.roles;
 	const ids = links.map((link) => {
@@ -12,41 +12,47 @@ export function linkedIds(tables: AclTables, kind: "policy" | "role", links: rea
 			if (found === undefined) throw aclInvalid(`No such ACL ${kind} with name ${JSON.stringify(link.name)}`);
 			return found.id;
 		}
+
 		const { id } = link;
 		try {
 			requireKey(id, kind);
 		} catch (error) {
 			throw aclInvalid(`Error looking up ${kind} for ID: ${JSON.stringify(id)}: ${(error as Error).message}`);
 		}
+
 		const found = table.get(id).value;
 		if (found === undefined) throw aclInvalid(`No such ACL ${kind} with ID ${JSON.stringify(id)}`);
 		return found.id;
 	});
+
 	return [...new Set(ids)];
 }
 
-/** Returns the IDs of the policies that a role refers to, each once. The texts of errors differ from those for tokens. */
+/** Returns the distinct IDs of the policies that a role refers to. The error messages differ from those for tokens. */
 export function linkedPolicyIds(tables: AclTables, links: readonly AclReference[]): string[] {
 	const ids = links.map((link) => {
 		if ("name" in link) return linkedIds(tables, "policy", [link])[0] as string;
+
 		try {
 			requireKey(link.id, "policy");
 		} catch (error) {
 			throw aclInvalid(`Failed to apply role upsert request: ${(error as Error).message}`);
 		}
+
 		const found = tables.policies.get(link.id).value;
 		if (found !== undefined) return found.id;
 		throw aclInvalid(`Failed to apply role upsert request: No such policy with ID: ${link.id}`);
 	});
+
 	return [...new Set(ids)];
 }
 
-/** Returns a role with the names of its policies, without deleted ones. */
+/** Returns a role with the names of its policies filled in. Deleted policies are left out. */
 export function shownRole(tables: AclTables, role: AclRoleRecord): AclRole {
 	return { ...role, policies: linksTo(tables.policies, role.policies) };
 }
 
-/** Returns a token with the names of its policies and roles, without deleted ones. */
+/** Returns a token with the names of its policies and roles filled in. Deleted ones are left out. */
 export function shownToken(tables: AclTables, token: AclTokenRecord): AclToken {
 	return {
 		...token,

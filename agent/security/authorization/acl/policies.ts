@@ -19,18 +19,20 @@ export function policyEndpoints({
 	change,
 	random,
 }: AclFamily): Pick<AclEndpoints, "policy" | "policies" | "setPolicy" | "deletePolicy"> {
-	/** Returns the policy that the input replaces, or undefined for a new one. */
+	/** Validates the name and ID, and returns the policy that the input replaces, or undefined for a new policy. */
 	function replaced({ id, name }: AclPolicyInput): AclPolicyRecord | undefined {
 		if (name === "") throw aclInvalid("Invalid Policy: no Name is set");
 		if (!isPolicyName(name)) {
 			throw aclInvalid("Invalid Policy: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
 		}
 		if (id !== "" && !isUuid(id)) throw aclInvalid("Policy ID invalid UUID");
+
 		const holder = tables().policies.named(name).value;
 		if (id === "") {
 			if (holder === undefined) return undefined;
 			throw aclInvalid(`Invalid Policy: A Policy with Name ${JSON.stringify(name)} already exists`);
 		}
+
 		const previous = tables().policies.get(id).value;
 		if (previous === undefined) throw aclInvalid(`cannot find policy ${id}`);
 		if (holder !== undefined && holder.id !== previous.id) {
@@ -48,21 +50,27 @@ export function policyEndpoints({
 					: tables().policies.named(reference.name, watchSet),
 			);
 		},
+
 		policies: (options) => server.read(options, (watchSet) => tables().policies.list(watchSet)),
+
 		async setPolicy(policy, options) {
-			// This comes first, so that no other write takes the name between its check and the change.
+			// Parse the rules first, because parsing yields, and another write could take the name between the name check and
+			// the change.
 			const mistake = await inSlices(mistakeIn(policy.rules), nodeClock);
 			const previous = replaced(policy);
 			requireSameBuiltin(policy, previous);
 			if (mistake !== undefined) throw aclInvalid(`Failed to parse ACL rules: ${mistake}`);
+
 			const id = previous?.id ?? uuid(random);
 			await change(options, { kind: "policy-set", policy: { ...policy, id } });
 			return written(tables().policies.get(id).value, "policy");
 		},
+
 		async deletePolicy(id, options) {
 			requireKey(id, "policy");
 			const found = tables().policies.get(id).value;
 			if (found === undefined) return;
+
 			const name = builtin.find((each) => each.id === found.id)?.name;
 			if (name !== undefined) throw aclInvalid(`Delete operation not permitted on the builtin ${name} policy`);
 			await change(options, { kind: "policy-delete", id });
@@ -70,7 +78,7 @@ export function policyEndpoints({
 	};
 }
 
-/** Returns the record that a write has stored. Another client may have deleted it since. */
+/** Returns the record that was just written. Fails if another client has deleted it in the meantime. */
 export function written<Value>(record: Value | undefined, kind: string): Value {
 	if (record === undefined) throw aclInvalid(`Failed to retrieve ${kind} after insertion`);
 	return record;
@@ -79,6 +87,7 @@ export function written<Value>(record: Value | undefined, kind: string): Value {
 function requireSameBuiltin(policy: AclPolicyInput, previous: AclPolicyRecord | undefined): void {
 	const name = builtin.find((each) => each.id === previous?.id)?.name;
 	if (name === undefined) return;
+
 	if (policy.datacenters.length > 0) {
 		throw aclInvalid(`Changing the Datacenters of the builtin ${name} policy is not permitted`);
 	}

@@ -16,17 +16,19 @@ export function roleEndpoints({
 	change,
 	random,
 }: AclFamily): Pick<AclEndpoints, "role" | "roles" | "setRole" | "deleteRole"> {
-	/** Returns the role that the input replaces, or undefined for a new one. */
+	/** Validates the name and ID, and returns the role that the input replaces, or undefined for a new role. */
 	function replaced({ id, name }: AclRoleInput): AclRoleRecord | undefined {
 		if (name === "") throw aclInvalid("Invalid Role: no Name is set");
 		if (!isRoleName(name)) {
 			throw aclInvalid("Invalid Role: invalid Name. Only alphanumeric characters, '-' and '_' are allowed");
 		}
+
 		const holder = tables().roles.named(name).value;
 		if (id === "") {
 			if (holder === undefined) return undefined;
 			throw aclInvalid(`Invalid Role: A Role with Name ${JSON.stringify(name)} already exists`);
 		}
+
 		if (!isUuid(id)) throw aclInvalid("Role ID invalid UUID");
 		const previous = tables().roles.get(id).value;
 		if (previous === undefined) throw aclInvalid(`cannot find role ${id}`);
@@ -46,6 +48,7 @@ export function roleEndpoints({
 				return { index, value: value === undefined ? undefined : shownRole(tables(), value) };
 			});
 		},
+
 		async roles({ policy }, options) {
 			if (policy !== undefined) requireKey(policy, "role");
 			return server.read(options, (watchSet) => {
@@ -54,6 +57,7 @@ export function roleEndpoints({
 				return { index, value: shown.map((role) => shownRole(tables(), role)) };
 			});
 		},
+
 		async setRole(role, options) {
 			const id = replaced(role)?.id ?? uuid(random);
 			const policies = linkedPolicyIds(tables(), role.policies);
@@ -61,6 +65,7 @@ export function roleEndpoints({
 			await change(options, { kind: "role-set", role: content });
 			return shownRole(tables(), written(tables().roles.get(id).value, "role"));
 		},
+
 		async deleteRole(id, options) {
 			requireKey(id, "role");
 			if (tables().roles.get(id).value !== undefined) await change(options, { kind: "role-delete", id });

@@ -15,7 +15,7 @@ import { written } from "./policies.ts";
 export const expiryMsMin = 60_000;
 export const expiryMsMax = 24 * 3600_000;
 
-/** Names of built-in rights before Consul 1.4. A token with such a secret could be mistaken for them. */
+/** Names of the root ACLs before Consul 1.4. A token with one of these as its secret could be mistaken for them. */
 const rootSecrets: readonly string[] = ["allow", "deny", "manage"];
 
 /** Creates and changes tokens. */
@@ -31,7 +31,7 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 		return tokens.get(id).value !== undefined || tokens.withSecret(id).value !== undefined;
 	}
 
-	/** Returns an ID or secret that the client chose, or a new one. */
+	/** Validates and returns the ID or secret that the client chose, or generates one if it is empty. */
 	function newId(given: string, field: "AccessorID" | "SecretID"): string {
 		if (given === "") return uuid(random);
 		if (isReserved(given)) throw aclInvalid(`Invalid Token: ${field} - ${reservedText()}`);
@@ -40,7 +40,7 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 		return given;
 	}
 
-	/** Replaces the references by IDs, and validates the rest of what the token grants. */
+	/** Resolves the policy and role references to IDs, and validates the token's other grants. */
 	function grantsOf(input: AclTokenInput) {
 		const roles = linkedIds(tables(), "role", input.roles);
 		const policies = linkedIds(tables(), "policy", input.policies);
@@ -61,13 +61,15 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 		if (rootSecrets.includes(input.secretId)) {
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied: Cannot modify root ACL");
 		}
+
 		const previous = tables().tokens.get(accessorId).value;
 		if (previous === undefined || isExpired(previous, clock.nowMs())) {
 			throw aclInvalid(`Cannot find token ${JSON.stringify(accessorId)}`);
 		}
 		requireSameNature(input, previous);
+
 		const content = { ...contentOf(previous), name, description, local, ...grantsOf(input) };
-		// Another client changed or deleted the token since it was read above.
+		// If another client has changed or deleted the token since it was read above, start over.
 		if (!(await write(content, previous.modifyIndex, options))) return update(input, options);
 		return result(accessorId);
 	}
@@ -80,6 +82,7 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 			const createdMs = clock.nowMs();
 			const expiresMs = expiryOf(input, createdMs);
 			if ((input.authMethod ?? "") !== "") throw aclInvalid("AuthMethod field is disallowed outside of login");
+
 			const content: AclTokenContent = {
 				accessorId,
 				secretId,
@@ -91,6 +94,7 @@ export function tokenWriter({ tables, change, clock, random }: AclFamily): Token
 				...(expiresMs === undefined ? {} : { expiresMs }),
 				...grantsOf(input),
 			};
+
 			if (!(await write(content, 0, options))) throw aclInvalid("Invalid Token: AccessorID is already in use");
 			return result(accessorId);
 		},
@@ -117,11 +121,13 @@ export function tokenEndpoints(
 				return { index, value: shown(value) };
 			});
 		},
+
 		ownToken: (options) =>
 			server.read(options, (watchSet) => {
 				const { index, value } = tables().tokens.withSecret(options.token, watchSet);
 				return { index, value: shown(value) };
 			}),
+
 		async expandedToken(accessorId, options) {
 			if (accessorId !== undefined) requireKey(accessorId, "token");
 			return server.read(options, (watchSet) => {
@@ -134,6 +140,7 @@ export function tokenEndpoints(
 				return { index, value: isKnown ? expandedToken(tables(), value, family.settings) : undefined };
 			});
 		},
+
 		async tokens(filter, options) {
 			const matches = tokenFilter(filter);
 			return server.read(options, (watchSet) => {
@@ -143,26 +150,32 @@ export function tokenEndpoints(
 				return { index, value: found.map((token) => shownToken(tables(), token)) };
 			});
 		},
+
 		setToken: (token, isNew, options) =>
 			isNew || token.accessorId === "" ? writer.create(token, "", options) : writer.update(token, options),
+
 		async cloneToken(accessorId, description, options) {
 			requireKey(accessorId, "token");
 			const token = shown(tables().tokens.get(accessorId).value);
 			if (token === undefined) throw aclNotFound();
 			if (token.authMethod !== "") throw aclInvalid("Cannot clone a token created from an auth method");
+
 			const clone = { ...token, accessorId: "", secretId: "", description: description || token.description };
 			return writer.create(clone, "", options);
 		},
+
 		async deleteToken(accessorId, options) {
 			if (!isUuid(accessorId)) throw aclInvalid("Accessor ID is missing or an invalid UUID");
 			if (accessorId === anonymousToken.accessorId) {
 				throw aclInvalid("Delete operation not permitted on the anonymous token");
 			}
+
 			const token = tables().tokens.get(accessorId).value;
 			if (token === undefined) return;
 			if (token.secretId === options.token) {
 				throw aclInvalid("Deletion of the request's authorization token is not permitted");
 			}
+
 			await change(options, { kind: "token-delete", accessorId });
 		},
 	};
@@ -176,7 +189,7 @@ function contentOf({ createIndex: _, modifyIndex: __, ...content }: AclTokenReco
 	return content;
 }
 
-/** Fails if the input changes something that stays the same for a token's whole life. */
+/** Fails if the input changes a field that is fixed for the token's lifetime. */
 function requireSameNature(input: AclTokenInput, previous: AclTokenRecord): void {
 	const { accessorId, secretId, local, authMethod = "", expiresAfterMs, expiresMs } = input;
 	if (secretId !== "" && secretId !== previous.secretId)
@@ -190,13 +203,14 @@ function requireSameNature(input: AclTokenInput, previous: AclTokenRecord): void
 	}
 }
 
-/** Returns the moment at which a new token expires, or undefined if it does not. */
+/** Returns the time at which a new token expires, or undefined if it never does. */
 function expiryOf({ expiresAfterMs = 0, expiresMs }: AclTokenInput, createdMs: number): number | undefined {
 	if (expiresAfterMs < 0) throw aclInvalid(`Token Expiration TTL '${formatDuration(expiresAfterMs)}' should be > 0`);
 	if (expiresAfterMs > 0 && expiresMs !== undefined) {
 		throw aclInvalid("Token Expiration TTL and Expiration Time cannot both be set");
 	}
 	if (expiresAfterMs === 0 && expiresMs === undefined) return undefined;
+
 	const lifeMs = expiresMs === undefined ? expiresAfterMs : expiresMs - createdMs;
 	if (lifeMs < 0) throw aclInvalid("ExpirationTime cannot be before CreateTime");
 	const was = `in the future (was ${formatDuration(lifeMs)})`;
@@ -204,6 +218,7 @@ function expiryOf({ expiresAfterMs = 0, expiresMs }: AclTokenInput, createdMs: n
 		throw aclInvalid(`ExpirationTime cannot be more than ${formatDuration(expiryMsMax)} ${was}`);
 	if (lifeMs < expiryMsMin)
 		throw aclInvalid(`ExpirationTime cannot be less than ${formatDuration(expiryMsMin)} ${was}`);
+
 	return createdMs + lifeMs;
 }
 
@@ -213,6 +228,7 @@ function tokenFilter(filter: AclTokenFilter): (token: AclTokenRecord) => boolean
 		throw aclInvalid("can only filter by one of policy, role, or methodName at a time");
 	}
 	for (const id of [policy, role]) if (id !== undefined) requireKey(id, "token");
+
 	return (token) =>
 		(token.local ? includeLocal : includeGlobal) &&
 		(policy === undefined || token.policies.includes(policy.toLowerCase())) &&

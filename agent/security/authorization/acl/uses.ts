@@ -2,12 +2,12 @@ import type { AclEndpoints } from "../../../endpoints/index.ts";
 import { PermissionsCache, UseLog, usesWithoutRule } from "../../policy/index.ts";
 import type { AclFamily } from "./family.ts";
 
-/** Limits the policies that are cached, and the sets of them. */
+/** Maximum number of cached policies, and of cached policy sets. */
 const cachedMax = 1_000;
 
 /**
- * Returns the endpoints for what tokens do without a rule. The leader collects it in memory; agents report it again to the next leader. What the
- * policies of a token allow by now is left out.
+ * Returns the endpoints that track the permissions that tokens use without a matching rule. The leader collects these
+ * uses in memory, and agents report them again to the next leader. Uses that a token's policies now allow are left out.
  */
 export function useEndpoints({
 	server,
@@ -17,12 +17,15 @@ export function useEndpoints({
 }: AclFamily): Pick<AclEndpoints, "reportUses" | "uses"> {
 	const log = settings.uses ?? new UseLog();
 	const compiled = new PermissionsCache({ datacenter, defaultPolicy: "deny", countMax: cachedMax });
+
 	return {
 		async reportUses(uses) {
 			log.merge(uses);
 		},
+
 		async uses(options) {
 			await server.admit(options);
+
 			const { tokens } = tables();
 			const value = log.list().flatMap((seen) => {
 				const token = tokens.get(seen.accessorId).value;

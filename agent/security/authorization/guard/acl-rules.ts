@@ -7,7 +7,7 @@ const reads = { needs: (by: Requester) => by.require(aclRead) };
 const writes = { needs: (by: Requester) => by.require(aclWrite) };
 
 export const aclRules: FamilyRules<"acl"> = {
-	bootstrap: { open: "it creates the first token, and works once" },
+	bootstrap: { open: "it creates the first token, and works only once" },
 	replication: { open: "monitoring reads it without a token, as in Consul" },
 	policy: reads,
 	policies: reads,
@@ -22,7 +22,7 @@ export const aclRules: FamilyRules<"acl"> = {
 		shows: (by, result) =>
 			result.value === undefined ? result : { ...result, value: withoutSecret(by, result.value) },
 	},
-	ownToken: { open: "the caller has the token already" },
+	ownToken: { open: "the caller already has the token" },
 	expandedToken: {
 		needs: (by, accessorId) => {
 			if (accessorId !== undefined) by.require(aclRead);
@@ -49,11 +49,11 @@ export const aclRules: FamilyRules<"acl"> = {
 	deleteBindingRule: writes,
 	login: { open: "the caller does not have a token yet" },
 	logout: { open: "it deletes only the caller's own token" },
-	reportUses: { open: "it changes only suggestions, like every request that needs the default policy" },
+	reportUses: { open: "it only affects suggestions, as does any request that relies on the default policy" },
 	uses: reads,
 };
 
-/** Secrets are shown to those who could create tokens anyway. */
+/** Hides the secret unless the requester could create tokens anyway. */
 function withoutSecret(by: Requester, token: AclToken): AclToken {
 	return by.may(aclWrite, "") ? token : { ...token, secretId: hiddenToken };
 }

@@ -2,7 +2,7 @@ import { serviceNamed } from "./catalog-rules.ts";
 import { nodeWrite, type Requester, serviceWrite } from "./requester.ts";
 import type { FamilyRules } from "./rule.ts";
 
-/** An agent fetches its actions with its own token, which may write its node. */
+/** An agent fetches its actions with its own token, which has write permission on its node. */
 const ownNode = { needs: (by: Requester, node: string) => by.require(nodeWrite, node) };
 
 export const agentsRules: FamilyRules<"agents"> = {

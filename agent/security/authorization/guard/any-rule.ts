@@ -3,7 +3,7 @@ import type { AnyMethod } from "../../../endpoints/index.ts";
 import type { PermissionsSource, TokenPermissions } from "../../policy/index.ts";
 import type { Requester, RuleDependencies } from "./requester.ts";
 
-/** A rule whose method is not known to the compiler. `Rules` has checked that they fit. */
+/** A rule with its method's types erased. The `Rules` type has already checked that each rule matches its method. */
 export interface AnyRule {
 	readonly open?: string;
 	readonly needs?: (by: Requester, ...asked: unknown[]) => void;
@@ -12,17 +12,21 @@ export interface AnyRule {
 	readonly finds?: (deps: RuleDependencies, method: AnyMethod, ...asked: unknown[]) => unknown;
 }
 
-/** The rights of requests. The optional methods are those of `ServerPermissions`; without them, rights are looked up again after each answer. */
+/**
+ * Looks up the permissions of requests. The optional methods come from `ServerPermissions`; without them, permissions
+ * are looked up again after each read.
+ */
 export interface Permissions extends PermissionsSource {
 	isCurrent?(found: TokenPermissions): boolean;
 	whenChanged?(secret: string, found: TokenPermissions, onChange: () => void): () => void;
 }
 
+/** Returns the token from a call's options, which are always its last argument. */
 export function tokenOf(asked: readonly unknown[]): string {
 	return (asked.at(-1) as { readonly token: string }).token;
 }
 
-/** Calls a method as its rule says. */
+/** Calls a method and enforces its rule. */
 export function apply(method: AnyMethod, { needs, shows, runs }: AnyRule, by: Requester, asked: unknown[]): unknown {
 	if (runs !== undefined) return runs(by, method, ...asked);
 	needs?.(by, ...asked);

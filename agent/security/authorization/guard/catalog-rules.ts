@@ -27,10 +27,10 @@ export const catalogRules: FamilyRules<"catalog"> = {
 			else by.require(nodeWrite, node);
 		},
 	},
-	datacenters: { open: "programs must find the datacenters before they have a token for one" },
+	datacenters: { open: "clients must be able to list the datacenters before they have a token for one" },
 	nodes: {
 		shows: (by, result, { filter: expression }) =>
-			shownList(by, result, mayReadNode(by), { expression, compile: by.parts.filters.node }),
+			shownList(by, result, mayReadNode(by), { expression, compile: by.deps.filters.node }),
 	},
 	services: {
 		shows: (by, result, options) =>
@@ -40,17 +40,18 @@ export const catalogRules: FamilyRules<"catalog"> = {
 	},
 	service: {
 		shows: (by, result, _name, { filter: expression }) =>
-			shownList(by, result, mayReadInstance(by), { expression, compile: by.parts.filters.catalogService }),
+			shownList(by, result, mayReadInstance(by), { expression, compile: by.deps.filters.catalogService }),
 	},
 	node: {
 		shows: (by, result, _name, { filter = "" }) => {
 			const { value } = result;
 			if (value === undefined) return result;
+
 			const view = viewOf<NodeWithServices>(value, by.permissions, () => readableNode(by, value));
 			return andThen(view, (shown) =>
 				withView<NodeWithServices | undefined>(by, result, shown.value === hiddenNode ? noNode : shown, () => {
 					if (filter === "" || shown.value === hiddenNode) return true;
-					const passes = by.parts.filters.service(filter);
+					const passes = by.deps.filters.service(filter);
 					return inSlices(
 						someInSteps(value.services, (each) => !by.may(serviceRead, each.service) && passes(each)),
 						nodeClock,
@@ -66,7 +67,7 @@ interface NodeWithServices {
 	readonly services: readonly ServiceRecord[];
 }
 
-/** Stands for a node that the requester may not read, because only objects can be cached. */
+/** Placeholder for a node that the requester may not read. It is an object because only objects can be cached. */
 const hiddenNode = { services: [] } as unknown as NodeWithServices;
 const noNode = { value: undefined, isPartial: true } as const;
 
@@ -81,33 +82,38 @@ function mayReadService(by: Requester): (service: TaggedService) => boolean {
 	return ([name]) => by.may(serviceRead, name);
 }
 
-/** Returns whether a service that the requester may not read has an instance that passes the filter. */
+/** Returns whether a service that the requester may not read has an instance that matches the filter. */
 function hidesInstances(by: Requester, services: readonly TaggedService[], { filter = "" }: ReadOptions) {
 	if (filter === "") return true;
-	const passes = by.parts.filters.listedService(filter);
+
+	const passes = by.deps.filters.listedService(filter);
 	function* hiddenInstances(): Generator<InstanceRecord> {
 		for (const [name] of services)
-			if (!by.may(serviceRead, name)) yield* withoutPause(by.parts.state.serviceInstances(name)).value;
+			if (!by.may(serviceRead, name)) yield* withoutPause(by.deps.state.serviceInstances(name)).value;
 	}
+
 	return inSlices(someInSteps(hiddenInstances(), passes), nodeClock);
 }
 
 /**
- * Requires the same permissions as Consul, in its order, because the first missing one is reported. Agents repeat their node's fields with
- * each service, so those need a permission only if they change something.
+ * Requires the same permissions as Consul and in the same order, because the first missing one is reported. Agents
+ * resend their node's fields with each service, so those fields need a permission only if they change something.
  */
 function requireRegistration(by: Requester, registration: Registration): void {
 	const { node, service, checks } = registration;
 	if (service !== undefined) by.require(serviceWrite, service.service);
-	const present = by.parts.state.catalogRecords.node(node);
+
+	const present = by.deps.state.catalogRecords.node(node);
 	if (present === undefined || changesNode(registration, present)) by.require(nodeWrite, node);
+
 	if (service !== undefined) {
 		const replaced = serviceNamed(by, node, service.id);
-		// Consul does not name this permission.
+		// Consul's error does not say which permission is missing here.
 		if (replaced !== undefined && !by.may(serviceWrite, replaced)) {
 			throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 		}
 	}
+
 	for (const check of checks) requireCheck(by, node, check, service?.id);
 }
 
@@ -133,7 +139,7 @@ function changesNode(registration: Registration, present: NodeRecord): boolean {
 }
 
 function requireCheckRemoval(by: Requester, node: string, checkId: string): void {
-	const check = by.parts.state.nodeChecks(node).value.find((each) => each.checkId === checkId);
+	const check = by.deps.state.nodeChecks(node).value.find((each) => each.checkId === checkId);
 	if (check === undefined) throw unknown(`check ID '${checkId}'`);
 	if (check.serviceId === "") by.require(nodeWrite, node);
 	else by.require(serviceWrite, check.serviceName);
@@ -147,8 +153,8 @@ function presentService(by: Requester, node: string, serviceId: string): string 
 
 /** Returns the name of the service with this ID. */
 export function serviceNamed(by: Requester, node: string, serviceId: string): string | undefined {
-	const service = by.parts.state.catalogRecords.service(node, serviceId);
-	// The catalog ignores the case of an ID, but Consul's permissions do not.
+	const service = by.deps.state.catalogRecords.service(node, serviceId);
+	// The catalog matches IDs case-insensitively, but Consul's permission checks do not.
 	return service?.id === serviceId ? service.service : undefined;
 }
 

@@ -10,13 +10,16 @@ const subjects = { service: serviceRead, node: nodeRead, key: keyRead, prefix: k
 
 const keyPath = "/v1/kv/";
 
-/** Returns whether the path of a request names no other key than the caller did, or one that the caller may read. */
+/**
+ * Returns whether a consumer's request path is safe to show: it contains no key, a key that the caller has already
+ * supplied, or a key that the caller may read.
+ */
 function mayReadRequest(by: Requester, request: string, { Name }: Use): boolean {
 	const key = request.startsWith(keyPath) ? request.slice(keyPath.length) : "";
 	return Name.startsWith(key) || by.may(keyRead, key);
 }
 
-/** Leaves out the service and the host of a consumer if the caller may not read them. */
+/** Hides a consumer's service and host if the caller may not read them. */
 function shownConsumer(by: Requester, consumer: Consumer): Consumer {
 	const { Service, Host, Node, Address } = consumer;
 	const mayReadService = Service === "" || by.may(serviceRead, Service);
@@ -25,13 +28,16 @@ function shownConsumer(by: Requester, consumer: Consumer): Consumer {
 	return { ...consumer, Service: mayReadService ? Service : "", Host: mayReadHost ? Host : Address };
 }
 
-/** Leaves out the steps of programs at agents that the caller may not read. */
+/** Removes the steps that ran on agents that the caller may not read. */
 function shownTrace(by: Requester, trace: Trace): Trace {
 	const steps = trace.Steps.filter(({ Name, Node: node }) => Name === "raft" || by.may(agentRead, node));
 	return steps.length === trace.Steps.length ? trace : { ...trace, Steps: steps };
 }
 
-/** Leaves out the routes whose service the caller may not read, or one of whose nodes, because their problems name instances. */
+/**
+ * Removes a route unless the caller may read its service and all of its nodes, because a route's problems mention
+ * instances.
+ */
 export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "node", name: string) => boolean): Tool {
 	const routes = tool.Routes?.filter(
 		({ Service, Instances }) =>
@@ -40,7 +46,7 @@ export function withReadableRoutes(tool: Tool, mayRead: (resource: "service" | "
 	return routes === undefined || routes.length === tool.Routes?.length ? tool : { ...tool, Routes: routes };
 }
 
-/** Leaves out everything about the files of a tool but their states, because the rest names keys and may have values. */
+/** Keeps only the states of a tool's files, because the other fields contain key names and possibly values. */
 function withoutFileDetails(tool: Tool): Tool {
 	const blank = { Name: "", Destination: "", WaitsFor: [], Uses: [], ChangedAt: "", Cause: "", Error: "", Diff: "" };
 	return { ...tool, Files: tool.Files.map(({ State }) => ({ ...blank, State })) };
@@ -48,11 +54,11 @@ function withoutFileDetails(tool: Tool): Tool {
 
 function readsAnyService(by: Requester): boolean {
 	if (by.may(serviceRead, "")) return true;
-	const { value: services } = withoutPause(by.parts.state.allServices(undefined));
+	const { value: services } = withoutPause(by.deps.state.allServices(undefined));
 	return services.some(([first]) => first !== undefined && by.may(serviceRead, first.service.service));
 }
 
-/** Each question makes the balancers work, so a caller that could see nothing is refused. */
+/** Rejects a caller that could not see anything, because each query causes work on the balancers. */
 function requireAnyService(by: Requester): void {
 	if (!readsAnyService(by)) by.require(serviceRead);
 }
@@ -66,8 +72,9 @@ function mayReadTraffic(by: Requester, { Service, Instances = [], History }: Rou
 }
 
 export const consumerRules: FamilyRules<"consumers"> = {
-	// An agent needs this permission to register its node, too.
+	// An agent already needs this permission to register its node.
 	report: { needs: (by, node) => by.require(nodeWrite, node) },
+
 	list: {
 		needs: (by, { Kind, Name }: Use) => by.require(subjects[Kind], Name),
 		shows: (by, result, subject) => {
@@ -79,6 +86,7 @@ export const consumerRules: FamilyRules<"consumers"> = {
 			return withView(by, result, { value, isPartial: isPartial || value.length < result.value.length });
 		},
 	},
+
 	traces: {
 		needs: (by, { service }: { readonly service?: string }) => by.require(serviceRead, service ?? ""),
 		shows: (by, result) => {
@@ -90,13 +98,16 @@ export const consumerRules: FamilyRules<"consumers"> = {
 			return withView(by, result, { value, isPartial: isPartial || value.length < result.value.length });
 		},
 	},
+
 	// Only balancers may write these keys.
 	balancerTurn: { needs: (by) => by.require(keyWrite, routeKeys.state) },
+
 	requests: {
 		needs: requireAnyService,
 		shows: (by, result) => {
 			const { Requests, Balancers, Silent } = result.value;
 			const nodeName = (node: string) => (by.may(nodeRead, node) ? node : "a hidden node");
+
 			const value = {
 				...result.value,
 				Requests: Requests.filter(({ Service }) => by.may(serviceRead, Service)).map((request) => ({
@@ -113,9 +124,11 @@ export const consumerRules: FamilyRules<"consumers"> = {
 				})),
 				Silent: Silent.map(nodeName),
 			};
+
 			return withView(by, { ...result, value }, { value, isPartial: value.Requests.length < Requests.length });
 		},
 	},
+
 	traffic: {
 		needs: requireAnyService,
 		shows: (by, result) => {
@@ -131,15 +144,19 @@ export const consumerRules: FamilyRules<"consumers"> = {
 			return withView(by, { ...result, value }, { value, isPartial });
 		},
 	},
+
 	tools: {
 		shows: (by, result) => {
 			const seesStates = isOfMachine(by);
-			const readable = result.value.flatMap((tool) =>
-				by.may(agentRead, tool.Node) ? tool : seesStates ? withoutFileDetails(tool) : [],
-			);
+			const readable = result.value.flatMap((tool) => {
+				if (by.may(agentRead, tool.Node)) return tool;
+				return seesStates ? withoutFileDetails(tool) : [];
+			});
+
 			const value = readable.map((tool) =>
 				withReadableRoutes(tool, (resource, name) => by.may(subjects[resource], name)),
 			);
+
 			const isPartial =
 				value.some((tool, position) => tool !== readable[position]) || value.length < result.value.length;
 			return withView(by, { ...result, value }, { value, isPartial });

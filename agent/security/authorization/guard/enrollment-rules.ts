@@ -8,8 +8,8 @@ export const enrollmentRules: FamilyRules<"enrollment"> = {
 	tokens: { needs: (by) => by.require(aclRead) },
 	deleteToken: writes,
 	agents: { needs: (by) => by.require(operatorRead) },
-	admit: { open: "the join token in the request decides" },
-	// An agent uses its own token, which may write its node.
+	admit: { open: "the join token in the request authorizes it" },
+	// An agent uses its own token, which has write permission on its node.
 	follow: { needs: (by, { node }) => by.require(nodeWrite, node) },
 	admitConsul: writes,
 	stage: { needs: (by) => by.require(operatorRead) },
@@ -19,6 +19,7 @@ export const enrollmentRules: FamilyRules<"enrollment"> = {
 	replaceRoutesKey: writes,
 	remove: writes,
 	createGossipKey: { needs: (by) => by.require(keyringWrite) },
-	// An agent asks with its own token, which may write its node, and the leader of another datacenter with its replication token.
+	// An agent uses its own token, which has write permission on its node. The leader of another datacenter uses its
+	// replication token.
 	gossipKey: { needs: (by, node) => by.require(nodeWrite, node) },
 };

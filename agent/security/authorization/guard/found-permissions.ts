@@ -1,21 +1,27 @@
 import type { MaybeLater } from "../../../../lib/async/in-slices.ts";
 import type { PermissionsSource, TokenPermissions } from "../../policy/index.ts";
 
-/** The rights of tokens as a server finds them, in its own state or in the primary datacenter. */
+/** Resolves the permissions of tokens on a server, from its own state or from the primary datacenter. */
 export interface ServerPermissions extends PermissionsSource {
-	/** Whether refusals are only counted. Each request must then ask for its rights, so that it is counted, too. */
+	/**
+	 * Whether denials are only counted instead of enforced. Every request must then look up its permissions, so that it
+	 * is counted.
+	 */
 	readonly countsOnly?: boolean;
-	/** Returns a promise only while the primary datacenter is asked about a token. */
+	/** Returns a promise only if the lookup has to wait, for example for the primary datacenter. */
 	permissionsOf(secret: string): MaybeLater<FoundPermissions>;
-	/** Returns whether rights that `permissionsOf` found are still up to date. This is cheaper than another look-up. */
+	/** Returns whether a result of `permissionsOf` is still up to date. This is cheaper than another lookup. */
 	isCurrent(found: FoundPermissions): boolean;
-	/** Calls `onChange` once, soon after a token no longer has the rights that were found for it. The returned function ends this. */
+	/**
+	 * Calls `onChange` once, soon after the token's permissions stop matching `found`. Returns a function that
+	 * unsubscribes.
+	 */
 	whenChanged(secret: string, found: FoundPermissions, onChange: () => void): () => void;
 }
 
 export interface FoundPermissions extends TokenPermissions {
-	/** When the rights have to be looked up again; `Infinity` for a token of this datacenter that does not expire. */
+	/** When the permissions must be looked up again; `Infinity` for a token of this datacenter that never expires. */
 	readonly expiresMs: number;
-	/** Increases with every change of an ACL table. */
+	/** Increases with every change to an ACL table. */
 	readonly generation: number;
 }

@@ -11,7 +11,7 @@ export const coordinateRules: FamilyRules<"coordinate"> = {
 	update: { needs: (by, { node }) => by.require(nodeWrite, node) },
 	nodes: { shows: (by, result) => shownList(by, result, (record: CoordinateRecord) => by.may(nodeRead, record.node)) },
 	node: { needs: (by, name) => by.require(nodeRead, name) },
-	datacenters: { open: "programs must find the nearest datacenter before they have a token for it" },
+	datacenters: { open: "clients must be able to find the nearest datacenter before they have a token for it" },
 	sortNear: { open: "it only changes the order of a list that the caller already has" },
 };
 
@@ -25,10 +25,13 @@ export const eventRules: FamilyRules<"event"> = {
 					isPartial ? { ...result, value, ...(by.hasToken ? { filteredByAcls: true as const } : {}) } : result,
 			),
 	},
-	receive: { open: "events arrive by gossip, whose members share a key" },
+	receive: { open: "events arrive by gossip, which is protected by a shared key" },
 };
 
-/** Fails if the token may not fire events with this name. Like Consul's, the error names neither the token nor the permission. */
+/**
+ * Fails if the token may not fire events with this name. As in Consul, the error mentions neither the token nor the
+ * permission.
+ */
 export function requireEvent({ permissions }: TokenPermissions, name: string): void {
 	if (!permissions.allows(eventWrite, name)) throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 }

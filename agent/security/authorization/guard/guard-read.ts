@@ -8,34 +8,39 @@ interface ReadDependencies {
 	readonly method: AnyMethod;
 	readonly rule: AnyRule;
 	readonly permissions: Permissions;
-	readonly parts: RuleDependencies;
-	/** Options with which the method answers immediately. */
+	readonly deps: RuleDependencies;
+	/** Options that make the method return immediately. */
 	readonly withoutWait: object;
 }
 
 /**
- * Guards a method that reads and may wait for a change. An answer is returned only if the token still has the rights with which the answer
- * was made. Otherwise, the method is called again without a wait.
+ * Guards a read that may block until something changes. A result is returned only if the token still has the
+ * permissions that it was filtered with. Otherwise, the method is called again without blocking.
  */
 export function guardRead(read: ReadDependencies): AnyMethod {
-	const { method, rule, permissions, parts } = read;
+	const { method, rule, permissions, deps } = read;
 	const { needs, shows, runs } = rule;
 	const carefully: AnyMethod = (...asked) => readCarefully(read, asked);
 	const isCurrent = permissions.isCurrent?.bind(permissions);
 	if (runs !== undefined || isCurrent === undefined) return carefully;
-	// Most reads do not wait, and their rights do not change meanwhile. `readCarefully` would double what the guard costs them.
+
+	// Fast path: most reads do not block, and their permissions do not change while they run. `readWithRecheck` would
+	// double the guard's overhead for them.
 	return (...asked) => {
 		const { token, minIndex } = asked[asked.length - 1] as ReadOptions;
 		if (minIndex > 0) return carefully(...asked);
+
 		try {
 			const found = permissions.permissionsOf(token);
 			if (found instanceof Promise) return found.then(() => carefully(...asked));
-			const by = new Requester(found, token !== "", parts);
+
+			const by = new Requester(found, token !== "", deps);
 			needs?.(by, ...asked);
 			return (method(...asked) as Promise<unknown>).then((result) => {
 				if (!isCurrent(found)) return carefully(...asked);
+
 				const shown = shows === undefined ? result : shows(by, result, ...asked);
-				// A long list is filtered in slices, and the rights can change in between.
+				// A long list is filtered in time slices, and the permissions can change between slices.
 				return shown instanceof Promise
 					? shown.then((value: unknown) => (isCurrent(found) ? value : carefully(...asked)))
 					: shown;
@@ -46,43 +51,52 @@ export function guardRead(read: ReadDependencies): AnyMethod {
 	};
 }
 
-async function readCarefully({ method, rule, permissions, parts, withoutWait }: ReadDependencies, asked: unknown[]) {
+/** Repeats a read until it completes without a change to the token's permissions. */
+async function readCarefully({ method, rule, permissions, deps, withoutWait }: ReadDependencies, asked: unknown[]) {
 	const token = tokenOf(asked);
 	let found = await permissions.permissionsOf(token);
+
 	for (let last = asked; ; last = [...asked.slice(0, -1), { ...(asked.at(-1) as object), ...withoutWait }]) {
-		const by = new Requester(found, token !== "", parts);
+		const by = new Requester(found, token !== "", deps);
 		const result = await askUntilChanged((now) => apply(method, rule, by, now), {
 			permissions,
 			token,
 			found,
-			asked: last,
+			args: last,
 		});
 		if (result !== permissionsChanged) {
-			// Without `isCurrent`, we assume that rights change only during the first call, which may wait.
-			if (permissions.isCurrent === undefined ? last !== asked : permissions.isCurrent(found)) return result;
+			// Without `isCurrent`, assume that permissions change only during the first call, which is the one that may
+			// block.
+			const isRetry = last !== asked;
+			const isUpToDate = permissions.isCurrent === undefined ? isRetry : permissions.isCurrent(found);
+			if (isUpToDate) return result;
 		}
+
 		const present = await permissions.permissionsOf(token);
 		if (result !== permissionsChanged && present.permissions === found.permissions) return result;
 		found = present;
 	}
 }
 
-const permissionsChanged = Symbol("rights changed");
+const permissionsChanged = Symbol("permissions changed");
 
 interface Asking {
 	readonly permissions: Permissions;
 	readonly token: string;
 	readonly found: TokenPermissions;
-	readonly asked: unknown[];
+	readonly args: unknown[];
 }
 
-/** Calls `ask`. If it waits for news and the rights of the token change meanwhile, the wait ends and the result is `permissionsChanged`. */
-function askUntilChanged(ask: (asked: unknown[]) => unknown, { permissions, token, found, asked }: Asking): unknown {
-	const { minIndex = 0 } = asked.at(-1) as Partial<ReadOptions>;
+/**
+ * Calls `call`. If it blocks and the token's permissions change in the meantime, aborts the wait and returns
+ * `permissionsChanged`.
+ */
+function askUntilChanged(ask: (args: unknown[]) => unknown, { permissions, token, found, args }: Asking): unknown {
+	const { minIndex = 0 } = args.at(-1) as Partial<ReadOptions>;
 	const whenChanged = permissions.whenChanged?.bind(permissions);
 	return minIndex === 0 || whenChanged === undefined
-		? ask(asked)
-		: waitUntilChanged(ask, asked, (onChange) => whenChanged(token, found, onChange));
+		? ask(args)
+		: waitUntilChanged(ask, args, (onChange) => whenChanged(token, found, onChange));
 }
 
 async function waitUntilChanged(
@@ -94,6 +108,7 @@ async function waitUntilChanged(
 	const { signal } = options;
 	const end = new CallEnd();
 	const abort = () => end.abort();
+
 	let hasChanged = false;
 	const forget = whenChanged(() => {
 		hasChanged = true;
@@ -101,6 +116,7 @@ async function waitUntilChanged(
 	});
 	signal?.addEventListener("abort", abort, { once: true });
 	if (signal?.aborted === true) abort();
+
 	try {
 		return await ask([...asked.slice(0, -1), { ...options, signal: end }]);
 	} catch (error) {

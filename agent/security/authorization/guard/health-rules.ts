@@ -12,19 +12,19 @@ export const healthRules: FamilyRules<"health"> = {
 	serviceNow: { shows: (by, result, name, options) => result && nowOnly(instances(by, result, name, options)) },
 	byAddress: {
 		shows: (by, result, _address, { filter: expression }) =>
-			shownList(by, result, mayReadInstance(by), { expression, compile: by.parts.filters.catalogService }),
+			shownList(by, result, mayReadInstance(by), { expression, compile: by.deps.filters.catalogService }),
 	},
 };
 
 function checks(by: Requester, result: Result<readonly CheckRecord[]>, _name: string, options: ReadOptions) {
-	return shownList(by, result, mayReadCheck(by), { expression: options.filter, compile: by.parts.filters.check });
+	return shownList(by, result, mayReadCheck(by), { expression: options.filter, compile: by.deps.filters.check });
 }
 
 function instances(by: Requester, result: Result<readonly InstanceRecord[]>, _name: string, options: ReadOptions) {
-	return shownList(by, result, mayReadInstance(by), { expression: options.filter, compile: by.parts.filters.instance });
+	return shownList(by, result, mayReadInstance(by), { expression: options.filter, compile: by.deps.filters.instance });
 }
 
-/** Returns undefined for an answer that is not ready, so that the caller asks again in the usual way. */
+/** Returns undefined if the result is not ready yet, so that the caller falls back to the asynchronous method. */
 function nowOnly<Value>(value: Value | Promise<Value>): Value | undefined {
 	return value instanceof Promise ? undefined : value;
 }

@@ -17,7 +17,7 @@ export const internalRules: FamilyRules<"internal"> = {
 				(view) =>
 					withView(by, result, view, () => {
 						if (filter === "") return true;
-						const passes = by.parts.filters.instance(filter);
+						const passes = by.deps.filters.instance(filter);
 						const mayRead = mayReadInstance(by);
 						return inSlices(
 							someInSteps(instancesOf(result.value), (each) => !mayRead(each) && passes(each)),
@@ -26,6 +26,7 @@ export const internalRules: FamilyRules<"internal"> = {
 					}),
 			),
 	},
+
 	serviceChanges: {
 		shows: (by, result) => {
 			const changes = result.value;
@@ -36,6 +37,7 @@ export const internalRules: FamilyRules<"internal"> = {
 			);
 		},
 	},
+
 	serviceSummaries: {
 		shows: (by, result) =>
 			andThen(
@@ -43,6 +45,7 @@ export const internalRules: FamilyRules<"internal"> = {
 				(view) => withView(by, result, view),
 			),
 	},
+
 	nodeSummaries: {
 		shows: (by, result) =>
 			andThen(
@@ -50,6 +53,7 @@ export const internalRules: FamilyRules<"internal"> = {
 				(view) => withView(by, result, view),
 			),
 	},
+
 	nodeDump: {
 		shows: (by, result, { filter = "" }) =>
 			andThen(
@@ -57,7 +61,7 @@ export const internalRules: FamilyRules<"internal"> = {
 				(view) =>
 					withView(by, result, view, () => {
 						if (filter === "") return true;
-						const passes = by.parts.filters.nodeInfo(filter);
+						const passes = by.deps.filters.nodeInfo(filter);
 						return inSlices(
 							someInSteps(result.value, (info) => readableInfo(by, info).isPartial && passes(info)),
 							nodeClock,
@@ -65,6 +69,7 @@ export const internalRules: FamilyRules<"internal"> = {
 					}),
 			),
 	},
+
 	nodeInfo: {
 		shows: (by, result) => {
 			if (result.value === undefined) return result;
@@ -75,16 +80,18 @@ export const internalRules: FamilyRules<"internal"> = {
 			});
 		},
 	},
+
 	catalogOverview: { needs: (by) => by.require(operatorRead) },
 };
 
-/** Summarizes only the instances that may be read. */
+/** Recomputes the summaries from only those instances that the requester may read. */
 function readableSummaries(
 	by: Requester,
 	summaries: readonly ServiceDigest[],
 ): MaybeLater<View<readonly ServiceDigest[]>> {
 	const changedMs = changedMsIn(summaries, ({ Name }) => Name);
 	const services = summaries.flatMap((summary) => [serviceDigests.sourceOf(summary) ?? []]);
+
 	return andThen(readableServices(by, services), ({ value, isPartial }) =>
 		isPartial
 			? andThen(
@@ -95,7 +102,7 @@ function readableSummaries(
 	);
 }
 
-/** Returns when something last changed from the summary of the whole. */
+/** Returns a function that looks up the time of the last change by name, in the unfiltered summaries. */
 function changedMsIn<Summary extends { readonly ChangedAt?: string }>(
 	summaries: readonly Summary[],
 	nameOf: (summary: Summary) => string,
@@ -113,6 +120,7 @@ function readableNodeSummaries(
 ): MaybeLater<View<readonly BriefNodeSummary[]>> {
 	const changedMs = changedMsIn(summaries, ({ Node }) => Node);
 	const nodes = summaries.flatMap((summary) => nodeDigests.sourceOf(summary) ?? []);
+
 	return andThen(readableNodes(by, nodes), ({ value, isPartial }) =>
 		isPartial
 			? andThen(
@@ -129,13 +137,14 @@ function* instancesOf(services: Services): Generator<InstanceRecord> {
 	for (const instances of services) yield* instances;
 }
 
-/** Leaves out instances that may not be read, and services without any other instance. */
+/** Removes the instances that the requester may not read, and the services that are then empty. */
 function readableServices(by: Requester, services: Services): MaybeLater<View<Services>> {
 	const mayRead = mayReadInstance(by);
 	const readable: (readonly InstanceRecord[])[] = [];
-	// Views of long lists are made in slices, and so are promises.
+	// Views of long lists are built in time slices, so they may be promises.
 	const later: Promise<void>[] = [];
 	let isPartial = false;
+
 	const visited = inSlices(
 		forEachInSteps(services, (service) => {
 			const at = readable.push([]) - 1;
@@ -147,6 +156,7 @@ function readableServices(by: Requester, services: Services): MaybeLater<View<Se
 		}),
 		nodeClock,
 	);
+
 	const result = () =>
 		isPartial
 			? { value: Object.freeze(readable.filter(({ length }) => length > 0)), isPartial }
@@ -157,6 +167,7 @@ function readableServices(by: Requester, services: Services): MaybeLater<View<Se
 function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLater<View<readonly NodeInfoRecord[]>> {
 	const readable: NodeInfoRecord[] = [];
 	let isPartial = false;
+
 	const visited = inSlices(
 		forEachInSteps(nodes, (info) => {
 			const view = readableInfo(by, info);
@@ -165,20 +176,25 @@ function readableNodes(by: Requester, nodes: readonly NodeInfoRecord[]): MaybeLa
 		}),
 		nodeClock,
 	);
+
 	return andThen(visited, () =>
 		isPartial ? { value: Object.freeze(readable), isPartial } : { value: nodes, isPartial },
 	);
 }
 
-/** Stands for a node that the requester may not read, because only objects can be cached. */
+/** Placeholder for a node that the requester may not read. It is an object because only objects can be cached. */
 const hidden = { services: [], checks: [] } as unknown as NodeInfoRecord;
 
 const infoViews = new WeakMap<NodeInfoRecord, WeakMap<Requester["permissions"], View<NodeInfoRecord>>>();
 
-/** Returns a node with the services and checks that may be read, or `hidden`. The result is cached until the node changes. */
+/**
+ * Returns a node with only its readable services and checks, or `hiddenNode`. The result is cached until the node
+ * changes.
+ */
 function readableInfo(by: Requester, info: NodeInfoRecord): View<NodeInfoRecord> {
 	const byPermissions = infoViews.get(info) ?? new WeakMap<Requester["permissions"], View<NodeInfoRecord>>();
 	infoViews.set(info, byPermissions);
+
 	let view = byPermissions.get(by.permissions);
 	if (view === undefined) {
 		view = makeInfoView(by, info);

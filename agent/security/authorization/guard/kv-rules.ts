@@ -16,7 +16,7 @@ export const kvRules: FamilyRules<"kv"> = {
 		shows: (by, result) => shownList(by, result, (record: KvRecord) => by.may(keyRead, record.key)),
 	},
 	keys: {
-		// The whole names decide, so they are cut only afterwards.
+		// Permissions apply to full key names, so the names are truncated only after filtering.
 		runs: async (by, keys, prefix, separator, options) => {
 			requireList(by, prefix);
 			const whole = await keys(prefix, "", options);
@@ -29,6 +29,7 @@ export const kvRules: FamilyRules<"kv"> = {
 		runs: async (by, page, question, options) => {
 			requireList(by, question.prefix);
 			let isPartial = false;
+
 			const readable = (records: readonly KvRecord[]) =>
 				andThen(
 					listView(records, by.permissions, ({ key }) => by.may(keyRead, key)),
@@ -37,6 +38,7 @@ export const kvRules: FamilyRules<"kv"> = {
 						return view.value;
 					},
 				);
+
 			const result = await page(question, { ...options, readable });
 			return withView(by, result, { value: result.value, isPartial });
 		},
@@ -62,21 +64,23 @@ function requireWrite(by: Requester, write: KvWrite): void {
 }
 
 function requireList(by: Requester, prefix: string): void {
-	if (by.parts.keyListPolicy) by.require(keyList, prefix);
+	if (by.deps.keyListPolicy) by.require(keyList, prefix);
 }
 
 const cut = new WeakMap<readonly string[], BoundedMap<string, MaybeLater<readonly string[]>>>();
-/** Limits the questions whose names are cached for one list. */
+/** Maximum number of prefix and separator combinations that are cached for one list. */
 const questionsMax = 64;
 
-/** Cuts each name after the first separator that follows the prefix. Names that are then equal appear once. */
+/** Truncates each name after the first separator that follows the prefix, and removes the resulting duplicates. */
 function cutNames(names: readonly string[], prefix: string, separator: string): MaybeLater<readonly string[]> {
 	if (separator === "" || names.length === 0) return names;
+
 	const cache = cut.get(names) ?? new BoundedMap({ entriesMax: questionsMax });
 	cut.set(names, cache);
-	const question = `${prefix.length} ${separator}`;
-	const made = cache.peek(question) ?? cutAll(names, prefix.length, separator);
-	if (!cache.has(question)) cache.set(question, made);
+
+	const cacheKey = `${prefix.length} ${separator}`;
+	const made = cache.peek(cacheKey) ?? cutAll(names, prefix.length, separator);
+	if (!cache.has(cacheKey)) cache.set(cacheKey, made);
 	return made;
 }
 

@@ -4,8 +4,8 @@ import { observer, type UseLog } from "../../policy/index.ts";
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
 /**
- * Notes in the log what tokens may do only because of the default policy. With `countsOnly`, it notes refusals and allows them, and requests with
- * unknown tokens have the rights of those without a token.
+ * Records in `uses` what tokens are allowed to do only because of the default policy. With `countsOnly`, it records
+ * denials and allows the requests anyway, and treats unknown tokens like the anonymous token.
  */
 export function observeServerPermissions(
 	source: ServerPermissions,
@@ -15,14 +15,17 @@ export function observeServerPermissions(
 	const observe = observer(uses, countsOnly);
 	const originals = new WeakMap<FoundPermissions, FoundPermissions>();
 	const originalOf = (found: FoundPermissions) => originals.get(found) ?? found;
+
 	function observeFound(found: FoundPermissions): FoundPermissions {
 		const observed = observe(found);
 		originals.set(observed, found);
 		return observed;
 	}
+
 	const permissionsOf = countsOnly
 		? (secret: string) => orAnonymous(source, secret)
 		: (secret: string) => source.permissionsOf(secret);
+
 	return {
 		countsOnly,
 		permissionsOf: (secret) => andThen(permissionsOf(secret), observeFound),
@@ -31,7 +34,7 @@ export function observeServerPermissions(
 	};
 }
 
-/** Returns the rights of a token, or those of requests without one if it is unknown. */
+/** Returns a token's permissions, or the anonymous token's if the token is unknown. */
 export function orAnonymous<Found>(
 	source: { readonly permissionsOf: (secret: string) => MaybeLater<Found> },
 	secret: string,
@@ -40,6 +43,7 @@ export function orAnonymous<Found>(
 		if (errorCode(error) !== "ACL_NOT_FOUND") throw error;
 		return source.permissionsOf("");
 	};
+
 	try {
 		const found = source.permissionsOf(secret);
 		return found instanceof Promise ? found.catch(anonymous) : found;

@@ -18,9 +18,12 @@ const writes = { needs: (by: Requester) => by.require(operatorWrite) };
 /** A snapshot contains every secret, and restoring one replaces all tokens. */
 const everything = { needs: (by: Requester) => by.require(aclWrite) };
 
-/** Returns whether the token belongs to a machine of a secure cluster, and reads nodes. `disco status` has to work with it. */
+/**
+ * Returns whether the token belongs to a machine in a secure cluster and may read nodes. `disco status` must work with
+ * such a token.
+ */
 export function isOfMachine(by: Requester): boolean {
-	const admissions = by.parts.state.enrollment.admissions();
+	const admissions = by.deps.state.enrollment.admissions();
 	return (
 		admissions.some(({ accessorIds, isRemoved }) => !isRemoved && accessorIds.includes(by.accessorId)) &&
 		by.may(nodeRead, "")
@@ -33,7 +36,7 @@ const readsServers = {
 	},
 };
 
-/** Hides the names of those services of lost servers that the requester may not read. */
+/** Removes the services that the requester may not read from the list of lost servers. */
 function withReadableServices(by: Requester, health: AutopilotHealth): AutopilotHealth {
 	if (health.lostServers === undefined) return health;
 	const lostServers = health.lostServers.map((lost) => ({
@@ -62,7 +65,7 @@ export const statusRules: FamilyRules<"status"> = {
 };
 
 export const caRules: FamilyRules<"authority"> = {
-	roots: { open: "certificates of authorities are public" },
+	roots: { open: "CA certificates are public" },
 	signService: { needs: (by, { service }) => by.require(serviceWrite, service) },
 	signAgent: { needs: (by, { node }) => by.require(nodeWrite, node) },
 };

@@ -13,11 +13,11 @@ export const queryRules: FamilyRules<"query"> = {
 	create: {
 		needs: (by, query) => {
 			requireName(by, query);
-			// Everybody could fill the state otherwise. Consul requires nothing here.
+			// Otherwise, anyone could fill up the state. Consul requires no permission here.
 			if (!isNamed(query) && by.accessorId === anonymousToken.accessorId && !by.may(aclWrite, "")) {
 				throw new DiscoError(
 					"PERMISSION_DENIED",
-					"Permission denied: creating a prepared query without a name needs a token",
+					"Permission denied: creating a prepared query without a name requires a token",
 				);
 			}
 		},
@@ -55,12 +55,15 @@ export const queryRules: FamilyRules<"query"> = {
 	},
 };
 
-/** A query is protected by its name. A template without a name applies to all names and is protected by the empty one. */
+/**
+ * A query is protected by the rules for its name. A template without a name matches all names, and is protected by the
+ * rules for the empty name.
+ */
 function isNamed({ name, template }: Omit<PreparedQueryContent, "id">): boolean {
 	return name !== "" || template.type !== "";
 }
 
-/** Tokens that may change access control see every query, as in Consul. */
+/** As in Consul, tokens with `acl:write` can see every query. */
 function mayRead(by: Requester, { name }: PreparedQueryRecord): boolean {
 	return by.may(queryRead, name) || by.may(aclWrite, "");
 }
@@ -69,13 +72,13 @@ function requireName(by: Requester, query: Omit<PreparedQueryContent, "id">): vo
 	if (isNamed(query)) by.require(queryWrite, query.name);
 }
 
-/** Requires the permission for the query that has this ID now. */
+/** Requires write permission for the stored query with this ID, if there is one. */
 function requirePresent(by: Requester, id: string): void {
-	const present = by.parts.state.preparedQuery(id).value;
+	const present = by.deps.state.preparedQuery(id).value;
 	if (present !== undefined) requireName(by, present);
 }
 
-/** Queries without a name are listed only for those who may read all secrets. */
+/** Unnamed queries are listed only for requesters that may read all secrets. */
 function readableQueries(by: Requester, queries: Queries): View<Queries> {
 	const readable = queries
 		.filter((query) => (isNamed(query) ? mayRead(by, query) : by.may(aclWrite, "")))
@@ -87,11 +90,12 @@ function readableQueries(by: Requester, queries: Queries): View<Queries> {
 type Queries = readonly PreparedQueryRecord[];
 type Shown = Result<PreparedQueryRecord | undefined>;
 
-/** A query without a name is shown to everybody who knows its ID. */
+/** An unnamed query is visible to anyone who knows its ID. */
 function shownQuery(by: Requester, result: Shown): Shown {
 	const { value } = result;
 	if (value === undefined) return result;
-	// `disco acl explain` gives the last question as the reason for a refusal, so this one is asked again.
+	// `disco acl explain` reports the last permission check as the reason for a denial, so `query:read` is checked a
+	// second time.
 	if (isNamed(value) && !mayRead(by, value) && !by.may(queryRead, value.name)) {
 		throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 	}
@@ -103,8 +107,9 @@ function withoutToken(by: Requester, query: PreparedQueryRecord): PreparedQueryR
 }
 
 /**
- * Returns the function that selects the instances that an execution may use, and one that says whether it left out any. The query's own token
- * counts instead of the requester's, which may then be unknown.
+ * Returns a function that selects the instances that a query execution may use, and another that reports whether any
+ * were left out. If the query has its own token, that token is used instead of the requester's, which then does not
+ * have to be known.
  */
 function readableInstances(
 	deps: RuleDependencies,

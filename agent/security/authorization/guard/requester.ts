@@ -5,43 +5,43 @@ import { type Permission, permissionDenied, type TokenPermissions } from "../../
 
 /** Facts that the rules need in addition to the request. */
 export interface RuleDependencies {
-	/** The state of this server. Some permissions depend on it, for example on the node that a session belongs to. */
+	/** This server's state. Some permissions depend on it, for example on the node that a session belongs to. */
 	readonly state: StateStore;
 	/** Compiles the expressions of `?filter=`. */
 	readonly filters: ResultFilters;
 	/** Whether listing keys needs `key:list` on the prefix (`acl.enable_key_list_policy`). */
 	readonly keyListPolicy: boolean;
-	/** Returns the rights of the requester's token. */
+	/** Returns the permissions of the requester's token. */
 	readonly requesterPermissions: (secret: string) => MaybeLater<TokenPermissions>;
-	/** Returns the rights of a token in the state: a prepared query can have one. */
+	/** Returns the permissions of a token that is stored in the state, such as a prepared query's token. */
 	readonly permissionsOf: (secret: string) => MaybeLater<TokenPermissions>;
 }
 
-/** The program that sent a request, with its rights. */
+/** The sender of a request, with its permissions. */
 export class Requester implements TokenPermissions {
 	readonly accessorId: string;
 	readonly permissions: TokenPermissions["permissions"];
-	/** Whether the request has a token. Requests without one are not told that entries are missing in an answer. */
+	/** Whether the request has a token. Anonymous requests are not told that results were filtered out. */
 	readonly hasToken: boolean;
-	readonly parts: RuleDependencies;
+	readonly deps: RuleDependencies;
 
 	constructor({ accessorId, permissions }: TokenPermissions, hasToken: boolean, deps: RuleDependencies) {
 		this.accessorId = accessorId;
 		this.permissions = permissions;
 		this.hasToken = hasToken;
-		this.parts = deps;
+		this.deps = deps;
 	}
 
-	/** The description of the token, or its accessor ID if it has none. */
+	/** The token's description, or its accessor ID if the description is empty. */
 	get name(): string {
-		return this.parts.state.acl.tokens.get(this.accessorId).value?.description || this.accessorId;
+		return this.deps.state.acl.tokens.get(this.accessorId).value?.description || this.accessorId;
 	}
 
 	may(permission: Permission, name: string): boolean {
 		return this.permissions.allows(permission, name);
 	}
 
-	/** Fails with `PERMISSION_DENIED`. */
+	/** Fails with `PERMISSION_DENIED` unless the requester has the permission. */
 	require(permission: Permission, name = ""): void {
 		if (!this.permissions.allows(permission, name)) throw permissionDenied(this.accessorId, permission, name);
 	}

@@ -3,15 +3,15 @@ import type { Endpoints } from "../../../endpoints/index.ts";
 import type { Requester, RuleDependencies } from "./requester.ts";
 
 /**
- * Says how the guard treats a method.
+ * Describes how the guard authorizes a method.
  *
- * - `open`: the method needs no permission, for the given reason. Its callers' tokens are not even looked up.
+ * - `open`: the method needs no permission, for the given reason. The caller's token is not even looked up.
  * - `needs`: throws `PERMISSION_DENIED` if the requester may not call the method with these arguments.
- * - `shows`: returns the part of the answer that the requester may read.
- * - `runs`: calls the method itself, because the permission decides about the middle of its work.
- * - `finds`: like `runs`, but also looks up the token itself, because another one may count instead.
+ * - `shows`: returns the part of the result that the requester may read.
+ * - `runs`: calls the method itself, because permissions affect the method's intermediate steps.
+ * - `finds`: like `runs`, but also looks up the token itself, because a different token may apply.
  *
- * Rules ask for permissions only through the requester's `rights`, so that a dry run can record the questions.
+ * Rules check permissions only through the requester's `permissions`, so that a dry run can record the checks.
  */
 export type Rule<Method> = Method extends (...asked: infer Asked extends readonly unknown[]) => infer Result
 	?
@@ -27,12 +27,12 @@ export type Rule<Method> = Method extends (...asked: infer Asked extends readonl
 
 type Methods<Family extends keyof Endpoints> = Required<NonNullable<Endpoints[Family]>>;
 
-/** The name of a method with its family: `kv.get`. */
+/** A method's name, qualified by its family, such as `kv.get`. */
 export type MethodName = {
 	[Family in keyof Endpoints]-?: `${Family}.${keyof Methods<Family> & string}`;
 }[keyof Endpoints];
 
-/** The rules of one family. A method without a rule does not compile. */
+/** The rules of one family. A method without a rule is a compile error. */
 export type FamilyRules<Family extends keyof Endpoints> = {
 	readonly [Name in keyof Methods<Family>]: Rule<Methods<Family>[Name]>;
 };

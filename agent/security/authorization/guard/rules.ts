@@ -14,7 +14,10 @@ import { sessionRules } from "./session-rules.ts";
 import { timelineRules } from "./timeline-rules.ts";
 import { txnRules } from "./txn-rules.ts";
 
-/** What each method of a server's own endpoints needs. Enforcement, dry runs and tests read this table. */
+/**
+ * The authorization rule for each method of a server's own endpoints. Enforcement, dry runs and tests all use this
+ * table.
+ */
 export const rules: Rules = {
 	catalog: catalogRules,
 	health: healthRules,

@@ -7,35 +7,38 @@ import { anonymousToken, type DefaultPolicy, PermissionsCache, type TokenPermiss
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 import { watchPermissions } from "./watch-permissions.ts";
 
-/** Limits the tokens whose rights are cached, and the compiled policies. */
+/** Maximum number of tokens with cached permissions, and of cached compiled policies. */
 const cachedMax = 4096;
 
-/** Names of built-in rights before Consul 1.4. No token can have one of these secrets. */
+/** Names of the root ACLs before Consul 1.4. No token can have one of these as its secret. */
 const rootSecrets: ReadonlySet<string> = new Set(["allow", "deny", "manage"]);
 
-/** The rights of a token that is not stored in this datacenter. */
+/** The permissions of a token that is not stored in this datacenter. */
 export interface PermissionsElsewhere extends TokenPermissions {
-	/** Wall-clock time at which they have to be looked up again. */
+	/** Wall-clock time at which the permissions must be looked up again. */
 	readonly untilMs: number;
 }
 
 /**
- * Returns the source of rights of a server. A token's rights are compiled when it is first used, and again after any change of a policy,
- * role or token. `hash` must be the function that the tables use.
+ * Creates a server's source of permissions. A token's permissions are compiled on first use, and again after any change
+ * to a policy, role or token. `hash` must be the same function that the tables use.
  */
 export function createServerPermissions(parts: {
-	/** Returns the present tables, because restoring a snapshot replaces them. */
+	/** Returns the current tables. This is a function because restoring a snapshot replaces them. */
 	readonly tables: () => AclTables;
 	readonly hash: HashSecret;
 	readonly datacenter: string;
 	readonly defaultPolicy: DefaultPolicy;
 	readonly clock: Clock;
-	/** Finds tokens that are not in the tables. Fails with `ACL_NOT_FOUND`. Without this function, such tokens are unknown. */
+	/**
+	 * Finds tokens that are not in the tables. Fails with `ACL_NOT_FOUND`. Without this function, such tokens are
+	 * unknown.
+	 */
 	readonly elsewhere?: ((secret: string) => MaybeLater<PermissionsElsewhere>) | undefined;
 }): ServerPermissions {
 	const { hash, clock, elsewhere } = parts;
 	const compiled = new PermissionsCache({ ...parts, countMax: cachedMax });
-	/** Rights by the hash of the secret, as of `tables` and `index`. */
+	/** Permissions by the hash of the secret. They are valid for `tables` at `index`. */
 	const cache = new BoundedMap<string, FoundPermissions>({ entriesMax: cachedMax });
 	let tables = parts.tables();
 	let index = tables.index;
@@ -44,6 +47,7 @@ export function createServerPermissions(parts: {
 	function forgetOutdated(): void {
 		const present = parts.tables();
 		if (present === tables && present.index === index) return;
+
 		cache.clear();
 		generation++;
 		tables = present;
@@ -53,13 +57,15 @@ export function createServerPermissions(parts: {
 	function compile(token: AclTokenRecord, secret: string): MaybeLater<FoundPermissions> {
 		const { accessorId, expiresMs = Number.POSITIVE_INFINITY } = token;
 		const permissions = inSlices(compiled.permissionsInSteps(tables.resolve(token)), clock);
-		// The token can change while large policies are compiled. If it has not, the second attempt finds them in the cache.
+		// The token can change while large policies are being compiled, so look it up again. If it is unchanged, its
+		// policies are now cached.
 		if (permissions instanceof Promise) return permissions.then(() => permissionsOf(secret));
 		return { accessorId, permissions, expiresMs, generation };
 	}
 
 	function find(secret: string, key: string): MaybeLater<FoundPermissions> {
 		if (rootSecrets.has(secret)) throw new DiscoError("ACL_ROOT_DENIED", "Cannot resolve root ACL");
+
 		const token = tables.tokens.withSecret(secret).value;
 		if (token !== undefined) return compile(token, secret);
 		if (elsewhere !== undefined) return findElsewhere(elsewhere(secret), key);
@@ -68,14 +74,15 @@ export function createServerPermissions(parts: {
 	}
 
 	function findElsewhere(asked: MaybeLater<PermissionsElsewhere>, key: string): MaybeLater<FoundPermissions> {
-		const found = ({ accessorId, permissions, untilMs: expiresMs }: PermissionsElsewhere) => {
+		const toFound = ({ accessorId, permissions, untilMs: expiresMs }: PermissionsElsewhere) => {
 			return { accessorId, permissions, expiresMs, generation };
 		};
-		if (!(asked instanceof Promise)) return found(asked);
+
+		if (!(asked instanceof Promise)) return toFound(asked);
 		return asked.then(
 			(result) => {
 				forgetOutdated();
-				return cached(key, found(result));
+				return cached(key, toFound(result));
 			},
 			(error: unknown) => {
 				const isAnonymous = key === hash(anonymousToken.secretId);
@@ -106,10 +113,12 @@ export function createServerPermissions(parts: {
 
 	function permissionsOf(given: string): MaybeLater<FoundPermissions> {
 		forgetOutdated();
+
 		const secret = given === "" ? anonymousToken.secretId : given;
 		const key = hash(secret);
 		const before = cache.peek(key);
 		if (before !== undefined && !hasExpired(before)) return before;
+
 		const found = find(secret, key);
 		if (found instanceof Promise) return found;
 		if (hasExpired(found)) throw tokenNotFound();
@@ -128,7 +137,7 @@ export function createServerPermissions(parts: {
 
 const nothing = { policies: [], serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 
-/** The text is Consul's. Its agents compare it to decide whether to ask again. */
+/** The message must match Consul's, because Consul agents compare it to decide whether to retry. */
 function tokenNotFound(): DiscoError {
 	return new DiscoError("ACL_NOT_FOUND", "ACL not found");
 }

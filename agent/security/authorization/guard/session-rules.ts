@@ -36,8 +36,8 @@ function mayRead(by: Requester): (session: SessionRecord) => boolean {
 	return ({ node }) => by.may(sessionRead, node);
 }
 
-/** Requires the permission to write sessions of the node that a session belongs to. Unknown sessions need none. */
+/** Requires `session:write` on the node that the session belongs to. An unknown session needs no permission. */
 function requireSession(by: Requester, id: string): void {
-	const session = by.parts.state.session(id).value;
+	const session = by.deps.state.session(id).value;
 	if (session !== undefined) by.require(sessionWrite, session.node);
 }

@@ -14,12 +14,15 @@ export function mayReadInstance(by: Requester): (instance: InstanceRecord) => bo
 	return ({ node, service }) => by.may(nodeRead, node.node) && by.may(serviceRead, service.service);
 }
 
-/** A check needs permission for its node, and for its service if it belongs to one. */
+/** Reading a check requires permission for its node, and for its service if it belongs to one. */
 export function mayReadCheck(by: Requester): (check: CheckRecord) => boolean {
 	return ({ node, serviceName }) => by.may(nodeRead, node) && (serviceName === "" || by.may(serviceRead, serviceName));
 }
 
-/** Returns the answer with a view in place of its value. `hidesAnything` decides whether requesters with a token learn that it is partial. */
+/**
+ * Replaces the result's value with a view. If the view is partial and the requester has a token, `hidesAnything`
+ * decides whether `filteredByAcls` is set.
+ */
 export function withView<Value>(
 	by: Requester,
 	result: Result<Value>,
@@ -33,15 +36,15 @@ export function withView<Value>(
 	);
 }
 
-/** The expression of a request's `?filter=`, and how it is compiled for the elements of the answer. */
+/** A request's `?filter=` expression, and the function that compiles it for the elements of the result. */
 interface Filtering<Item> {
 	readonly expression: string | undefined;
 	readonly compile: (expression: string) => (item: Item) => boolean;
 }
 
 /**
- * Returns the answer with the elements that `mayRead` accepts. `filteredByAcls` is set only if one of the others would have passed the
- * request's filter.
+ * Returns the result with only the elements that `mayRead` accepts. `filteredByAcls` is set only if a hidden element
+ * would have matched the request's filter.
  */
 export function shownList<Item>(
 	by: Requester,

@@ -9,18 +9,18 @@ import {
 	type ReadOptions,
 } from "../../../endpoints/index.ts";
 
-/** Endpoints whose checks can be replaced while they are used. */
+/** Endpoints whose guard can be replaced while they are in use. */
 export interface SwitchedEndpoints {
 	readonly endpoints: GuardedEndpoints;
-	/** Uses these from the next request on. Waiting requests are answered by them, too. */
+	/** Uses `next` for all later requests. Blocking queries that are already waiting also get their results from it. */
 	switchTo(next: GuardedEndpoints): void;
 }
 
 type Methods = Readonly<Record<string, AnyMethod | undefined>>;
 
 /**
- * Returns endpoints that begin as `first`. Those of access control always exist, but fail with `ACL_OFF` while the present ones have none. A call
- * costs one more function call.
+ * Returns endpoints that initially delegate to `first`. The ACL endpoints always exist, but fail with `ACL_OFF` while
+ * the current delegate has none. The indirection costs one extra function call per request.
  */
 export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 	let present = first;
@@ -32,13 +32,16 @@ export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 		updates.push(() => {
 			method = find(family, name) ?? aclOff;
 		});
+
 		if (kindOf(family, name) !== "read") return (...asked) => method(...asked);
 		return (...asked) => {
 			const options = asked[asked.length - 1] as ReadOptions;
 			const begun = method;
 			const result = begun(...asked);
 			if (!(options.minIndex > 0)) return result;
-			// The answer to a long wait may contain what is not allowed any more.
+
+			// If the endpoints were switched during the wait, read again, because the result may contain data that is no
+			// longer allowed.
 			return (result as Promise<unknown>).then((value) =>
 				method === begun ? value : method(...asked.slice(0, -1), { ...options, minIndex: 0 }),
 			);
@@ -52,6 +55,7 @@ export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 			Object.fromEntries(Object.keys(methods).map((name) => [name, passOn(family as keyof Endpoints, name)])),
 		]),
 	) as unknown as Endpoints;
+
 	return {
 		endpoints: {
 			...endpoints,
@@ -65,6 +69,7 @@ export function switchEndpoints(first: GuardedEndpoints): SwitchedEndpoints {
 				isAclOff: () => present.acl === undefined,
 			},
 		} as GuardedEndpoints,
+
 		switchTo(next) {
 			present = next;
 			for (const update of updates) update();

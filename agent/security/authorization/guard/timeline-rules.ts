@@ -6,7 +6,7 @@ import { withView } from "./shown.ts";
 export const timelineRules: FamilyRules<"timeline"> = {
 	changes: {
 		runs: async (by, changes, question, options) => {
-			// The changes of a node are also those of its services, so they would reveal where a service runs.
+			// A service's changes include those of its nodes, which would reveal where the service runs.
 			const mayLocate = question.service === undefined || by.may(serviceRead, question.service);
 			let isPartial = !mayLocate;
 			const isReadable = (change: ChangeRecord) => {
@@ -15,21 +15,23 @@ export const timelineRules: FamilyRules<"timeline"> = {
 				isPartial ||= !may;
 				return may;
 			};
-			// The state caches the answer to each question object. This one must not be used with other rights.
+
+			// The state caches results by query object. Pass a copy, so that this result is not reused with other
+			// permissions.
 			const result = await changes({ ...question }, { ...options, mayRead: isReadable });
 			return withView(by, result, { value: result.value, isPartial });
 		},
 	},
 };
 
-/** A change needs the same permissions as its object. Every token may know who leads. */
+/** Reading a change requires the same permissions as reading its object. Any token may see leader changes. */
 function mayRead(by: Requester, { kind, node = "", serviceName, key = "" }: ChangeRecord): boolean {
 	switch (kind) {
 		case "leader":
 			return true;
 		case "key":
 		case "lock":
-			// For a change of many keys, this is the permission for their folder.
+			// For a change to many keys, this checks the permission for their prefix.
 			return by.may(keyRead, key.replace(/\*$/, ""));
 		case "session":
 			return by.may(sessionRead, node);

@@ -22,6 +22,7 @@ export const txnRules: FamilyRules<"txn"> = {
 				const error = refusal(by, operation);
 				if (error !== undefined) denied.set(position, error);
 			}
+
 			const result = await run(operations, { ...options, denied });
 			const results = result.results.filter((result) => mayRead(by, result));
 			if (results.length === result.results.length) return result;
@@ -30,7 +31,7 @@ export const txnRules: FamilyRules<"txn"> = {
 	},
 };
 
-/** Returns the error of an operation. A transaction reports all of them. */
+/** Returns the permission error for an operation, if any. A transaction reports the errors of all its operations. */
 function refusal(by: Requester, operation: TxnOperation): string | undefined {
 	try {
 		requireOperation(by, operation);
@@ -40,7 +41,7 @@ function refusal(by: Requester, operation: TxnOperation): string | undefined {
 	}
 }
 
-/** Reads need nothing, because results that the requester may not read are left out. */
+/** Reads need no permission here, because unreadable results are filtered out afterwards. */
 function requireOperation(by: Requester, operation: TxnOperation): void {
 	const { verb } = operation;
 	switch (operation.kind) {
@@ -59,13 +60,13 @@ function requireOperation(by: Requester, operation: TxnOperation): void {
 			if (verb !== "get") requireCheck(by, operation);
 			return;
 		case "session": {
-			const session = by.parts.state.session(operation.id).value;
+			const session = by.deps.state.session(operation.id).value;
 			if (session !== undefined) by.require(sessionWrite, session.node);
 		}
 	}
 }
 
-/** `check-not-exists` and unknown verbs need the permission to write, as in Consul (measured). */
+/** `check-not-exists` and unknown verbs require write permission, as observed in Consul. */
 function kvPermission(verb: string): Permission {
 	return verb === "check-index" || verb === "check-session" ? keyRead : keyWrite;
 }
@@ -73,24 +74,30 @@ function kvPermission(verb: string): Permission {
 type OperationOf<Kind extends TxnOperation["kind"]> = Extract<TxnOperation, { readonly kind: Kind }>;
 
 /**
- * Requires the permission for the named service and, unlike Consul, for the one that has its ID now, as `/v1/catalog/register` and
- * `deregister` do.
+ * Requires write permission for the named service. Unlike Consul, it also requires it for the service that currently
+ * has this ID, as `/v1/catalog/register` and `deregister` do.
  */
 function requireService(by: Requester, { verb, node, service: { id, service } }: OperationOf<"service">): void {
 	by.require(serviceWrite, service);
 	if (verb.startsWith("delete") && by.may(nodeWrite, node)) return;
+
 	const present = serviceNamed(by, node, id === "" ? service : id);
 	if (present !== undefined) by.require(serviceWrite, present);
 }
 
-/** Requires the same as `requireService` for the service that a check belongs to; for a check of the node, the permission for the node. */
+/**
+ * Like `requireService`, but for the service that a check belongs to. A node check requires write permission for the
+ * node instead.
+ */
 function requireCheck(by: Requester, { node, check }: OperationOf<"check">): void {
 	if (check.serviceId === "") by.require(nodeWrite, node);
 	else by.require(serviceWrite, check.serviceName);
 	if (by.may(nodeWrite, node)) return;
+
 	const id = check.checkId === "" ? check.name : check.checkId;
-	const present = by.parts.state.nodeChecks(node).value.find(({ checkId }) => checkId === id);
+	const present = by.deps.state.nodeChecks(node).value.find(({ checkId }) => checkId === id);
 	if (present !== undefined) by.require(serviceWrite, present.serviceName);
+
 	const service = serviceNamed(by, node, check.serviceId);
 	if (service !== undefined) by.require(serviceWrite, service);
 }

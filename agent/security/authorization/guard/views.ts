@@ -3,19 +3,25 @@ import { forEachInSteps } from "../../../../lib/async/steps.ts";
 import { nodeClock } from "../../../../lib/node/index.ts";
 import type { Authorizer } from "../../policy/index.ts";
 
-/** The part of a value that some rights allow to read. */
+/** The part of a value that a set of permissions may read. */
 export interface View<Value> {
 	readonly value: Value;
-	/** Whether something is missing. Otherwise, `value` is the original object, so that everything made from it is shared. */
+	/**
+	 * Whether anything was removed. If not, `value` is the original object, so that everything derived from it is shared.
+	 */
 	readonly isPartial: boolean;
 }
 
-/** By rights first, because there are far fewer of them than values, and each weak map slows garbage collection. */
+/**
+ * Keyed by permissions first, because there are far fewer of them than values, and every weak map slows garbage
+ * collection.
+ */
 const views = new WeakMap<Authorizer, WeakMap<object, MaybeLater<View<unknown>>>>();
 
 /**
- * Returns the part of a value that these rights allow to read. `make` is called once for all tokens with the same rights, and its result is
- * kept as long as the state keeps the value. So every call for a value must pass an equivalent `make`.
+ * Returns the part of a value that these permissions may read. `make` is called once for all tokens with the same
+ * permissions, and its result is cached for as long as the state holds the value. Every call for the same value must
+ * therefore pass an equivalent `make`.
  */
 export function viewOf<Value extends object>(
 	whole: Value,
@@ -27,9 +33,11 @@ export function viewOf<Value extends object>(
 		byValue = new WeakMap();
 		views.set(permissions, byValue);
 	}
-	// Views that are stored for a value were made from it, so they have its type.
+
+	// A view stored for a value was derived from it, so it has the same type.
 	const known = byValue.get(whole) as MaybeLater<View<Value>> | undefined;
 	if (known !== undefined) return known;
+
 	const made = make();
 	byValue.set(whole, made);
 	if (made instanceof Promise) {
@@ -42,13 +50,14 @@ export function viewOf<Value extends object>(
 	return made;
 }
 
-/** Returns the view of a list with the elements that `mayRead` accepts. */
+/** Returns a view of a list that contains only the elements that `mayRead` accepts. */
 export function listView<Item>(
 	list: readonly Item[],
 	permissions: Authorizer,
 	mayRead: (item: Item) => boolean,
 ): MaybeLater<View<readonly Item[]>> {
 	if (list.length === 0) return { value: list, isPartial: false };
+
 	return viewOf(list, permissions, () => {
 		const readable: Item[] = [];
 		const visited = inSlices(
@@ -57,6 +66,7 @@ export function listView<Item>(
 			}),
 			nodeClock,
 		);
+
 		return andThen(visited, () =>
 			readable.length === list.length
 				? { value: list, isPartial: false }

@@ -6,27 +6,29 @@ import { type AclTables, WatchSet } from "../../../state/index.ts";
 import type { FoundPermissions, ServerPermissions } from "./found-permissions.ts";
 
 interface Waiting {
-	/** Ends the wait if these rights of the token are not those that the request began with. */
+	/** Ends the wait if the token's current permissions differ from those that the request started with. */
 	readonly compare: (present: FoundPermissions | undefined) => void;
 }
 
-/** Returns `ServerPermissions.whenChanged`. It watches the ACL tables only while requests wait. */
+/** Implements `ServerPermissions.whenChanged`. It watches the ACL tables only while requests are waiting. */
 export function watchPermissions(parts: {
 	readonly tables: () => AclTables;
 	readonly permissionsOf: ServerPermissions["permissionsOf"];
 	readonly clock: Clock;
 }): ServerPermissions["whenChanged"] {
 	const { tables, permissionsOf, clock } = parts;
-	/** The requests that wait, by secret, so that each token is looked up once. */
+	/** The waiting requests, grouped by secret so that each token is looked up only once. */
 	const waiting = new Map<string, Set<Waiting>>();
 	let isWatching = false;
 
 	function watch(): void {
 		if (isWatching || waiting.size === 0) return;
 		isWatching = true;
+
 		const watchSet = new WatchSet();
 		const { policies, roles, tokens } = tables();
 		for (const table of [policies, roles, tokens]) table.get("", watchSet);
+
 		watchSet.wait(() => {
 			isWatching = false;
 			watch();
@@ -44,7 +46,7 @@ export function watchPermissions(parts: {
 		}
 	}
 
-	/** Returns undefined if the token does not exist any more. */
+	/** Returns undefined if the token no longer exists. */
 	function presentPermissions(secret: string): MaybeLater<FoundPermissions | undefined> {
 		try {
 			const found = permissionsOf(secret);
@@ -68,16 +70,19 @@ export function watchPermissions(parts: {
 				onChange();
 			},
 		};
+
 		const forget = () => {
 			timer?.cancel();
 			requests.delete(request);
 			if (requests.size === 0 && waiting.get(secret) === requests) waiting.delete(secret);
 		};
+
 		const lookAgainAt = (timeMs: number) => {
 			timer?.cancel();
 			if (timeMs === Number.POSITIVE_INFINITY) return;
 			timer = clock.after(timeMs - clock.nowMs(), () => void andThen(presentPermissions(secret), request.compare));
 		};
+
 		waiting.set(secret, requests.add(request));
 		lookAgainAt(expiresMs);
 		watch();

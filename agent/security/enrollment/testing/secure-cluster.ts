@@ -17,16 +17,16 @@ import {
 } from "../../identity/index.ts";
 import type { PrimaryConnection } from "../datacenter.ts";
 
-/** Returns the node ID of an agent. */
+/** Returns the node ID of the agent with this number. */
 export const idOf = (number: number) => `00000000-0000-4000-8000-${String(number).padStart(12, "0")}`;
 export const pemOf = (key: ReturnType<typeof createAgentKey>) =>
 	key.export({ type: "pkcs8", format: "pem" }).toString();
 
-/** Starts a leader whose cluster has an authority. Its own agent has number 1. */
+/** Starts the leader of a cluster that has a CA. The leader's own agent is number 1. */
 export async function startCluster(
 	pool: Partial<ServerPool> = {},
 	leadership?: Leadership,
-	/** For another datacenter than the primary one. */
+	/** Set for a secondary datacenter. */
 	other?: {
 		readonly datacenter: string;
 		readonly fakeClock: FakeClock;
@@ -50,6 +50,7 @@ export async function startCluster(
 			primary: () => other?.primary,
 		},
 	};
+
 	const { datacenter = "dc1", fakeClock } = other ?? {};
 	const options = {
 		enrollment: () => settings,
@@ -58,17 +59,19 @@ export async function startCluster(
 		...(leadership === undefined ? {} : { leadership }),
 	};
 	const { endpoints, clock, store } = await startAclServer(aclTestSettings(), pool, options);
+
 	const made = other?.signer ?? createSigner("disco dc1", { nowMs: clock.nowMs(), servers: {} });
 	const { sealKey, ...signer } = made;
 	access.sealKey = sealKey;
 	const content = { authorities: other?.authorities ?? [signer.certificate], signer, domain: "consul" };
 	store.enrollmentChange(1_000, { kind: "create", content });
+
 	const { enrollment } = endpoints;
 	const first = await join(enrollment, clock, { number: 1, kind: "server", key: access.privateKey });
 	return { enrollment, clock, store, first, previous: caId(signer.certificate) };
 }
 
-/** Returns the fields that prove that an agent has its key (PEM). */
+/** Returns the fields that prove that an agent holds its private key (PEM). */
 export function proofOf(key: string): Pick<BoundJoinRequest, "publicKey" | "binding" | "signature"> {
 	const binding = randomBytes(32);
 	return {
@@ -80,7 +83,7 @@ export function proofOf(key: string): Pick<BoundJoinRequest, "publicKey" | "bind
 
 export type Agent = Awaited<ReturnType<typeof join>>;
 
-/** Adds an agent, which then does the same as a real one when `look` is called. */
+/** Adds a simulated agent. Each call of its `sync` method does one round of what a real agent does. */
 export async function join(
 	enrollment: EnrollmentEndpoints,
 	clock: FakeClock,
@@ -90,17 +93,19 @@ export async function join(
 	const publicKey = createPublicKey(key).export({ type: "spki", format: "pem" }).toString();
 	const ask = (credentials: Pick<BoundJoinRequest, "tokenId" | "secret" | "agentToken">) =>
 		enrollment.admit({ ...credentials, nodeId, node, ...proofOf(key), clockMs: clock.nowMs() }, write);
+
 	const input = { kind: kind satisfies AgentKind, ttlMs: 60_000, uses: 1, node: "" };
 	const token = decodeJoinToken((await enrollment.createToken(input, write)).token);
 	const secret = Buffer.from(token.secret).toString("base64");
 	let { authorities, certificate, tokens, authorityKey } = await ask({ tokenId: token.id, secret, agentToken: "" });
+
 	return {
 		node,
 		authorityKey,
 		trusts: () => authorities.map(caId),
 		signerId: () => signerIdOf({ authorities, certificate }),
-		/** Reports, and adopts what has changed. */
-		async look() {
+		/** Reports to the leader, and applies what has changed. */
+		async sync() {
 			const report = { nodeId, node, trusts: authorities.map(caId), publicKey };
 			const signerId = signerIdOf({ authorities, certificate });
 			const { value } = await enrollment.follow({ ...report, signerId }, read);
@@ -111,10 +116,10 @@ export async function join(
 	};
 }
 
-/** Lets time pass, in which these agents do their part. */
+/** Advances the clock, letting the agents report and renew every 5 seconds. */
 export async function pass(clock: FakeClock, ms: number, agents: readonly Agent[]) {
 	for (let passedMs = 0; passedMs < ms; passedMs += 5_000) {
-		for (const each of agents) await each.look();
+		for (const each of agents) await each.sync();
 		await clock.advanceAsync(5_000);
 	}
 }

@@ -3,7 +3,7 @@ import { namedResources, type Policy, parsePolicy, type Resource, ruleText, whol
 
 // Random policies and requests for tests.
 
-/** Uses few letters, so that names often begin with each other, and some characters that HCL has to escape. */
+/** Uses few letters, so that names are often prefixes of each other, plus some characters that HCL has to escape. */
 const name = fc.oneof(
 	{
 		weight: 12,
@@ -43,7 +43,7 @@ const rule = fc.oneof(
 	},
 );
 
-/** The texts of one to four policies, as a token has them. */
+/** The texts of a token's one to four policies. */
 export const policyTexts: fc.Arbitrary<readonly string[]> = fc.array(
 	fc.array(rule, { maxLength: 8 }).map((rules) => rules.map((each) => ruleText(each)).join("\n")),
 	{ minLength: 1, maxLength: 4 },

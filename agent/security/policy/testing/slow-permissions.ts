@@ -2,8 +2,8 @@ import type { Permission, Resource } from "../authorizer.ts";
 import type { DefaultPolicy, Level, Policy, Rule } from "../index.ts";
 
 /**
- * Evaluates policies as the documentation of their rules describes it, by looking at all of them for each request. Tests compare the
- * compiled rights with it, so it shares no code with them.
+ * A reference implementation that follows the documentation of the rules literally, scanning all rules for each
+ * request. Tests compare the compiled permissions with it, so the two share no code.
  */
 export function slowAllows(
 	policies: readonly Policy[],

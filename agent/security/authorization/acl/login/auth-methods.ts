@@ -10,13 +10,13 @@ import { expiryMsMax, expiryMsMin } from "../tokens.ts";
 import { type JwtConfig, jwtConfig } from "./jwt-config.ts";
 import { type KeySource, keySource } from "./key-source.ts";
 
-/** An auth method whose settings were read. */
+/** An auth method whose settings have been parsed. */
 export interface Validator {
 	readonly config: JwtConfig;
 	readonly keys: KeySource;
 }
 
-/** Returns a function that reads the settings of a method once, as long as it does not change. */
+/** Returns a function that parses an auth method's settings and caches the result until the method changes. */
 export function createValidators(clock: Clock): (method: AclAuthMethodRecord) => Validator {
 	const cache = new WeakMap<AclAuthMethodRecord, Validator>();
 	return (method) => {
@@ -41,26 +41,32 @@ export function authMethodEndpoints({
 	return {
 		authMethod: (name, options) => server.read(options, (watchSet) => tables().authMethods.get(name, watchSet)),
 		authMethods: (options) => server.read(options, (watchSet) => tables().authMethods.list(watchSet)),
+
 		async setAuthMethod(given, options) {
 			requireName(given.name);
+
 			const previous = tables().authMethods.get(given.name).value;
 			const authMethod = { ...given, type: given.type || (previous?.type ?? "") };
 			if (previous !== undefined && previous.type !== authMethod.type) {
 				throw aclInvalid("the Type field of an Auth Method is immutable");
 			}
+
 			requireJwt(authMethod.type);
 			requireTtl(authMethod.maxTokenTtlMs);
 			if (!["", "local", "global"].includes(authMethod.tokenLocality)) {
 				throw aclInvalid("Invalid Auth Method: TokenLocality should be one of 'local' or 'global'");
 			}
+
 			const { config, keys } = validatorOf(authMethod, clock);
 			const field = config.source.kind === "jwks" ? "JWKSURL" : "OIDCDiscoveryURL";
 			await keys.check().catch((error: unknown) => {
 				throw aclInvalid(`Invalid Auth Method: error checking ${field}: ${errorMessage(error)}`);
 			});
+
 			await change(options, { kind: "auth-method-set", authMethod });
 			return written(tables().authMethods.get(authMethod.name).value, "auth method");
 		},
+
 		async deleteAuthMethod(name, options) {
 			if (tables().authMethods.get(name).value !== undefined) {
 				await change(options, { kind: "auth-method-delete", name });

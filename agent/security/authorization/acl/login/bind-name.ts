@@ -5,12 +5,13 @@ export const bindTypes = ["service", "node", "role", "policy", "templated-policy
 export type BindType = (typeof bindTypes)[number];
 
 /**
- * Replaces `${value.NAME}` in a rule's name by the claim, in lower case, because the names of identities have no capitals. `$${` stands for
- * `${`. Fails with `ACL_INVALID` for an unknown variable and for a missing `}`.
+ * Replaces `${value.NAME}` in a rule's name with the claim's value, in lower case because identity names cannot contain
+ * capitals. `$${` is an escaped `${`. Fails with `ACL_INVALID` for an unknown variable or a missing `}`.
  */
 export function filledName(template: string, values: ReadonlyMap<string, string>): string {
 	let filled = "";
 	let at = 0;
+
 	while (at < template.length) {
 		const start = template.indexOf("${", at);
 		if (start === -1) break;
@@ -19,16 +20,20 @@ export function filledName(template: string, values: ReadonlyMap<string, string>
 			at = start + 2;
 			continue;
 		}
+
 		const end = template.indexOf("}", start);
 		if (end === -1) {
 			throw aclInvalid(`parse error at 1:${template.length + 1}: expected "}" but found end of string`);
 		}
+
 		const variable = template.slice(start + 2, end).trim();
 		const value = variable.startsWith("value.") ? values.get(variable.slice("value.".length)) : undefined;
 		if (value === undefined) throw aclInvalid(`1:${start + 3}: unknown variable accessed: ${variable}`);
+
 		filled += template.slice(at, start) + value.toLowerCase();
 		at = end + 1;
 	}
+
 	return filled + template.slice(at);
 }
 

@@ -14,9 +14,10 @@ export function bindingRuleEndpoints(
 	{ server, tables, change, random, settings }: AclFamily,
 	validatorOf: (method: AclAuthMethodRecord) => Validator,
 ): Pick<AclEndpoints, "bindingRule" | "bindingRules" | "setBindingRule" | "deleteBindingRule"> {
-	/** Adds the ID of a new rule, and the method that an existing one belongs to. */
+	/** Fills in the ID of a new rule, or the auth method of an existing one. */
 	function completed(rule: AclBindingRuleContent): AclBindingRuleContent {
 		if (rule.id === "") return { ...rule, id: uuid(random) };
+
 		if (!isUuid(rule.id)) throw aclInvalid("Binding Rule ID invalid UUID");
 		const previous = tables().bindingRules.get(rule.id).value;
 		if (previous === undefined) throw aclInvalid(`cannot find binding rule ${rule.id}`);
@@ -31,15 +32,18 @@ export function bindingRuleEndpoints(
 		if (authMethod === "") throw aclInvalid("Invalid Binding Rule: no AuthMethod is set");
 		const method = tables().authMethods.get(authMethod).value;
 		if (method === undefined) throw aclInvalid(`cannot find auth method with name ${JSON.stringify(authMethod)}`);
+
 		try {
 			if (selector !== "") settings.selectorFilter(selector);
 		} catch (error) {
 			throw aclInvalid(`invalid Binding Rule: Selector is invalid: ${errorMessage(error)}`);
 		}
+
 		if (bindType === "") throw aclInvalid("Invalid Binding Rule: no BindType is set");
 		if (bindName === "") throw aclInvalid("Invalid Binding Rule: no BindName is set");
 		const type = bindTypes.find((each) => each === bindType);
 		if (type === undefined) throw aclInvalid(`Invalid Binding Rule: unknown BindType ${JSON.stringify(bindType)}`);
+
 		const names = [...validatorOf(method).config.claimMappings.values()];
 		requireNames(type, rule, new Map(names.map((name) => [name, "fake"])));
 	}
@@ -49,18 +53,21 @@ export function bindingRuleEndpoints(
 			requireKey(id, "binding rule");
 			return server.read(options, (watchSet) => tables().bindingRules.get(id, watchSet));
 		},
+
 		bindingRules: ({ authMethod }, options) =>
 			server.read(options, (watchSet) =>
 				authMethod === undefined
 					? tables().bindingRules.list(watchSet)
 					: tables().bindingRules.ofMethod(authMethod, watchSet),
 			),
+
 		async setBindingRule(given, options) {
 			const bindingRule = completed(given);
 			requireValid(bindingRule);
 			await change(options, { kind: "binding-rule-set", bindingRule });
 			return written(tables().bindingRules.get(bindingRule.id).value, "binding rule");
 		},
+
 		async deleteBindingRule(id, options) {
 			requireKey(id, "binding rule");
 			if (tables().bindingRules.get(id).value !== undefined) {
@@ -70,7 +77,7 @@ export function bindingRuleEndpoints(
 	};
 }
 
-/** Fails if the rule's names are invalid whatever the claims of a login are. */
+/** Fails if the rule's names would be invalid regardless of a login's claims. */
 function requireNames(type: BindType, rule: AclBindingRuleContent, values: ReadonlyMap<string, string>): void {
 	let isValid: boolean;
 	try {

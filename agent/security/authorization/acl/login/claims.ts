@@ -2,16 +2,21 @@ import { aclInvalid } from "../errors.ts";
 import type { JwtClaims } from "./jwt.ts";
 import type { JwtConfig } from "./jwt-config.ts";
 
-/** The claims of a login that an auth method passes on, by the names that its mappings give them. */
+/** The login claims that an auth method exposes, keyed by their mapped names. */
 export interface Claims {
 	readonly values: ReadonlyMap<string, string>;
 	readonly lists: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Compiles the selector of a binding rule, a filter expression over `value.NAME` and `list.NAME`. Fails with `FILTER_INVALID`. */
+/**
+ * Compiles the selector of a binding rule, a filter expression over `value.NAME` and `list.NAME`. Fails with
+ * `FILTER_INVALID`.
+ */
 export type SelectorFilter = (selector: string) => (claims: Claims) => boolean;
 
-/** Returns the claims that the mappings of an auth method name. Fails with `ACL_INVALID` for a claim of another type. */
+/**
+ * Extracts the claims listed in an auth method's mappings. Fails with `ACL_INVALID` if a claim has an unsupported type.
+ */
 export function mappedClaims(
 	claims: JwtClaims,
 	{ claimMappings, listClaimMappings }: Pick<JwtConfig, "claimMappings" | "listClaimMappings">,
@@ -24,11 +29,13 @@ export function mappedClaims(
 		if (text === undefined) throw aclInvalid(`error converting claim '${claim}' to string from unknown type`);
 		values.set(name, text);
 	}
+
 	const lists = new Map<string, readonly string[]>();
 	for (const [claim, name] of listClaimMappings) {
 		const value = claimAt(claims, claim);
 		if (value !== undefined && value !== null) lists.set(name, listOf(claim, value));
 	}
+
 	return { values, lists };
 }
 
@@ -37,6 +44,7 @@ function listOf(claim: string, value: unknown): readonly string[] {
 	if (!Array.isArray(value) && textOf(value) === undefined) {
 		throw aclInvalid(`${shown} list claim could not be converted to string list`);
 	}
+
 	const elements: readonly unknown[] = Array.isArray(value) ? value : [value];
 	return elements
 		.map((each) => {
@@ -62,7 +70,7 @@ function unescaped(key: string): string {
 	return key.replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
-/** Returns a simple value as text. Numbers lose their fraction, as in Consul. */
+/** Converts a scalar to a string. Numbers are truncated to integers, as in Consul. */
 function textOf(value: unknown): string | undefined {
 	if (typeof value === "string") return value;
 	if (typeof value === "number") return BigInt(Math.trunc(value)).toString();

@@ -3,7 +3,10 @@ import { fetchDocument } from "../../../../../lib/fetch/fetch-document.ts";
 
 const limits = { timeoutMs: 10_000, bytesMax: 1024 * 1024 };
 
-/** Fetches a small JSON document, through the proxy in `HTTPS_PROXY` or `HTTP_PROXY`. With `caCertificate` (PEM), only that authority is trusted. */
+/**
+ * Fetches a small JSON document, using the proxy in `HTTPS_PROXY` or `HTTP_PROXY` if set. If `caCertificate` (PEM) is
+ * given, only that CA is trusted.
+ */
 export async function fetchJson(url: string, caCertificate: string): Promise<unknown> {
 	const ca = caCertificate === "" ? [] : [caCertificate];
 	try {

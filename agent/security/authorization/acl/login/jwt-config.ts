@@ -5,23 +5,26 @@ import { aclInvalid } from "../errors.ts";
 
 /** The settings of an auth method of type `jwt`. */
 export interface JwtConfig {
-	/** The public keys that verify a token's signature, or the address from which they are read. */
+	/** The public keys that verify a token's signature, or the URL to fetch them from. */
 	readonly source:
 		| { readonly kind: "configured"; readonly keys: readonly KeyObject[] }
-		/** The URL is that of a JSON Web Key Set, or of an OpenID Connect provider that names one. */
+		/** The URL points to a JSON Web Key Set, or to an OpenID Connect provider that links to one. */
 		| { readonly kind: "jwks" | "discovery"; readonly url: string; readonly caCertificate: string };
-	/** The accepted signature algorithms. If the list is empty, all that `jwt.ts` knows are accepted. */
+	/** The accepted signature algorithms. An empty list accepts all that `jwt.ts` supports. */
 	readonly algorithms: readonly string[];
 	readonly boundAudiences: readonly string[];
-	/** Empty for any issuer. */
+	/** Empty to accept any issuer. */
 	readonly boundIssuer: string;
 	/** Maps a claim to its name in selectors. A claim that begins with `/` is a JSON pointer. */
 	readonly claimMappings: ReadonlyMap<string, string>;
 	readonly listClaimMappings: ReadonlyMap<string, string>;
-	/** How long a token is valid if it lacks the claim `exp`, and how long before `exp` it becomes valid if it lacks `nbf` and `iat`. */
+	/**
+	 * How long a token is valid if it lacks the claim `exp`, and how long before `exp` it becomes valid if it lacks `nbf`
+	 * and `iat`.
+	 */
 	readonly expirationLeewayMs: number;
 	readonly notBeforeLeewayMs: number;
-	/** Accepted difference between clocks. */
+	/** The tolerated clock skew. */
 	readonly clockSkewMs: number;
 }
 
@@ -48,13 +51,14 @@ type Given = Readonly<Partial<Record<(typeof fields)[number], unknown>>>;
 
 const algorithms = ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
 
-/** Reads the settings of an auth method. Fails with `ACL_INVALID` and Consul's texts. */
+/** Parses the settings of an auth method. Fails with `ACL_INVALID` and Consul's messages. */
 export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig {
 	const given = givenIn(config);
 	const supported = textsOf(given, "JWTSupportedAlgs");
 	const source = sourceOf(given);
 	const wrong = supported.find((each) => !algorithms.includes(each));
 	if (wrong !== undefined) throw invalid(`Invalid supported algorithm: ${wrong}`);
+
 	return {
 		source,
 		algorithms: supported,
@@ -68,7 +72,10 @@ export function jwtConfig(config: Readonly<Record<string, unknown>>): JwtConfig 
 	};
 }
 
-/** Finds the fields in any letter case. If a field has several spellings, all but one are refused, as in Consul. */
+/**
+ * Matches the field names case-insensitively. If a field appears in several spellings, the extra ones are rejected as
+ * invalid keys, as in Consul.
+ */
 function givenIn(config: Readonly<Record<string, unknown>>): Given {
 	const unused = new Set(Object.keys(config));
 	const given = fields.flatMap((field) => {
@@ -77,6 +84,7 @@ function givenIn(config: Readonly<Record<string, unknown>>): Given {
 		unused.delete(name);
 		return [[field, config[name]] as const];
 	});
+
 	if (unused.size > 0) throw undecodable(`'' has invalid keys: ${[...unused].sort().join(", ")}`);
 	return Object.fromEntries(given);
 }
@@ -96,6 +104,7 @@ function sourceOf(given: Given): JwtConfig["source"] {
 	if ([keys.length > 0, jwksUrl !== "", discoveryUrl !== ""].filter(Boolean).length !== 1) {
 		throw invalid(`exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type "jwt"`);
 	}
+
 	const [jwksCertificate, discoveryCertificate] = [textOf(given, "JWKSCACert"), textOf(given, "OIDCDiscoveryCACert")];
 	if (jwksCertificate !== "" && jwksUrl === "") {
 		throw invalid("'JWKSCACert' should not be set unless 'JWKSURL' is set");
@@ -103,40 +112,43 @@ function sourceOf(given: Given): JwtConfig["source"] {
 	if (discoveryCertificate !== "" && discoveryUrl === "") {
 		throw invalid("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
 	}
+
 	if (jwksUrl !== "") return { kind: "jwks", url: jwksUrl, caCertificate: jwksCertificate };
 	if (discoveryUrl !== "") return { kind: "discovery", url: discoveryUrl, caCertificate: discoveryCertificate };
 	return { kind: "configured", keys: keys.map(publicKeyOf) };
 }
 
-/** Reads a public key or a certificate in PEM. */
+/** Parses a PEM-encoded public key or certificate. */
 function publicKeyOf(pem: string, at: number): KeyObject {
 	const text = "data does not contain any valid RSA, ECDSA, or ED25519 public keys";
 	const fault = invalid(`error parsing public key JWTValidationPubKeys[${at}]: ${text}`);
+
 	// `createPublicKey` would also accept a private key, which must not be in a configuration that others may read.
 	if (!/-----BEGIN (?:RSA )?(?:PUBLIC KEY|CERTIFICATE)-----/.test(pem)) throw fault;
 	try {
 		const key = createPublicKey(pem);
 		if (["rsa", "ec", "ed25519"].includes(key.asymmetricKeyType ?? "")) return key;
 	} catch {
-		// `fault`, which is thrown below, names the key.
+		// Fall through to `parseError`, which identifies the key.
 	}
 	throw fault;
 }
 
 function textOf(given: Given, name: keyof Given): string {
 	const value = given[name] ?? "";
-	if (typeof value !== "string") throw undecodable(`'${name}' expected type 'string', got another one`);
+	if (typeof value !== "string") throw undecodable(`'${name}' expected type 'string', got another type`);
 	return value;
 }
 
-/** Returns a list of texts. A single text counts as a list with one element, and null in a list as an empty text. */
+/**
+ * Reads a list of strings. A single string counts as a one-element list, and null in a list counts as an empty string.
+ */
 function textsOf(given: Given, name: keyof Given): readonly string[] {
 	const value = given[name] ?? [];
-	const list: readonly unknown[] = Array.isArray(value)
-		? value.map((each) => each ?? "")
-		: isZero(value)
-			? []
-			: [value];
+	let list: readonly unknown[];
+	if (Array.isArray(value)) list = value.map((each) => each ?? "");
+	else list = isZero(value) ? [] : [value];
+
 	if (!list.every((each) => typeof each === "string")) {
 		throw undecodable(`'${name}' expected a list of strings, got another type`);
 	}
@@ -152,6 +164,7 @@ function mappingsOf(given: Given, name: keyof Given): ReadonlyMap<string, string
 	if (mappings === undefined || !mappings.every((each): each is [string, string] => typeof each[1] === "string")) {
 		throw undecodable(`'${name}' expected a map of strings, got another type`);
 	}
+
 	const seen = new Set<string>();
 	for (const [, key] of mappings) {
 		if (seen.has(key)) throw invalid(`${name} contains multiple mappings for key ${JSON.stringify(key)}`);
@@ -160,10 +173,12 @@ function mappingsOf(given: Given, name: keyof Given): ReadonlyMap<string, string
 	return new Map(mappings);
 }
 
-/** Returns a duration that is given as text or in nanoseconds. 0 means the default, a negative one means none. */
+/**
+ * Reads a duration given as a string or in nanoseconds. 0 selects the default, and a negative value means no leeway.
+ */
 function leewayOf(given: Given, name: keyof Given, defaultMs: number): number {
 	const value = given[name] ?? 0;
 	const leewayMs = typeof value === "number" ? value / 1e6 : tryParseDurationMs(String(value));
-	if (leewayMs === undefined) throw undecodable(`'${name}' is not a duration; write it like 10s or 1m30s`);
+	if (leewayMs === undefined) throw undecodable(`'${name}' is not a duration; use a value such as 10s or 1m30s`);
 	return leewayMs === 0 ? defaultMs : Math.max(0, leewayMs);
 }

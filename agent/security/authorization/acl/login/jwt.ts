@@ -14,23 +14,26 @@ export interface ParsedJwt {
 	readonly signature: Buffer;
 }
 
-/** Limits the length of a token. Those of Kubernetes and CI systems have about 1 to 4 KB. */
+/** Maximum length of a token. Tokens from Kubernetes and CI systems are about 1 to 4 KB. */
 const lengthMax = 64 * 1024;
 
-/** Decodes a token. Fails with `ACL_INVALID`; the text never contains the token. */
+/** Decodes a token. Fails with `ACL_INVALID`; the error message never contains the token. */
 export function parseJwt(token: string): ParsedJwt {
 	if (token === "") throw aclInvalid("missing jwt");
 	if (token.length > lengthMax) throw aclInvalid(`error parsing token: it is longer than ${lengthMax} characters`);
+
 	const [head, body, signature, ...others] = token.split(".");
 	if (head === undefined || body === undefined || signature === undefined || others.length > 0) {
 		throw aclInvalid("error parsing token: square/go-jose: compact JWS format must have three parts");
 	}
+
 	const header = objectIn(head);
 	const claims = objectIn(body);
-	// A critical extension changes the token's meaning in a way that we do not know.
+	// Reject critical extensions, because they change the token's meaning in ways that we do not know.
 	if (header === undefined || claims === undefined || "crit" in header) {
 		throw aclInvalid("error parsing token: its header or claims cannot be read");
 	}
+
 	const { kid, alg } = header;
 	return {
 		keyId: typeof kid === "string" ? kid : "",
@@ -52,7 +55,7 @@ function objectIn(part: string): JwtClaims | undefined {
 
 /** Only asymmetric algorithms are listed, so that a public key is never used as a shared secret. */
 const algorithms = ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA"];
-/** jose refuses shorter RSA keys, but Consul accepts them. */
+/** jose rejects shorter RSA keys, but Consul accepts them. */
 const joseRsaBitsMin = 2048;
 
 /** Returns whether one of the keys signed the token. */
@@ -61,7 +64,8 @@ export async function isSignedByAny(token: ParsedJwt, keys: readonly KeyObject[]
 	const compact = `${token.signed}.${token.signature.toString("base64url")}`;
 	for (const key of keys) {
 		if (isShortRsaKey(key) && isSignedByShortKey(token, key)) return true;
-		// A key that does not fit the algorithm fails with errors of several classes, which all mean that it did not sign the token.
+		// A key that does not fit the algorithm fails with errors of several classes, which all mean that it did not sign
+		// the token.
 		const [result] = await Promise.allSettled([compactVerify(compact, key, { algorithms })]);
 		if (result.status === "fulfilled") return true;
 	}
@@ -80,7 +84,10 @@ function isSignedByShortKey({ algorithm, signed, signature }: ParsedJwt, key: Ke
 	return verify(`SHA${bits}`, Buffer.from(signed), { key, padding, saltLength }, signature);
 }
 
-/** Fails with `ACL_INVALID` if the token is for others, or not valid at this moment. `issuer` is empty for any. */
+/**
+ * Fails with `ACL_INVALID` if the token has the wrong issuer or audience, or is not currently valid. An empty `issuer`
+ * accepts any issuer.
+ */
 export function requireValidClaims(
 	claims: JwtClaims,
 	{
@@ -93,10 +100,12 @@ export function requireValidClaims(
 	if (config.source.kind === "discovery" && !claims["exp"]) throw wrongClaims("token has no expiration time (exp)");
 	const times = timesOf(claims, config);
 	if (issuer !== "" && claims["iss"] !== issuer) throw wrongClaims("invalid issuer claim (iss)");
+
 	const skew = config.clockSkewMs;
 	if (nowMs + skew < times.notBeforeMs) throw wrongClaims("token not valid yet (nbf)");
 	if (nowMs - skew > times.expiresMs) throw wrongClaims("token is expired (exp)");
 	if (nowMs + skew < times.issuedMs) throw wrongClaims("token issued in the future (iat)");
+
 	if (config.allowsAnyAudience && config.boundAudiences.length === 0) return;
 	requireAudience(claims["aud"], config.boundAudiences);
 }
@@ -105,17 +114,19 @@ function wrongClaims(text: string) {
 	return aclInvalid(`error validating claims: square/go-jose/jwt: validation failed, ${text}`);
 }
 
-/** Returns the times of a token. If it does not say when it begins or ends, the settings limit its life. */
+/** Returns a token's timestamps. If it has no start or expiry time, the configured leeways limit its lifetime. */
 function timesOf(claims: JwtClaims, config: Pick<JwtConfig, "expirationLeewayMs" | "notBeforeLeewayMs">) {
 	const msOf = (name: string) => {
 		const seconds = claims[name] ?? 0;
 		if (typeof seconds === "number" && Number.isFinite(seconds)) return seconds * 1000;
 		throw aclInvalid("no known key successfully validated the token signature");
 	};
+
 	const [issuedMs, expiryMs, startMs] = [msOf("iat"), msOf("exp"), msOf("nbf")];
 	if (issuedMs === 0 && expiryMs === 0 && startMs === 0) {
 		throw aclInvalid("no issue time, notbefore, or expiration time encoded in token");
 	}
+
 	const expiresMs = expiryMs || Math.max(issuedMs, startMs) + config.expirationLeewayMs;
 	return { issuedMs, expiresMs, notBeforeMs: startMs || issuedMs || expiresMs - config.notBeforeLeewayMs };
 }

@@ -11,7 +11,7 @@ export interface KeySource {
 	verifies(token: ParsedJwt): Promise<boolean>;
 	/** The issuer that the keys belong to, or an empty string if it is not known. */
 	readonly issuer: string;
-	/** Fetches the keys, so that a wrong address is noticed when the method is created. */
+	/** Fetches the keys, so that a wrong URL is detected when the auth method is created. */
 	check(): Promise<void>;
 }
 
@@ -20,13 +20,13 @@ interface FetchedKeys {
 	readonly atMs: number;
 }
 
-/** Keys are fetched again after this time, so that withdrawn ones lose their effect. */
+/** Keys are fetched again after this time, so that revoked keys stop working. */
 const keptMs = 5 * 60_000;
-/** The pause after each fetch, so that wrong tokens and outages do not cause a request for each login. */
+/** Minimum pause between fetches, so that invalid tokens and outages do not cause a request for every login. */
 const refetchMs = 10_000;
-/** While the provider is unavailable, the last keys are used up to this age. */
+/** While the provider is unavailable, cached keys are used up to this age. */
 const outageMsMax = 24 * 3_600_000;
-/** A login waits this long for newer keys before it uses the last ones. Nomad gives up after 5 s. */
+/** A login waits this long for fresh keys before it falls back to the cached ones. Nomad gives up after 5 s. */
 const refreshWaitMs = 2_000;
 const keysMax = 100;
 
@@ -39,6 +39,7 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 			check: async () => undefined,
 		};
 	}
+
 	const remote = new RemoteKeys(() => fetchKeys(source, clock), clock);
 	return {
 		async verifies(token) {
@@ -49,18 +50,19 @@ export function keySource(source: JwtConfig["source"], clock: Clock): KeySource 
 					named.map(({ key }) => key),
 				);
 			};
-			const usual = await remote.usual();
+
+			const usual = await remote.current();
 			if (await isSignedBy(usual)) return true;
 			const newest = await remote.newest();
 			return newest !== usual && isSignedBy(newest);
 		},
-		// The document of the provider must name this issuer.
+		// The provider's discovery document must name this issuer.
 		issuer: source.kind === "discovery" ? source.url : "",
 		check: async () => void (await remote.newest()),
 	};
 }
 
-/** The keys of a provider. All logins share one fetch, and the last keys stay valid during an outage. */
+/** Caches a provider's keys. Concurrent logins share one fetch, and the cached keys stay valid during an outage. */
 class RemoteKeys {
 	readonly #fetch: () => Promise<FetchedKeys>;
 	readonly #clock: Clock;
@@ -73,15 +75,16 @@ class RemoteKeys {
 		this.#clock = clock;
 	}
 
-	/** Returns the keys for a login. Fails only if the provider is unavailable and no keys are left. */
-	async usual(): Promise<FetchedKeys> {
+	/** Returns the keys for a login. Fails only if the provider is unavailable and no usable keys are cached. */
+	async current(): Promise<FetchedKeys> {
 		const good = this.#good;
 		const ageMs = this.#clock.monotonicMs() - (good?.atMs ?? 0);
 		if (good === undefined || ageMs >= outageMsMax) return this.newest();
 		if (ageMs < keptMs) return good;
+
 		return new Promise((resolve) => {
 			const timer = this.#clock.after(refreshWaitMs, () => resolve(good));
-			// Tokens of other keys get the error.
+			// If the fetch fails, use the cached keys. Only tokens signed with other keys see the error.
 			void this.newest()
 				.catch(() => good)
 				.then(resolve)
@@ -89,10 +92,11 @@ class RemoteKeys {
 		});
 	}
 
-	/** Returns the result of a new fetch, or that of one that is running or has just ended. */
+	/** Starts a new fetch, or shares one that is running or has just finished. */
 	newest(): Promise<FetchedKeys> {
 		const nowMs = this.#clock.monotonicMs();
 		if (this.#latest !== undefined && nowMs - (this.#latest.endMs ?? nowMs) < refetchMs) return this.#latest.keys;
+
 		const keys = this.#fetch()
 			.then((fetched) => {
 				this.#good = fetched;
@@ -111,6 +115,7 @@ type Remote = Exclude<JwtConfig["source"], { kind: "configured" }>;
 async function fetchKeys({ kind, url, caCertificate }: Remote, clock: Clock): Promise<FetchedKeys> {
 	const atMs = clock.monotonicMs();
 	if (kind === "jwks") return { keys: keysIn(await fetchJson(url, caCertificate)), atMs };
+
 	const document = await fetchJson(`${url.replace(/\/$/, "")}/.well-known/openid-configuration`, caCertificate);
 	const { issuer, jwks_uri: keysUrl } = (document ?? {}) as { readonly issuer?: unknown; readonly jwks_uri?: unknown };
 	if (issuer !== url || typeof keysUrl !== "string") {
@@ -119,18 +124,19 @@ async function fetchKeys({ kind, url, caCertificate }: Remote, clock: Clock): Pr
 			`the issuer did not match the issuer returned by the provider, or it has no keys`,
 		);
 	}
+
 	return { keys: keysIn(await fetchJson(keysUrl, caCertificate)), atMs };
 }
 
 function keysIn(document: unknown): FetchedKeys["keys"] {
 	const { keys } = (document ?? {}) as { readonly keys?: unknown };
-	if (!Array.isArray(keys)) throw new DiscoError("KEYS_INVALID", "the answer is not a JSON Web Key Set");
+	if (!Array.isArray(keys)) throw new DiscoError("KEYS_INVALID", "the response is not a JSON Web Key Set");
 	return keys.slice(0, keysMax).flatMap((key: JsonWebKey) => {
 		if (key["use"] === "enc") return [];
 		try {
 			return [{ id: String(key["kid"] ?? ""), key: createPublicKey({ key, format: "jwk" }) }];
 		} catch {
-			// Key sets may have keys of types that are not known here.
+			// Skip keys of unsupported types.
 			return [];
 		}
 	});

@@ -16,7 +16,7 @@ interface Bindings extends Omit<AclGrants, "policies"> {
 	readonly roles: readonly AclReference[];
 }
 
-/** Returns the endpoints that exchange a credential for a token, and end such a token. */
+/** Returns the endpoints that exchange a credential for a token, and that delete such a token again. */
 export function loginEndpoints(
 	family: AclFamily,
 	validatorOf: (method: AclAuthMethodRecord) => Validator,
@@ -28,12 +28,14 @@ export function loginEndpoints(
 		async login({ authMethod: name, bearerToken, meta }, options) {
 			const method = tables().authMethods.get(name).value;
 			if (method === undefined) throw aclNotFound(`: auth method ${JSON.stringify(name)} not found`);
+
 			const validator = validatorOf(method);
 			const claims = await verifiedClaims(bearerToken, validator, family);
 			const grants = bindingsOf(family, method, withEmptyValues(claims, validator));
 			if (Object.values(grants).every((each) => each.length === 0)) {
 				throw new DiscoError("PERMISSION_DENIED", "Permission denied");
 			}
+
 			const input = {
 				...grants,
 				accessorId: "",
@@ -45,6 +47,7 @@ export function loginEndpoints(
 			};
 			return writer.create(input, method.name, options);
 		},
+
 		async logout(options) {
 			const token = tables().tokens.withSecret(options.token).value;
 			if (token === undefined) throw aclNotFound();
@@ -56,7 +59,7 @@ export function loginEndpoints(
 	};
 }
 
-/** Verifies a JSON Web Token, and returns the claims that the method's mappings name. */
+/** Verifies a JSON Web Token and returns the claims listed in the auth method's mappings. */
 async function verifiedClaims(
 	token: string,
 	{ config, keys }: Validator,
@@ -68,6 +71,7 @@ async function verifiedClaims(
 		throw aclInvalid(`error verifying token: fetching keys ${errorMessage(error)}`);
 	});
 	if (!isKnown || !isVerified) throw aclInvalid("no known key successfully validated the token signature");
+
 	requireValidClaims(parsed.claims, {
 		...config,
 		issuer: keys.issuer || config.boundIssuer,
@@ -77,12 +81,13 @@ async function verifiedClaims(
 	return mappedClaims(parsed.claims, config);
 }
 
-/** Adds empty texts for the claims that this login does not have, for the names of binding rules. */
+/** Adds `names`, the values for interpolating bind names, in which a claim that this login lacks is an empty string. */
 function withEmptyValues(claims: Claims, { config }: Validator): Claims & { readonly names: Claims["values"] } {
 	const empty = [...config.claimMappings.values()].map((name): [string, string] => [name, ""]);
 	return { ...claims, names: new Map([...empty, ...claims.values]) };
 }
 
+/** Applies the auth method's binding rules to the claims, and returns what the matching rules grant. */
 function bindingsOf(
 	{ tables, settings, datacenter }: AclFamily,
 	method: AclAuthMethodRecord,
@@ -91,6 +96,7 @@ function bindingsOf(
 	const rules = tables().bindingRules.ofMethod(method.name).value;
 	const matching = rules.filter(({ selector }) => selector === "" || settings.selectorFilter(selector)(claims));
 	const bound = matching.map((rule) => ({ type: rule.bindType, name: boundName(rule, claims.names), rule }));
+
 	const named = (type: BindType) => bound.filter((each) => each.type === type).map(({ name }) => name);
 	// Roles and policies that do not exist grant nothing.
 	const existing = (table: "roles" | "policies", names: readonly string[]) =>
@@ -98,6 +104,7 @@ function bindingsOf(
 			const found = tables()[table].named(name).value;
 			return found === undefined ? [] : [{ id: found.id }];
 		});
+
 	return {
 		roles: existing("roles", named("role")),
 		policies: existing("policies", named("policy")),

@@ -6,16 +6,19 @@ interface Indexed {
 	readonly modifyIndex: number;
 }
 
-/** Records that one command writes, and the length of their text. Larger commands would delay other writes. */
+/**
+ * Limits on the number of records in one command and on their JSON length. Larger commands would delay other writes.
+ */
 const batchCountMax = 500;
 const batchLengthMax = 256 * 1024;
 
-/** The modify index of each record in the primary datacenter when it was last copied. */
+/** The modify index that each record had in the primary datacenter when it was last replicated. */
 export type CopiedIndexes = ReadonlyMap<string, number>;
 
 /**
- * Compares the records of this datacenter with those of the primary one. Only records that have changed there since the last copy are read.
- * `recordOf` returns a record as it is stored here. `indexes` are those to pass to the next comparison, after the changes were written.
+ * Compares this datacenter's records with the primary's. Only records that have changed in the primary since the last
+ * replication are examined. `recordOf` converts a record to the form in which it is stored here. Pass the returned
+ * `indexes` to the next comparison, once the changes have been written.
  */
 export function* difference<Value extends Indexed, There extends Indexed>(
 	here: readonly Value[],
@@ -39,6 +42,7 @@ export function* difference<Value extends Indexed, There extends Indexed>(
 		others.set(idOf(record), record);
 	};
 	yield* forEachInSteps(here, addOther);
+
 	const indexes = new Map<string, number>();
 	const changed: Omit<Value, keyof Indexed>[] = [];
 	const compare = (found: There) => {
@@ -46,15 +50,20 @@ export function* difference<Value extends Indexed, There extends Indexed>(
 		const present = others.get(id);
 		others.delete(id);
 		indexes.set(id, found.modifyIndex);
+
 		if (present !== undefined && copied.get(id) === found.modifyIndex) return;
 		const record = recordOf(found);
 		if (present === undefined || contentText(present) !== contentText(record)) changed.push(contentOf(record));
 	};
 	yield* forEachInSteps(there, compare);
+
 	return { changed, deleted: [...others.values()], indexes };
 }
 
-/** Returns the records here that still have a name which a changed record gets. They have changed, too, so they are written again. */
+/**
+ * Returns the local records that still hold a name that now belongs to a different, changed record. They must have been
+ * renamed too, so they can be deleted and written again.
+ */
 export function renamedHolders<Value extends { readonly id: string; readonly name: string }>(
 	here: readonly Value[],
 	changed: readonly { readonly id: string; readonly name: string }[],
@@ -63,13 +72,17 @@ export function renamedHolders<Value extends { readonly id: string; readonly nam
 	return here.filter(({ id, name }) => (owners.get(name.toLowerCase()) ?? id) !== id);
 }
 
-/** Splits changes into commands of limited size. Each one is made when it is needed, because thousands would block other work. */
+/**
+ * Splits changes into commands of limited size. Batches are built lazily, because building thousands in one go would
+ * block other work.
+ */
 export function* changeBatches<Item>(
 	items: readonly Item[],
 	changeOf: (item: Item) => AclChange,
 ): Generator<readonly AclChange[]> {
 	let batch: AclChange[] = [];
 	let length = 0;
+
 	for (const item of items) {
 		const change = changeOf(item);
 		const ownLength = JSON.stringify(change).length;
@@ -78,9 +91,11 @@ export function* changeBatches<Item>(
 			batch = [];
 			length = 0;
 		}
+
 		batch.push(change);
 		length += ownLength;
 	}
+
 	if (batch.length > 0) yield batch;
 }
 
@@ -89,7 +104,7 @@ function contentOf<Value extends Indexed>(record: Value): Omit<Value, keyof Inde
 	return content;
 }
 
-/** Returns the content as text, with the fields in the same order for records from different sources. */
+/** Serializes a record's content with its fields sorted, so that records from different sources can be compared. */
 function contentText(record: Indexed): string {
 	return JSON.stringify(Object.entries(contentOf(record)).sort(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -3,14 +3,14 @@ import { sha256 } from "../../../../../lib/node/index.ts";
 import type { AclExpandedToken } from "../../../../endpoints/index.ts";
 import type { AclFamily, PrimaryDatacenter } from "../family.ts";
 
-/** For this long, the primary datacenter is not asked again about a secret that it does not know. */
+/** How long to remember that the primary datacenter does not know a secret. */
 const unknownMs = 2_000;
-/** Limits the unknown secrets that are cached. The oldest one is removed first. */
+/** Maximum number of unknown secrets in the cache. The oldest is evicted first. */
 const unknownMax = 4_096;
 
 /**
- * Returns a function that reads the token with a secret in the primary datacenter; undefined if it does not exist there. Simultaneous calls
- * with the same secret share one request.
+ * Returns a function that looks up a token by its secret in the primary datacenter, and resolves with undefined if
+ * there is no such token. Concurrent calls with the same secret share one request.
  */
 export function globalTokens(
 	primary: PrimaryDatacenter,
@@ -33,6 +33,7 @@ export function globalTokens(
 		const sinceMs = unknown.peek(key);
 		if (sinceMs !== undefined && clock.monotonicMs() - sinceMs < unknownMs) return undefined;
 		unknown.delete(key);
+
 		const result = asking.get(key) ?? ask(secret, key).finally(() => asking.delete(key));
 		asking.set(key, result);
 		return result;

@@ -5,8 +5,8 @@ import type { AclFamily, PrimaryDatacenter } from "../family.ts";
 import { globalTokens } from "./global-tokens.ts";
 
 /**
- * Returns the endpoints of a server outside of the primary datacenter: it writes local tokens and the settings for logins itself, and sends
- * all other changes to the primary datacenter, from which they are copied back.
+ * Adapts the ACL endpoints for a server in a secondary datacenter. It writes local tokens and login settings itself,
+ * and forwards all other changes to the primary datacenter, from which they are replicated back.
  */
 export function withPrimary(own: AclEndpoints, primary: PrimaryDatacenter, family: AclFamily): AclEndpoints {
 	const { tables } = family;
@@ -30,12 +30,14 @@ export function withPrimary(own: AclEndpoints, primary: PrimaryDatacenter, famil
 				: there().cloneToken(accessorId, description, at(options)),
 		deleteToken: (accessorId, options) =>
 			isLocal(accessorId) ? own.deleteToken(accessorId, options) : there().deleteToken(accessorId, at(options)),
+
 		async setAuthMethod(method, options) {
 			if (method.tokenLocality === "global") {
 				throw aclInvalid("Invalid Auth Method: TokenLocality 'global' can only be used in the primary datacenter");
 			}
 			return own.setAuthMethod(method, options);
 		},
+
 		async logout(options) {
 			const token = tables().tokens.withSecret(options.token).value;
 			const isGlobal = token === undefined ? !primary.copiesTokens : !token.local;
@@ -44,7 +46,10 @@ export function withPrimary(own: AclEndpoints, primary: PrimaryDatacenter, famil
 	};
 }
 
-/** Returns the methods that read one token. They find global tokens in the primary datacenter, because they are not copied. */
+/**
+ * Returns the methods that read a single token when tokens are not replicated. They look up global tokens in the
+ * primary datacenter.
+ */
 function uncopiedTokens(
 	own: AclEndpoints,
 	primary: PrimaryDatacenter,
@@ -52,21 +57,25 @@ function uncopiedTokens(
 ): Pick<AclEndpoints, "token" | "ownToken" | "expandedToken"> {
 	const { defaultPolicy, downPolicy } = family.settings;
 	const globalToken = globalTokens(primary, family);
-	// Indexes of the primary datacenter mean nothing here.
+	// Index values are not comparable between datacenters.
 	const at = (options: ReadOptions) => ({ ...options, datacenter: primary.name, minIndex: 0 });
+
 	return {
 		async token(accessorId, options) {
 			const result = await own.token(accessorId, options);
 			if (result.value !== undefined) return result;
 			return { ...result, value: (await primary.endpoints().token(accessorId, at(options))).value };
 		},
+
 		async ownToken(options) {
 			const result = await own.ownToken(options);
 			return result.value === undefined ? { ...result, value: (await globalToken(options.token))?.token } : result;
 		},
+
 		async expandedToken(accessorId, options) {
 			const result = await own.expandedToken(accessorId, options);
 			if (result.value !== undefined) return result;
+
 			const value =
 				accessorId === undefined
 					? await globalToken(options.token || anonymousToken.secretId)

@@ -17,14 +17,14 @@ import { type CopiedIndexes, changeBatches, difference, renamedHolders } from ".
 
 type Kind = "policies" | "roles" | "tokens";
 
-/** Longest wait of a blocking query for the next change. */
+/** Maximum time that a blocking query waits for the next change. */
 const waitMs = 300_000;
-/** Pause after each round, so that many changes are copied together. */
+/** Pause after each round, so that changes are replicated in batches. */
 const pauseMs = 1_000;
 const pauseMsMax = 10_000;
 const local = { datacenter: "", token: "" };
 
-/** Copies policies, roles and tokens from the primary datacenter while this server leads. */
+/** Replicates policies, roles and tokens from the primary datacenter while this server is the leader. */
 export interface Replication {
 	status(): AclReplicationStatus;
 }
@@ -40,12 +40,13 @@ export function startReplication(
 	let status = idleStatus(primary);
 	let ending: AbortController | undefined;
 
-	/** Copies one kind of records, and then waits for the next change of it. */
+	/** Replicates one kind of record in a loop, waiting for the next change after each round. */
 	async function follow(kind: Kind, { signal }: AbortController): Promise<void> {
 		let index = 0;
 		let indexes: CopiedIndexes = new Map();
 		let failures = 0;
 		let logged = "";
+
 		while (!signal.aborted && leads()) {
 			try {
 				const options = { ...local, datacenter: primary.name, token: primary.token(), signal };
@@ -54,6 +55,7 @@ export function startReplication(
 				indexes = copied.indexes;
 				// After a restore in the primary datacenter, its index may be lower than before.
 				index = copied.index < index ? 0 : copied.index;
+
 				failures = 0;
 				logged = "";
 				status = { ...status, [indexFields[kind]]: copied.index, lastSuccessMs: clock.nowMs() };
@@ -62,14 +64,17 @@ export function startReplication(
 				index = 0;
 				indexes = new Map();
 				failures++;
-				const lastError = `failed to copy ACL ${kind} from ${primary.name}: ${errorMessage(error)}`;
-				// After a start, the other datacenter becomes known a moment later. It may also be away for days.
+
+				const lastError = `failed to replicate ACL ${kind} from ${primary.name}: ${errorMessage(error)}`;
+				// Do not log the first failure, because the primary datacenter is discovered only shortly after startup. Do not
+				// repeat a message either, because an outage may last for days.
 				if (failures > 1 && lastError !== logged) {
 					logger.warn(lastError);
 					logged = lastError;
 				}
 				status = { ...status, lastErrorMs: clock.nowMs(), lastError };
 			}
+
 			await pause(backoffMs({ firstMs: pauseMs, maxMs: pauseMsMax }, failures), clock, signal);
 		}
 	}
@@ -107,7 +112,7 @@ function idleStatus({ name, copiesTokens }: PrimaryDatacenter): AclReplicationSt
 	};
 }
 
-/** Copies what has changed, and returns the index of the list that was read, and those of its records. */
+/** Replicates what has changed. Returns the index of the list that was read, and the modify indexes of its records. */
 type Copy = (
 	family: AclFamily,
 	from: AclEndpoints,
@@ -122,27 +127,32 @@ const copies: Readonly<Record<Kind, Copy>> = {
 	async policies(family, from, read, copied) {
 		const { index, value } = await from.policies(read);
 		const known = family.tables().policies;
-		// Consul's lists of policies have no rules, so those of changed policies are read one by one.
+
+		// Consul's policy lists omit the rules, so changed policies are read one by one.
 		const complete: AclPolicyRecord[] = [];
 		for (const policy of value) {
 			const isCopied = copied.get(policy.id) === policy.modifyIndex && known.get(policy.id).value !== undefined;
 			const isComplete = policy.rules !== "" || isCopied;
 			const found = isComplete ? policy : (await from.policy({ id: policy.id }, { ...read, minIndex: 0 })).value;
-			// The servers that answered differ; without its rules, the policy must not be written.
-			if (found === undefined) throw new DiscoError("ACL_CHANGED", `policy ${policy.name} has changed meanwhile`);
+			// The two reads saw different states. The policy must not be written without its rules.
+			if (found === undefined)
+				throw new DiscoError("ACL_CHANGED", `policy ${policy.name} changed while it was being replicated`);
 			complete.push(found);
 		}
+
 		const here = known.list().value;
 		const recordOf = (policy: AclPolicyRecord) => policy;
 		const { changed, deleted, indexes } = await inSlices(
 			difference(here, complete, { idOf, recordOf, copied }),
 			family.clock,
 		);
+
 		const outdated = [...deleted, ...renamedHolders(here, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "policy-delete", id }));
 		await write(family, changed, (policy) => ({ kind: "policy-set", policy }));
 		return { index, indexes };
 	},
+
 	async roles(family, from, read, copied) {
 		const { index, value } = await from.roles({}, read);
 		const here = family.tables().roles.list().value;
@@ -151,17 +161,20 @@ const copies: Readonly<Record<Kind, Copy>> = {
 			difference(here, value, { idOf, recordOf, copied }),
 			family.clock,
 		);
+
 		const outdated = [...deleted, ...renamedHolders(here, changed)];
 		await write(family, outdated, ({ id }) => ({ kind: "role-delete", id }));
 		await write(family, changed, (role) => ({ kind: "role-set", role }));
 		return { index, indexes };
 	},
+
 	async tokens(family, from, read, copied) {
 		const result: Result<readonly AclToken[]> = await from.tokens({ includeLocal: false, includeGlobal: true }, read);
 		const { tokens } = family.tables();
 		const known = tokens.list().value.filter(({ local: isLocal }) => !isLocal);
 		const compared = { idOf: accessorIdOf, recordOf, copied };
 		const { changed, deleted, indexes } = await inSlices(difference(known, result.value, compared), family.clock);
+
 		await write(family, deleted, ({ accessorId }) => ({ kind: "token-delete", accessorId }));
 		await write(family, changed, (token) => {
 			const expectedIndex = tokens.get(token.accessorId).value?.modifyIndex ?? 0;
@@ -171,16 +184,22 @@ const copies: Readonly<Record<Kind, Copy>> = {
 	},
 };
 
-/** Returns a token as it is stored. Fails if its secret is hidden, because such a copy would lock out its owner. */
+/**
+ * Converts a token to its stored form. Fails if its secret is hidden, because such a copy would lock out the token's
+ * owner.
+ */
 function recordOf(token: AclToken): AclTokenRecord {
 	if (token.secretId === "<hidden>") {
-		throw new DiscoError("ACL_SECRETS_HIDDEN", "the secrets are hidden; the replication token needs acl:write there");
+		throw new DiscoError(
+			"ACL_SECRETS_HIDDEN",
+			"the token secrets are hidden; the replication token needs acl:write in the primary datacenter",
+		);
 	}
 	const idsOf = (links: AclToken["policies"]) => links.map(({ id }) => id);
 	return { ...token, policies: idsOf(token.policies), roles: idsOf(token.roles) };
 }
 
-/** Writes one change for each record. Callers delete first, so that a name is free before another record gets it. */
+/** Writes one change for each record. Callers delete first, so that a name is free before another record takes it. */
 async function write<Item>(
 	{ change }: AclFamily,
 	records: readonly Item[],
@@ -188,6 +207,9 @@ async function write<Item>(
 ): Promise<void> {
 	for (const batch of changeBatches(records, changeOf)) {
 		if (await change(local, ...batch)) continue;
-		throw new DiscoError("ACL_CHANGED", "a token has changed here meanwhile; it is copied again");
+		throw new DiscoError(
+			"ACL_CHANGED",
+			"a token changed in this datacenter during replication; it will be replicated again",
+		);
 	}
 }

@@ -30,7 +30,7 @@ const lonelyPool: ServerPool = {
 	transferLeadership: async () => undefined,
 };
 
-/** Returns settings for tests, with which no operator allows another bootstrap. */
+/** Returns ACL settings for tests. Their reset file never allows another bootstrap. */
 export function aclTestSettings(settings: Partial<AclSettings> = {}): AclSettings {
 	return {
 		defaultPolicy: "deny",
@@ -43,7 +43,7 @@ export function aclTestSettings(settings: Partial<AclSettings> = {}): AclSetting
 	};
 }
 
-/** Starts a server with access control in memory, and waits until it has created the built-in policies and tokens. */
+/** Starts an in-memory server with ACLs, and waits until it has created the built-in policies and tokens. */
 export async function startAclServer(
 	settings: Partial<AclSettings> = {},
 	pool: Partial<ServerPool> = {},
@@ -56,6 +56,7 @@ export async function startAclServer(
 			resetIndex = 0;
 		},
 	};
+
 	const server = await startServer({
 		...options,
 		fakeClock: clock,
@@ -63,6 +64,7 @@ export async function startAclServer(
 		acl: aclTestSettings({ resetFile, ...settings }),
 	});
 	await clock.advanceAsync(0);
+
 	return {
 		...server,
 		acl: server.endpoints.acl,

@@ -1,6 +1,6 @@
 import { type AclTokenContent, StateStore } from "../../../../state/index.ts";
 
-/** Returns the tables of a new state. */
+/** Returns the ACL tables of a new state store. */
 export function newAclTables() {
 	return new StateStore({ wakeSlices: (slice) => slice(), hashSecret: (secret) => `#${secret}` }).acl;
 }

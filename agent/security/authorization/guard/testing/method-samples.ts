@@ -5,14 +5,14 @@ import { checkContent, queryService, registration, serviceContent } from "../../
 type Methods<Family extends keyof Endpoints> = Required<NonNullable<Endpoints[Family]>>;
 type Asked<Method> = Method extends (...asked: infer Parameters) => unknown ? Parameters : never;
 
-/** The arguments of one call of each method, or why the method is not called. */
+/** Sample arguments for each method, or the reason why the method is not called. */
 type Samples = {
 	readonly [Family in Exclude<keyof Endpoints, "acl">]-?: {
 		readonly [Name in keyof Methods<Family>]: Asked<Methods<Family>[Name]> | string;
 	};
 };
 
-/** Returns the IDs of records that exist in the state of the test. */
+/** The IDs of records that exist in the test's state. */
 export interface SampleIds {
 	readonly session: string;
 	readonly query: string;
@@ -28,7 +28,7 @@ async function* archive() {
 	yield bytes("no archive");
 }
 
-/** Returns a call of each method. One that is missing here does not compile. */
+/** Returns a sample call for each method. A missing method is a compile error. */
 export function methodSamples(ids: SampleIds): Samples {
 	const needsNothing = "it needs no permission";
 	return {
