@@ -30,9 +30,9 @@ export interface ServerDependencies {
 	readonly network: Network;
 	readonly rpcTls: RpcTls;
 	readonly metrics: Metrics<AgentMetricName>;
-	/** Decides when calls of other agents run. */
+	/** Schedules incoming calls from other agents. */
 	readonly queue: FairQueue;
-	/** Sends the ways of changes to OTLP receivers, if there are any. */
+	/** Sends the traces of changes to the OTLP receivers, if any are configured. */
 	readonly sendTraces: (traces: readonly Trace[]) => Promise<void>;
 	readonly logger: Logger;
 	readonly sendEvent: (event: UserEvent) => void;
@@ -41,11 +41,14 @@ export interface ServerDependencies {
 	readonly onActions: () => void;
 	/** Called when this agent has to stop, because it cannot read its data. */
 	readonly onUnusable: () => void;
-	/** Records what tokens do without a rule, if `observesUses`. */
+	/** Records the requests that tokens make without a matching rule, if `observesUses` returns true. */
 	readonly uses: UseLog;
-	/** Resolves if the agent has to stop. After the start, the server is closed like everything else. */
+	/**
+	 * Resolves when the agent must stop. It only interrupts startup; afterwards the server is closed like everything
+	 * else.
+	 */
 	readonly stopping: Promise<void> | undefined;
-	/** Functions that close what was opened. They are called in reverse order. */
+	/** The cleanup functions for everything that has been opened. They are called in reverse order. */
 	readonly opened: (() => Promise<void> | void)[];
 }
 

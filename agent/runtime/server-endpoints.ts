@@ -46,18 +46,18 @@ import { caEndpoints, type EnrollmentSettings, enrollmentEndpoints } from "../se
 import { snapshotEndpoints } from "../snapshot/index.ts";
 import type { StateStore } from "../state/index.ts";
 
-/** Gets the time that each write took until it was durable and applied. */
+/** Receives the time that each write took to become durable and be applied. */
 export type WriteTimer = (kind: Command["kind"], elapsedMs: number) => void;
 
 interface ServerEndpointsOptions {
 	readonly store: StateStore;
 	readonly log: ReplicatedLog<CommandResult>;
 	readonly clock: Clock;
-	/** Returns whether the clock was compared with those of the other servers (default: yes). */
+	/** Returns whether this server's clock has been compared with the other servers' clocks (default: true). */
 	readonly isClockCompared?: () => boolean;
 	readonly random: Random;
 	readonly datacenter: string;
-	/** The domain of DNS names (default: `consul`). */
+	/** The DNS domain (default: `consul`). */
 	readonly domain?: string;
 	/** Absent if this is the only datacenter. */
 	readonly datacenters?: Datacenters;
@@ -65,47 +65,44 @@ interface ServerEndpointsOptions {
 	readonly leaderAddress: () => string;
 	/** Returns `host:port` of every server. */
 	readonly peerAddresses: () => readonly string[];
-	/** Absent on a server that stands alone, which always leads. */
+	/** Absent on a standalone server, which is always the leader. */
 	readonly leadership?: Leadership;
-	/**
-	 * The agent that the filters of user events are compared with. If it is absent, they are compared with an agent without name and
-	 * services.
-	 */
+	/** The agent that user event filters are matched against. Defaults to an agent with no name and no services. */
 	readonly eventAudience?: EventAudience;
 	/** Sends a user event that was fired here to the other agents; absent without gossip. */
 	readonly sendEvent?: (event: UserEvent) => void;
-	/** See `sendElsewhere` of `eventEndpoints`. */
+	/** See the `sendElsewhere` option of `eventEndpoints`. */
 	readonly sendEventElsewhere?: (event: UserEvent, options: WriteOptions) => Promise<void>;
-	/** Without it, the operator endpoints are absent. */
+	/** If absent, the operator endpoints are not created. */
 	readonly serverPool?: ServerPool;
-	/** The other agents of the datacenter. Without them, actions for other nodes are refused. */
+	/** The other agents in the datacenter. If absent, actions for other nodes are rejected. */
 	readonly agents?: AgentPool;
 	/** Lists or changes the gossip keys; absent without gossip. */
 	readonly keyring?: NonNullable<OperatorEndpoints["keyring"]>;
-	/** Logs errors that cannot be reported to a client; without it, they are dropped. */
+	/** Logs errors that cannot be reported to a client. If absent, they are dropped. */
 	readonly logger?: Logger;
 	/** Absent while ACLs are off. */
 	readonly acl?: AclSettings;
-	/** Gets a function that creates the ACL endpoints later, for a server whose ACLs are off at first. */
+	/** Receives a function that creates the ACL endpoints later, for a server that starts with ACLs off. */
 	readonly offerAcl?: (open: (settings: AclSettings) => AclEndpoints) => void;
-	/** Returns undefined in clusters without an authority of their own. */
+	/** Returns undefined if the cluster does not have its own CA. */
 	readonly enrollment?: () => EnrollmentSettings | undefined;
-	/** Shortest TTL of a session; `session.ts` has the default. */
+	/** The minimum session TTL. The default is in `session.ts`. */
 	readonly sessionTtlMinMs?: number;
-	/** Blocking queries that may wait at the same time; `blocking-query.ts` has the default. */
+	/** The maximum number of blocking queries that may wait at the same time. The default is in `blocking-query.ts`. */
 	readonly waitersMax?: number;
-	/** Keeps instances in answers while most of a service fails; absent: does not. */
+	/** Keeps instances in query results while most of a service's instances are failing. Off if absent. */
 	readonly protection?: Protection;
-	/** Refuses writes for which the state has no room; absent: accepts all. */
+	/** Rejects writes that would exceed the state's quota. If absent, all writes are accepted. */
 	readonly quota?: StateQuota | undefined;
 	readonly timeWrite?: WriteTimer;
-	/** Gets a function that returns the number of blocking queries that are waiting. */
+	/** Receives a function that returns the number of waiting blocking queries. */
 	readonly offerWaiting?: (waiting: () => number) => void;
 }
 
 const nobody: EventAudience = { node: "", services: () => [] };
 
-/** Returns endpoints that answer from this server's state and write through its log. */
+/** Creates the endpoints that read from this server's state and write through its log. */
 export function createServerEndpoints(options: ServerEndpointsOptions): Endpoints {
 	const { store, log, quota, datacenter, datacenters = onlyDatacenter(options.datacenter, "") } = options;
 	const blocking = createBlockingQueries(options);
@@ -130,38 +127,48 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			const { knownLeader, lastContactMs } = log.state();
 			return { index, value, knownLeader, lastContactMs };
 		},
+
 		readNow({ datacenter: wanted, consistency }, query) {
 			if (consistency === "consistent" || (wanted !== "" && wanted !== datacenter)) return undefined;
+
 			const { knownLeader, lastContactMs, isLeaseOver = false } = log.state();
-			if (consistency !== "stale" && (!knownLeader || isLeaseOver || options.leadership?.leads() === false))
-				return undefined;
+			const needsLeader = consistency !== "stale";
+			if (needsLeader && (!knownLeader || isLeaseOver || options.leadership?.leads() === false)) return undefined;
+
 			const result = query(undefined);
 			return result instanceof Promise
 				? undefined
 				: { index: result.index, value: result.value, knownLeader, lastContactMs };
 		},
+
 		async write(writeOptions, command) {
 			return (await server.apply(writeOptions, command)).result.value;
 		},
+
 		async apply(writeOptions, command) {
 			requireDatacenter(writeOptions, datacenter);
 			if (quota !== undefined) requireCurrentSize(options);
+
 			const startedMs = options.clock.monotonicMs();
 			const { index, result } = await (quota === undefined ? propose(command) : quota.admit(command, propose));
 			const elapsedMs = options.clock.monotonicMs() - startedMs;
+
 			options.timeWrite?.(command.kind, elapsedMs);
 			if (command.kind === "register" || command.kind === "deregister") {
 				const endMs = options.clock.nowMs();
 				commits.add(index, endMs - elapsedMs, endMs);
 			}
+
 			if (!result.ok) throw result.error;
 			return { index, result };
 		},
+
 		async admit(admitted) {
 			requireDatacenter(admitted, datacenter);
 			await requireConsistency({ consistency: "default", ...admitted }, options);
 		},
 	};
+
 	const { clock, random, logger = silentLogger } = options;
 	let acl: AclEndpoints | undefined;
 	const openAcl = (settings: AclSettings) => {
@@ -177,8 +184,10 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 		});
 		return acl;
 	};
+
 	if (options.acl !== undefined) openAcl(options.acl);
 	options.offerAcl?.(openAcl);
+
 	const enrollment = {
 		get settings() {
 			return options.enrollment?.();
@@ -187,6 +196,7 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 			return acl;
 		},
 	};
+
 	return {
 		catalog: catalogEndpoints(server, { datacenters, clock }),
 		health: healthEndpoints(server),
@@ -249,9 +259,10 @@ export function createServerEndpoints(options: ServerEndpointsOptions): Endpoint
 	};
 }
 
-/** Returns a log that refuses to restore a snapshot that is too large, because it would stop every server. */
+/** Wraps a log so that it rejects snapshots that exceed the quota, because restoring one would stop every server. */
 function withinQuota(log: ReplicatedLog<CommandResult>, quota: StateQuota | undefined): ReplicatedLog<CommandResult> {
 	if (quota === undefined) return log;
+
 	return {
 		start: () => log.start(),
 		propose: (command) => log.propose(command),
@@ -266,31 +277,40 @@ function withinQuota(log: ReplicatedLog<CommandResult>, quota: StateQuota | unde
 	};
 }
 
-/** Refuses other datacenters. Requests for them are forwarded before they get here (`forward/route-datacenters.ts`). */
+/**
+ * Rejects requests for other datacenters. Such requests are normally forwarded before they get here
+ * (`forward/route-datacenters.ts`).
+ */
 function requireDatacenter({ datacenter }: Pick<WriteOptions, "datacenter">, own: string): void {
 	if (datacenter !== "" && datacenter !== own) throw datacenterUnknown(datacenter);
 }
 
 /**
- * Refuses a request that this server may not answer. `stale` needs no leader, `default` needs this server to lead, and `consistent`
- * needs a majority to confirm that it does. Returns a promise only if the caller has to wait for that confirmation.
+ * Throws if this server cannot provide the requested consistency. `stale` needs no leader, `default` requires this
+ * server to be the leader, and `consistent` also requires a quorum to confirm that. Returns a promise only if the
+ * caller must wait for the confirmation.
  */
 function requireConsistency(
 	{ consistency }: Pick<ReadOptions, "consistency">,
 	{ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">,
 ): Promise<void> | undefined {
 	if (consistency === "stale") return undefined;
+
 	const { knownLeader, isLeaseOver = false } = log.state();
 	if (!knownLeader) {
 		throw new DiscoError("NO_LEADER", "the cluster has no leader at the moment; try again, or read with ?stale", {
 			retryable: true,
 		});
 	}
+
 	requireLeads(leadership);
 	return consistency === "consistent" || isLeaseOver ? log.verifyLeader() : undefined;
 }
 
-/** A new leader knows the size of the state only after it has applied its predecessor's entries. A stopped log reports its own error. */
+/**
+ * Throws unless this server is an established leader, because a new leader knows the size of the state only after it
+ * has applied its predecessor's entries. A stopped log is left to report its own error.
+ */
 function requireCurrentSize({ log, leadership }: Pick<ServerEndpointsOptions, "log" | "leadership">): void {
 	if (leadership?.leads() !== false) return;
 	const { role } = log.state();

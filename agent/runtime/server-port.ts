@@ -15,7 +15,10 @@ interface Served {
 	readonly explain: Explain;
 }
 
-/** Opens the server port. Returns undefined if the port is off and not needed, or if another agent uses it in dev mode. */
+/**
+ * Opens the server port. Returns undefined if the port is disabled and not needed, or in dev mode if it is already in
+ * use.
+ */
 export async function openServerPort(
 	{ config, active, pool, network, rpcTls, queue, metrics, clock, logger }: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
@@ -29,6 +32,7 @@ export async function openServerPort(
 			"ports.server is -1, but servers reach each other through this port; set it, or run a single server with -bootstrap",
 		);
 	}
+
 	try {
 		return await listenOnServerPort({
 			network,
@@ -70,10 +74,12 @@ export async function openServerPort(
 		});
 	} catch (error) {
 		if (errorCode(error) !== "ADDRESS_IN_USE") throw error;
+
 		if (!config.dev) {
 			const text = `RPC: ${errorMessage(error)}; stop the other program or choose another port (ports.server, -server-port)`;
 			throw new DiscoError("ADDRESS_IN_USE", text, { cause: error });
 		}
+
 		logger.warn(`other agents cannot reach this server: ${errorMessage(error)} (ports.server)`);
 		return undefined;
 	}

@@ -28,57 +28,67 @@ import type { ServerCore, ServerDependencies } from "./server-dependencies.ts";
 import { openServerPort } from "./server-port.ts";
 import { openEngine, type StateEngine } from "./state-engine.ts";
 
-/** Limits how long a follower waits for a new token from the leader before it answers the request that created it. */
+/**
+ * The longest time that a follower waits for a new token to be replicated before it responds to the request that
+ * created the token.
+ */
 const aclStoredMsMax = 1_000;
-/** Time-out for asking another server for its time. */
+/** The timeout for fetching another server's time. */
 const clockTimeoutMs = 5_000;
 
 /** The part of an agent that only servers have. */
 export interface RunningServer extends ServerCore {
-	/** Answers from this server's state where possible. */
+	/** Serves requests from this server's state where possible. */
 	readonly endpoints: GuardedEndpoints;
-	/** Returns endpoints that answer from this server's state, and check no token. */
+	/** Returns endpoints that use this server's state and do not check tokens. */
 	unguarded(): Endpoints;
-	/** The rights of tokens; undefined while ACLs are off. */
+	/** Resolves the permissions of tokens; undefined while ACLs are off. */
 	readonly permissions: ServerPermissions | undefined;
-	/** Checks requests as another configuration says, and admits agents if it has an identity. */
+	/** Applies the access control settings of a new configuration, and starts admitting agents if it has an identity. */
 	replaceAccess(config: RuntimeConfig): void;
-	/** Calls `changed` whenever `replaceAccess` was called. */
+	/** Calls `changed` after each call to `replaceAccess`. */
 	onAccess(changed: () => void): void;
-	/** Creates a token that may do everything, unless it exists. */
+	/** Creates a token with full permissions, unless it already exists. */
 	addManagementToken(secretId: string): Promise<void>;
 	/** Applies `kv_history`. If the server has a replicated log, only the leader does this. */
 	keepHistory(): Promise<void>;
-	/** Starts what needs the gossip pool. */
+	/** Starts the components that need the gossip pool. */
 	poolOpened(pool: LanPool): void;
-	/** Sets the function that explains requests for client agents. Until then, they get an error. */
+	/** Sets the function that explains ACL decisions to client agents. Until it is set, they get an error. */
 	explainWith(explain: Explain): void;
-	/** Keeps answering for a while, until the other agents know that this server leaves. */
+	/** Keeps serving requests for a while, so that the other agents have time to learn that this server is leaving. */
 	drain(): Promise<void>;
 }
 
 /**
- * Opens the state and the server port. Fails with `LOG_*`, `PEERS_INVALID`, `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`.
+ * Opens the state and the server port. Fails with `LOG_*`, `PEERS_INVALID`, `ADDRESS_IN_USE` or
+ * `ADDRESS_NOT_AVAILABLE`.
  */
 export async function startServer(deps: ServerDependencies): Promise<RunningServer> {
 	const { config, tokens, clock, metrics, logger, opened } = deps;
 	const self = { id: deps.nodeId, address: hostPort(config.advertiseAddress, config.ports.server) };
+
 	const engine = await startEngine(deps, self);
 	const core = openCore(deps, { self, engine, endpoints: () => local.current() });
 	const { cluster } = core;
+
 	followIdentities(deps, core);
 	const poolOpened = await followRemovals(deps, engine.store);
+
 	const common = openCommonClock(deps, cluster);
 	const local: LocalEndpoints = openLocalEndpoints(deps, core, common);
+
 	const { consumers, kv } = local.current();
 	const leads = () => engine.log.state().role === "leader";
 	opened.push(checkExternalServices({ endpoints: local.current, leads, clock, logger: logger.named("agent.server") }));
 	if (consumers !== undefined) {
 		opened.push(traceChanges({ consumers, leads, metrics, send: deps.sendTraces, clock: common, logger }));
 	}
+
 	const found = (present: RuntimeConfig) =>
 		foundIfAclsOn(present, { engine, acl: local.current().acl, clock: common, logger });
 	found(config);
+
 	const accessListeners: (() => void)[] = [];
 	const access: ChangingAccess = openAccess(local.current(), config, {
 		tokens,
@@ -87,10 +97,12 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 		uses: deps.uses,
 		logger: logger.named("agent.acl"),
 	});
+
 	const endpoints = routedEndpoints(deps, core, access.endpoints);
 	const grpc = createGrpcService(endpoints);
 	engine.store.observe({ restored: () => grpc.restored() });
 	opened.push(() => grpc.close());
+
 	let explain: Explain = async () => {
 		throw new DiscoError("ACL_EXPLAIN_ELSEWHERE", "the server is starting; try again", { retryable: true });
 	};
@@ -101,7 +113,9 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 		explain: (...asked) => explain(...asked),
 	});
 	opened.push(() => listener?.close());
+
 	const keepHistory = applyHistoryRules(config, { engine, kv, clock, logger });
+
 	return {
 		endpoints,
 		unguarded: local.current,
@@ -133,22 +147,25 @@ export async function startServer(deps: ServerDependencies): Promise<RunningServ
 
 type Self = Pick<Server, "id" | "address">;
 
-/** Opens the log, and waits until the state is read from it. */
+/** Opens the log and waits until the state has been loaded from it. */
 async function startEngine(deps: ServerDependencies, self: Self): Promise<StateEngine> {
 	const { config, nodeId, network, logger, opened } = deps;
 	const hasLog = !config.dev && config.dataDir !== "" && config.engine === undefined;
 	const ownLog = hasLog ? await requireLog(config.dataDir, { ...config, nodeId }) : undefined;
+
 	const engine = await openEngine(config, self, {
 		network,
 		logger: logger.named("agent.log"),
 		onNewerData: deps.onUnusable,
 	});
+
 	const { log, raft } = engine;
 	opened.push(() => log.close());
 	if (raft !== undefined) opened.push(() => raft.close());
 	guardMemory(engine.store, ownMemory(), logger.named("agent.server"));
+
 	let isStarting = true;
-	// A log in etcd waits until etcd answers. Closing it ends the start with an error.
+	// With etcd, `log.start()` waits until etcd responds. Closing the log aborts that wait with an error.
 	if (engine.etcd !== undefined) void deps.stopping?.then(() => (isStarting ? log.close() : undefined));
 	await log.start();
 	await ownLog?.begun();
@@ -165,6 +182,7 @@ function openCore(
 	}: { readonly self: Self; readonly engine: StateEngine; readonly endpoints: () => Endpoints },
 ): ServerCore {
 	const { config, clock, network, metrics, logger, opened } = deps;
+
 	const cluster = openCluster({
 		config,
 		self,
@@ -177,23 +195,31 @@ function openCore(
 		logger: logger.named("agent.server"),
 	});
 	opened.push(() => cluster.close());
+
 	registerServerGauges(metrics, { engine, cluster, clock });
 	engine.store.observe({ restored: () => cluster.restored() });
+
 	const datacenters = openDatacenters({
 		...deps,
 		networkTo: deps.rpcTls.networkTo,
 		tokenElsewhere: tokenElsewhere(() => engine.store.acl),
 	});
 	opened.push(() => datacenters.close());
+
 	const members = () => deps.pool()?.members() ?? [];
 	const capacity = watchCapacity({ config, engine, members, metrics, clock, logger: logger.named("agent.server") });
 	opened.push(capacity.close);
+
 	return { engine, cluster, datacenters, capacity };
 }
 
-/** Accepts the certificates of the cluster's authority, and leaves the leadership to servers that can sign. */
+/**
+ * Accepts certificates signed by the cluster's CA, and hands leadership to a server that can sign them if this one
+ * cannot.
+ */
 function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerCore): void {
 	const { config, clock, logger, opened } = deps;
+
 	const { leadership } = engine;
 	if (leadership !== undefined) {
 		const stop = leaveLeadership({
@@ -207,6 +233,7 @@ function followIdentities(deps: ServerDependencies, { engine, cluster }: ServerC
 		});
 		opened.push(stop);
 	}
+
 	if (config.givesCertificates) {
 		opened.push(followCa({ store: engine.store, clock }, deps.rpcTls.acceptClientsOf));
 	}
@@ -227,6 +254,7 @@ function foundIfAclsOn(
 	},
 ): void {
 	if (acl === undefined) return;
+
 	foundCluster(config, {
 		store: engine.store,
 		acl,
@@ -237,7 +265,7 @@ function foundIfAclsOn(
 	});
 }
 
-/** Returns endpoints that send each request to the leader or datacenter that has to answer it. */
+/** Returns endpoints that send each request to the leader or datacenter that must handle it. */
 function routedEndpoints(
 	deps: ServerDependencies,
 	{ engine, cluster, datacenters }: ServerCore,
@@ -250,7 +278,7 @@ function routedEndpoints(
 	});
 }
 
-/** Returns the clock for everything that the servers share, such as the ages of tokens. */
+/** Returns the clock for times that all servers must agree on, such as the age of a token. */
 function openCommonClock(
 	{ config, network, clock, logger, opened }: ServerDependencies,
 	cluster: Cluster,
@@ -265,18 +293,20 @@ function openCommonClock(
 		isAlone: () => cluster.standsAlone(),
 		logger: logger.named("agent.server"),
 	});
+
 	opened.push(common.close);
 	common.begin();
 	return common;
 }
 
-/** Returns endpoints that forward to the leader what this server cannot answer as a follower. */
+/** Returns endpoints that forward to the leader every request that this server cannot handle as a follower. */
 function answeringAmongOthers(
 	{ config, network, clock, random, logger, opened }: ServerDependencies,
 	{ own, cluster, store }: { readonly own: GuardedEndpoints; readonly cluster: Cluster; readonly store: StateStore },
 ): GuardedEndpoints {
-	// Indexes of the primary datacenter mean nothing in others.
+	// The primary datacenter's indexes are meaningless in other datacenters.
 	const isPrimary = config.primaryDatacenter === config.datacenter;
+
 	const forwarding = createForwardingEndpoints({
 		network,
 		clock,
@@ -291,6 +321,7 @@ function answeringAmongOthers(
 		holdTimeoutMs: config.cluster.rpcHoldMs,
 		...(isPrimary ? { untilAclStored: (index) => bounded(aclStored(store, index), aclStoredMsMax) } : {}),
 	});
+
 	opened.push(() => forwarding.close());
 	return forwarding;
 }

@@ -3,13 +3,15 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { RuntimeConfig } from "../config/index.ts";
 import type { RunningAgent } from "./start-agent.ts";
 
-/** Limits the time for leaving the pool. */
+/** The longest time to wait for the agent to leave the pool. */
 const leaveMsMax = 15_000;
 
 /**
- * Runs until a signal or a leave ends the agent, and returns the exit code. It is 0 after a leave and after SIGTERM, because service
- * managers report any other code as a failure. It is 1 after SIGINT without a leave; with `-compat`, it is 1 after every stop without a
- * leave, as in Consul. SIGHUP reloads the configuration. A second signal ends the agent immediately.
+ * Waits until the agent is stopped by a signal or leaves the pool, and returns the exit code. SIGHUP reloads the
+ * configuration. A second SIGINT or SIGTERM stops the agent immediately.
+ *
+ * The code is 0 after a leave and after SIGTERM, because service managers report any other code as a failure. It is 1
+ * after SIGINT without a leave. With `-compat`, it is 1 after every stop without a leave, as in Consul.
  */
 export async function untilEnded(
 	agent: RunningAgent,
@@ -23,9 +25,11 @@ export async function untilEnded(
 		});
 	};
 	process.on("SIGHUP", reload);
-	// The agent must continue if the program that reads its log ends.
+
+	// The agent must keep running if the program that reads its log exits.
 	const ignore = () => {};
 	process.on("SIGPIPE", ignore);
+
 	try {
 		const first = await Promise.race([
 			signals.next(),
@@ -37,12 +41,14 @@ export async function untilEnded(
 			await agent.close();
 			return 1;
 		}
+
 		const leaves = first === "SIGINT" ? !config.skipLeaveOnInterrupt : config.leaveOnTerminate;
 		logger.info(leaves ? `received ${first}; leaving the pool and stopping` : `received ${first}; stopping`);
 		if (!leaves) {
 			const outcome = await Promise.race([agent.close().then(() => "closed" as const), signals.next()]);
 			return first === "SIGTERM" && outcome === "closed" && !config.compat ? 0 : 1;
 		}
+
 		let timer: NodeJS.Timeout | undefined;
 		const tooLong = new Promise<"late">((resolve) => {
 			timer = setTimeout(() => resolve("late"), leaveMsMax);
@@ -57,18 +63,18 @@ export async function untilEnded(
 	}
 }
 
-/** Returns SIGINT and SIGTERM in the order in which they arrived. */
+/** Queues SIGINT and SIGTERM in the order in which they arrive. */
 export interface SignalQueue {
 	next(): Promise<NodeJS.Signals>;
-	/** Resolves with the first signal, which `next` returns, too. */
+	/** Resolves with the first signal. `next` also returns that signal. */
 	readonly first: Promise<NodeJS.Signals>;
 	close(): void;
 }
 
 /**
- * Begins to collect signals. Call this before the agent starts, because another program may send a signal as soon as the agent answers,
- * which is before the start has ended. That signal is handled after the start; a second one during the start ends the process
- * immediately.
+ * Starts collecting signals. Call this before starting the agent, because another program may send a signal as soon as
+ * the agent responds to requests, which is before startup has finished. That signal is handled after startup. A second
+ * signal during startup terminates the process immediately.
  */
 export function catchSignals(): SignalQueue {
 	const seen: NodeJS.Signals[] = [];
@@ -77,6 +83,7 @@ export function catchSignals(): SignalQueue {
 	const first = new Promise<NodeJS.Signals>((resolve) => {
 		tellFirst = resolve;
 	});
+
 	const onSignal = (signal: NodeJS.Signals) => {
 		seen.push(signal);
 		tellFirst(signal);
@@ -85,6 +92,7 @@ export function catchSignals(): SignalQueue {
 	};
 	process.on("SIGINT", onSignal);
 	process.on("SIGTERM", onSignal);
+
 	return {
 		first,
 		async next() {

@@ -45,7 +45,7 @@ import { createRpcTls, type RpcTls } from "./rpc-tls.ts";
 import { sendMetrics } from "./send-telemetry.ts";
 import { catchUnhandled } from "./unhandled.ts";
 
-/** An agent that renews its certificate by itself normally does so within this time after its start. */
+/** An agent that renews its certificate automatically normally does so within this time of starting. */
 const renewedWithinMs = 60_000;
 
 export interface AgentDependencies {
@@ -56,9 +56,9 @@ export interface AgentDependencies {
 	readonly writeMetrics?: (text: string) => void;
 	/** Shown in the web UI of `disco dev`. */
 	readonly devStatus?: () => unknown;
-	/** Resolves if the agent has to stop. A start that waits for etcd then fails with `LOG_CLOSED`. */
+	/** Resolves when the agent must stop. If startup is still waiting for etcd, it then fails with `LOG_CLOSED`. */
 	readonly stopping?: Promise<void>;
-	/** Called with the node's ID when the data folder is locked, before the agent answers requests. */
+	/** Called with the node ID once the data directory is locked, before the agent serves requests. */
 	readonly onIdentity?: (nodeId: string) => void;
 }
 
@@ -67,13 +67,13 @@ export interface RunningAgent {
 	readonly http: readonly HttpListenAddress[];
 	/** Resolves when the new configuration is active. Fails if it is invalid; the old one then stays active. */
 	reload(): Promise<void>;
-	/** Leaves the pool and stops the agent. `left` resolves, too. */
+	/** Leaves the pool and stops the agent. This also resolves `left`. */
 	leave(): Promise<void>;
-	/** Resolves when the agent has left, after an HTTP request or a call of `leave`, and everything is closed. */
+	/** Resolves once the agent has left the pool (through the HTTP API or `leave`) and everything is closed. */
 	readonly left: Promise<void>;
 	/**
-	 * Resolves when the agent has to stop, because it could not join the pool, another agent has its name, or a newer version wrote its data. The
-	 * caller then calls `close`.
+	 * Resolves when the agent must stop, because it could not join the pool, another agent has the same name, or a newer
+	 * version wrote its data. The caller must then call `close`.
 	 */
 	readonly gaveUp: Promise<void>;
 	/** Stops the agent without leaving the pool. May be called several times, and takes at most `closeMsMax`. */
@@ -81,10 +81,11 @@ export interface RunningAgent {
 }
 
 /**
- * Starts an agent. If a step fails, and at `close`, everything that was opened is closed in reverse order.
+ * Starts an agent. If a step fails, or when `close` is called, everything that was opened is closed in reverse order.
  *
- * Errors: `TLS_FILE_INVALID`, `DATA_FOLDER_*`, `LOG_*`, `LOCAL_STATE_CORRUPT`, `ADDRESS_IN_USE`, `ADDRESS_NOT_AVAILABLE`,
- * `KEYRING_FILE_INVALID`, `JOIN_FAILED`, and the errors of invalid services and checks in the configuration.
+ * Errors: `TLS_FILE_INVALID`, `DATA_FOLDER_*`, `LOG_*`, `LOCAL_STATE_CORRUPT`, `ADDRESS_IN_USE`,
+ * `ADDRESS_NOT_AVAILABLE`, `KEYRING_FILE_INVALID`, `JOIN_FAILED`, and the errors for invalid services and checks in the
+ * configuration.
  */
 export async function startAgent(config: RuntimeConfig, deps: AgentDependencies): Promise<RunningAgent> {
 	const opened: Closer[] = [];
@@ -96,18 +97,20 @@ export async function startAgent(config: RuntimeConfig, deps: AgentDependencies)
 	}
 }
 
-/** Opens the parts of the agent in order. This is the only function that knows every part. */
+/** Opens the agent's components in order. This is the only function that knows all of them. */
 async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Closer[]): Promise<RunningAgent> {
 	const { logger } = deps;
 	opened.push(catchUnhandled(logger));
-	// The scripts of checks, watches and `disco exec` must not inherit this secret.
+	// Check scripts, watch handlers and `disco exec` commands must not inherit this secret.
 	delete process.env["DISCO_NOTIFY"];
+
 	const active = createActiveConfig(config, deps.reloadConfig, logger);
 	const rpcTls = createRpcTls(config, logger.named("agent.tls"));
 	const dir = config.dataDir === "" ? undefined : await openDir(config, logger, opened);
 	const nodeId = dir?.nodeId ?? idWithoutDir(config);
 	deps.onIdentity?.(nodeId);
 	logger.debug("starting", { node: config.nodeName, id: nodeId, data: config.dataDir || "memory" });
+
 	const tokens = await openTokens(config, active, logger);
 	const metrics = createMetrics(nodeClock, agentMetrics);
 	const context: AgentContext = {
@@ -130,6 +133,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	const gaveUp = new Promise<void>((resolve) => {
 		giveUp = resolve;
 	});
+
 	let local: RunningLocalAgent | undefined;
 	const stored = await readRegistrations(context);
 	const datacenter = await openOwnDatacenter(context, {
@@ -142,6 +146,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	local = await openLocalAgent(context, datacenter, stored);
 	void local.caughtUp.then(datacenter.caughtUp);
 	const endpoints = local.withoutOldAddresses(datacenter.endpoints);
+
 	const actions = { local, agents: () => endpoints.agents, tokens, clock: nodeClock, logger: logger.named("agent") };
 	datacenter.onActions(createActionRunner(actions));
 	active.onReload((next) => rpcTls.prepare(certified(next.config)));
@@ -153,6 +158,7 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	if (deps.writeMetrics !== undefined) opened.push(dumpOnSignal(metrics, config.telemetry, deps.writeMetrics));
 	const http = await openHttp(context, { datacenter, endpoints, local, dns, rpcTls, end, devStatus: deps.devStatus });
 	active.allowReloads();
+
 	startIdentity(context, datacenter, rpcTls);
 	startTaggedParts(context, datacenter);
 	startCertificateWatch(context, rpcTls);
@@ -160,18 +166,23 @@ async function start(config: RuntimeConfig, deps: AgentDependencies, opened: Clo
 	startConsumerReports(context, datacenter);
 	if (dir !== undefined) startGuard(context, dir, { local, datacenter, onTaken: giveUp });
 	opened.push(await sendMetrics(context));
+
 	const onTried = () => datacenter.server?.cluster.joinTried?.();
 	opened.push(await startJoining(datacenter.pool, { config, clock: nodeClock, logger, onGiveUp: giveUp, onTried }));
 	logger.named("agent").info("ready", { node: config.nodeName, datacenter: config.datacenter, server: config.server });
 	return { nodeId, http, reload: active.reload, leave: end.leave, left: end.left, gaveUp, close: end.close };
 }
 
-/** Returns a function that adds the certificate to a configuration that the agent gets from the servers, if `auto_encrypt` says so. */
+/**
+ * Starts `auto_encrypt` if it is configured. Returns a function that adds the certificate issued by the servers to a
+ * configuration.
+ */
 function ownCertificate(
 	{ config, active, tokens, clock, random, logger, opened }: AgentContext,
 	rpcTls: RpcTls,
 ): AutoEncrypt["apply"] {
 	if (config.autoEncrypt === undefined) return (given) => given;
+
 	const auto = startAutoEncrypt(config, {
 		token: tokens.forAgent,
 		clock,
@@ -182,11 +193,12 @@ function ownCertificate(
 			active.certify(auto.apply);
 		},
 	});
+
 	opened.push(auto.stop);
 	return auto.apply;
 }
 
-/** Keeps the agent's identity up to date, from the moment it has one. Begins again if the agent was admitted again. */
+/** Keeps the agent's identity up to date as soon as it has one. Restarts if the agent is readmitted. */
 function startIdentity(
 	{ config, active, tokens, logger, opened }: AgentContext,
 	datacenter: OwnDatacenter,
@@ -195,8 +207,10 @@ function startIdentity(
 	let kept: string | undefined;
 	let stop = () => {};
 	opened.push(() => stop());
+
 	const keep = (present: RuntimeConfig) => {
 		if (present.identity === undefined || present.identity.tokens.agent === kept) return;
+
 		kept = present.identity.tokens.agent;
 		stop();
 		stop = keepIdentity(present, {
@@ -214,11 +228,15 @@ function startIdentity(
 			logger: logger.named("agent.tls"),
 		});
 	};
+
 	keep(config);
 	active.onReload((next) => () => keep(next.config));
 }
 
-/** Starts the parts that announce their state in the agent's gossip tags: incarnation, removed agents and backups. */
+/**
+ * Starts the components that publish their state in the agent's gossip tags: the incarnation, removed agents and
+ * backups.
+ */
 function startTaggedParts(context: AgentContext, { server, pool, members }: OwnDatacenter): void {
 	if (pool !== undefined) {
 		keepIncarnation(context, pool);
@@ -228,20 +246,23 @@ function startTaggedParts(context: AgentContext, { server, pool, members }: OwnD
 		startBackups(context, { engine: server.engine, members, setTag: (name, value) => pool?.setTag(name, value) });
 }
 
-/** Warns when certificates of this agent expire. */
+/** Warns when this agent's certificates are about to expire or have expired. */
 function startCertificateWatch({ config, active, clock, logger, opened }: AgentContext, rpcTls: RpcTls): void {
 	const isRenewed = config.identity !== undefined || config.autoEncrypt !== undefined;
+
 	const watch = watchCertificates({
 		firstMs: isRenewed ? renewedWithinMs : 0,
 		certificates: () => {
 			const { config: present, httpTls } = active.current();
 			const { https, internalRpc } = present.tls;
+
 			const ofAgents = { pem: rpcTls.certificate(), ...rpcTls.verification(), file: internalRpc.certFile };
 			const ofApi = { pem: httpTls.files.cert, authorities: httpTls.files.ca ?? [], file: https.certFile };
 			const renewed = {
 				source: present.identity === undefined ? "auto_encrypt" : "cluster/identity.json",
 				renewal: renewalByServers,
 			};
+
 			return [ofAgents, ofApi].flatMap(({ pem, authorities, file }) =>
 				pem === undefined
 					? []
@@ -252,7 +273,8 @@ function startCertificateWatch({ config, active, clock, logger, opened }: AgentC
 		clock,
 		logger: logger.named("agent.tls"),
 	});
-	active.onReload(() => watch.look);
+
+	active.onReload(() => watch.recheck);
 	opened.push(watch.stop);
 }
 
@@ -267,7 +289,7 @@ async function openDir(config: RuntimeConfig, logger: Logger, opened: Closer[]):
 	return dir;
 }
 
-/** Writes files again that are deleted while the agent runs. */
+/** Restores files that are deleted from the data directory while the agent is running. */
 function startGuard(
 	{ clock, logger, opened }: AgentContext,
 	{ path, lock }: DataDirectory,
@@ -285,6 +307,7 @@ function startGuard(
 		clock,
 		logger: logger.named("agent"),
 	});
+
 	opened.push(guard.stop);
 }
 
@@ -304,6 +327,7 @@ function namesAndTags(local: LocalAgent) {
 async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoints"]): Promise<DnsServer> {
 	const { config, active, tokens, consumers, clock, random, logger, opened } = context;
 	const queries = preparedQueries(endpoints, config.nodeName);
+
 	const deps: DnsServerDependencies = {
 		endpoints,
 		...(queries === undefined ? {} : { queries }),
@@ -318,6 +342,7 @@ async function openDns(context: AgentContext, endpoints: OwnDatacenter["endpoint
 		compat: config.compat,
 		...(consumers === undefined ? {} : { consumers }),
 	};
+
 	const dns = createDnsServer(deps);
 	opened.push(() => dns.close());
 	await dns.start();
@@ -330,6 +355,7 @@ function registerMetrics(
 	deps: Pick<HttpDependencies, "datacenter" | "local" | "dns" | "rpcTls">,
 ): void {
 	const { datacenter, local, dns, rpcTls } = deps;
+
 	metrics.gauge("dns.stale_total", dns.staleCount);
 	metrics.gauge("dns.dropped_total", dns.droppedCount);
 	metrics.gauge("agent.tls.cert.expiry", secondsLeft(rpcTls.certificate, clock));
@@ -337,6 +363,7 @@ function registerMetrics(
 		"agent.https.cert.expiry",
 		secondsLeft(() => active.current().httpTls.files.cert, clock),
 	);
+
 	registerGauges(metrics, { local, pool: datacenter.pool, clock });
 	if (datacenter.server !== undefined) opened.push(watchServer(metrics, datacenter.server.engine, clock));
 }
@@ -347,6 +374,7 @@ function startConsumerReports(
 	{ endpoints, members }: OwnDatacenter,
 ): void {
 	if (consumers === undefined) return;
+
 	const node = config.nodeName;
 	const parts = {
 		log: consumers,
@@ -360,12 +388,13 @@ function startConsumerReports(
 	opened.push(reportConsumers(parts));
 }
 
-/** Writes this node's network coordinate to the catalog regularly. */
+/** Periodically writes this node's network coordinate to the catalog. */
 function startCoordinates(
 	{ config, tokens, clock, random, opened }: AgentContext,
 	{ endpoints, pool }: OwnDatacenter,
 ): void {
 	if (pool === undefined || !config.coordinates) return;
+
 	const stop = sendCoordinates({
 		node: config.nodeName,
 		coordinate: () => pool.coordinate,
@@ -375,5 +404,6 @@ function startCoordinates(
 		clock,
 		random,
 	});
+
 	opened.push(stop);
 }

@@ -14,11 +14,11 @@ import { logBytesOf } from "./capacity/budget.ts";
 import { requireRoomForSnapshots } from "./capacity/memory-guard.ts";
 import { type EtcdEngine, etcdEngine, type RaftEngine, raftEngine } from "./cluster/index.ts";
 
-/** A server's state with the log that changes it. */
+/** A server's state and the log that changes it. */
 export interface StateEngine {
 	readonly store: StateStore;
 	readonly log: ReplicatedLog<CommandResult>;
-	/** Absent if the state is in memory: this server then always leads. */
+	/** Absent if the state is only in memory. This server is then always the leader. */
 	readonly leadership?: Leadership;
 	/** Present if the servers replicate the log themselves. */
 	readonly raft?: RaftEngine;
@@ -29,8 +29,9 @@ export interface StateEngine {
 const wakeSlices = (slice: () => void) => void setImmediate(slice);
 
 /**
- * Returns this server's engine, which still has to be started: in memory with `-dev`, in etcd if it is configured, otherwise Raft, even for a
- * single server. Fails with `MEMORY_FULL`, `RESTORE_INCOMPLETE`, `RESTORE_REFUSED`, `TLS_FILE_INVALID` or `PASSWORD_FILE_INVALID`.
+ * Creates this server's engine without starting it. The engine is in-memory with `-dev`, etcd if configured, and
+ * otherwise Raft, even for a single server. Fails with `MEMORY_FULL`, `RESTORE_INCOMPLETE`, `RESTORE_REFUSED`,
+ * `TLS_FILE_INVALID` or `PASSWORD_FILE_INVALID`.
  */
 export async function openEngine(
 	config: RuntimeConfig,
@@ -44,21 +45,26 @@ export async function openEngine(
 ): Promise<StateEngine> {
 	const { network, logger, onNewerData } = parts;
 	const common = { self, clock: nodeClock, random: nodeRandom, logger, onNewerData, wakeSlices, hashSecret: sha256 };
+
 	if (config.engine !== undefined) {
 		const { engine, cluster, datacenter } = config;
 		checkOwnLog(config, logger);
 		const etcd = await etcdEngine({ ...common, config: engine, cluster, datacenter });
 		return { store: etcd.store, log: etcd.log, leadership: etcd.leadership, etcd };
 	}
+
 	if (config.dev || config.dataDir === "") return memoryEngine();
+
 	if (config.identity?.founding?.isRestoring === true)
 		throw new DiscoError(
 			"RESTORE_INCOMPLETE",
 			`the data in ${config.dataDir} is incomplete, because disco cluster init -restore=FILE was interrupted; run it again`,
 		);
+
 	const dir = join(config.dataDir, "raft");
 	const memory = ownMemory();
 	requireRoomForSnapshots(dir, memory);
+
 	const engine = raftEngine({
 		...common,
 		config: config.cluster,
@@ -70,18 +76,23 @@ export async function openEngine(
 	return { store: engine.store, log: engine.log, leadership: engine.leadership, raft: engine };
 }
 
-/** Reports a state in the data folder that a server with another engine does not use. Fails with `RESTORE_REFUSED` if it has just been restored. */
+/**
+ * Warns if the data directory contains Raft state, which a server that uses etcd ignores. Fails with `RESTORE_REFUSED`
+ * if that state has just been restored.
+ */
 function checkOwnLog({ dataDir, identity }: RuntimeConfig, logger: Logger): void {
 	const dir = join(dataDir, "raft");
 	if (dataDir === "" || !existsSync(dir)) return;
-	// A new cluster has such a folder before its first start only if it begins with a snapshot.
+
+	// Before its first start, a new cluster has this directory only if it was initialized from a snapshot.
 	if (identity?.founding !== undefined && identity.stage === undefined)
 		throw new DiscoError(
 			"RESTORE_REFUSED",
-			`-restore does not write to etcd (engine); remove ${dataDir}, run the command without -restore, and then disco snapshot restore`,
+			`-restore does not write to etcd (engine); remove ${dataDir}, run the command without -restore, and then run disco snapshot restore`,
 		);
+
 	logger.warn(
-		`${dir} has the state of a server with its own log, which is not used, because the state is in etcd; docs/operate/etcd-engine.md describes how to move it`,
+		`${dir} contains Raft state, which is not used because this server keeps its state in etcd; docs/operate/etcd-engine.md describes how to move it`,
 	);
 }
 

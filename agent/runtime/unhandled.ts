@@ -2,8 +2,8 @@ import { errorCode, errorMessage } from "../../lib/errors.ts";
 import type { Logger } from "../../lib/log/index.ts";
 
 /**
- * Error codes that concern a single connection. The code that used the connection has already failed, and the rest of the agent is not
- * affected.
+ * Error codes that concern a single connection. The code that used the connection has already failed, and the rest of
+ * the agent is not affected.
  */
 const connectionCodes: ReadonlySet<string> = new Set([
 	"EAI_AGAIN",
@@ -21,24 +21,26 @@ const connectionCodes: ReadonlySet<string> = new Set([
 const exitCode = 70;
 
 /**
- * Returns the handler for errors that no other code caught. Errors of a connection are only logged. After any other error the agent's
- * state may be wrong, so the error is logged with its cause and `end` is called.
+ * Returns the handler for uncaught errors. Connection errors are only logged. Any other error may have corrupted the
+ * agent's state, so it is logged with its cause and `exit` is called.
  */
 export function createUnhandledListener(logger: Logger, end: (exitCode: number) => void): (error: unknown) => void {
 	return (error) => {
 		const code = errorCode(error);
 		const isOfConnection = code !== undefined && connectionCodes.has(code) && hasSystemCall(error);
 		const fields = { error: errorMessage(error), stack: stackOf(error) };
+
 		if (isOfConnection) {
-			logger.error("unhandled connection error; the agent continues. Please report this", fields);
+			logger.error("unhandled connection error; the agent keeps running. Please report this", fields);
 			return;
 		}
-		logger.error("unhandled error; the agent stops. Please report this", fields);
+
+		logger.error("unhandled error; the agent is stopping. Please report this", fields);
 		end(exitCode);
 	};
 }
 
-/** Returns whether an error comes from the operating system: Node's errors then name the system call. */
+/** Returns whether an error comes from the operating system. Node sets `syscall` on such errors. */
 function hasSystemCall(error: unknown): boolean {
 	return error instanceof Error && "syscall" in error;
 }
@@ -52,7 +54,7 @@ function stackOf(error: unknown): string | undefined {
 /** Handles uncaught errors of the whole process until the returned function is called. */
 export function catchUnhandled(logger: Logger): () => void {
 	const listener = createUnhandledListener(logger, (code) => process.exit(code));
-	// Node reports rejected promises with this event, too.
+	// Node also emits this event for unhandled promise rejections.
 	process.on("uncaughtException", listener);
 	return () => void process.off("uncaughtException", listener);
 }

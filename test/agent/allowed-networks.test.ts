@@ -21,7 +21,7 @@ it("refuses members from outside of serf_lan_allowed_cidrs", async () => {
 		expect(await join(near.httpAddress)).toMatchObject({ exitCode: 0 });
 		await eventually("the member that may come", async () => (await names()).join() === "n1,near");
 		expect(agent.output()).toMatch(
-			new RegExp(`'far' has address ${network}.66, which is in no network of serf_lan_allowed_cidrs`),
+			new RegExp(`'far' has address ${network}.66, which is not allowed by serf_lan_allowed_cidrs`),
 		);
 	} finally {
 		await Promise.all([agent, near, far].map((each) => each.kill("SIGKILL")));

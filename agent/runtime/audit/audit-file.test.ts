@@ -49,7 +49,7 @@ it("keeps the lines while the file cannot be written", async () => {
 	file.write("b\n");
 	await expect.poll(() => readdirSync(dir)).toEqual(["blocked"]);
 	await expect.poll(() => readFileSync(join(blocked, "audit.json"), "utf8"), { timeout: 5_000 }).toBe("a\nb\n");
-	expect(errors[0]).toMatch(/^failed to write the audit log .*; its lines wait$/);
+	expect(errors[0]).toMatch(/^failed to write the audit log .*; queuing lines until writing succeeds$/);
 	await file.close();
 });
 

@@ -5,20 +5,20 @@ import { errorMessage } from "../../../lib/errors.ts";
 import { type Logger, oldFileName, oldFileNames } from "../../../lib/log/index.ts";
 import type { AuditFileConfig } from "../../config/index.ts";
 
-/** Maximum size of the lines that wait for the disk. Beyond it, lines are lost, and their number is recorded. */
+/** The maximum total size of the lines that are waiting to be written. Lines beyond it are dropped and counted. */
 const waitingBytesMax = 8 * 1024 * 1024;
 const retryMs = 1_000;
 
 export interface AuditFile {
 	/** Adds a line without waiting for the disk. */
 	write(line: string): void;
-	/** Resolves when the lines so far are in the file, or cannot be written. */
+	/** Resolves once all queued lines have been written, or writing them has failed. */
 	close(): Promise<void>;
 }
 
 /**
- * Opens the audit log. The newest lines are always in the file with the configured name. Each batch of lines opens the file again, so that other
- * programs may move it. While the disk fails, the lines wait.
+ * Opens the audit log. The newest lines are always in the file with the configured name. The file is reopened for each
+ * batch of lines, so that other programs can move it. While writes fail, lines are queued in memory.
  */
 export function openAuditFile(
 	config: AuditFileConfig,
@@ -28,6 +28,7 @@ export function openAuditFile(
 	const dir = dirname(path);
 	const ending = extname(path) || ".json";
 	const stem = basename(path, extname(path));
+
 	let waiting: string[] = [];
 	let waitingBytes = 0;
 	let lostCount = 0;
@@ -38,16 +39,20 @@ export function openAuditFile(
 	async function rotate(): Promise<void> {
 		const file = await stat(path).catch(() => undefined);
 		if (file === undefined || file.size === 0) return;
+
 		const isOld = file.birthtimeMs > 0 && clock.nowMs() - file.birthtimeMs >= config.ageMsMax;
 		if (!isOld && (config.sizeBytesMax === 0 || file.size < config.sizeBytesMax)) return;
+
 		const names = new Set(await readdir(dir));
 		const nowMs = clock.nowMs();
-		// The name must sort after those of the same millisecond, also if the first of them has been removed.
+		// The new name must sort after the other names from the same millisecond, even if the first of them has been
+		// removed.
 		const newest = oldFileNames([...names], stem, ending).findLast((each) => each.startsWith(`${stem}-${nowMs}`)) ?? "";
 		let count = 0;
 		while (oldFileName(stem, ending, nowMs, count) <= newest) count++;
 		const name = oldFileName(stem, ending, nowMs, count);
 		await rename(path, join(dir, name));
+
 		if (config.filesMax === 0) return;
 		const old = oldFileNames([...names, name], stem, ending);
 		const surplus = Math.max(0, old.length - Math.max(0, config.filesMax));
@@ -60,6 +65,7 @@ export function openAuditFile(
 			const bytes = waitingBytes;
 			const lost = lostCount;
 			waiting = [];
+
 			try {
 				if (hasFailed) await mkdir(dir, { recursive: true, mode: 0o700 });
 				await rotate();
@@ -69,7 +75,10 @@ export function openAuditFile(
 				hasFailed = false;
 			} catch (error) {
 				waiting = [...lines, ...waiting];
-				if (!hasFailed) logger.error(`failed to write the audit log ${path}: ${errorMessage(error)}; its lines wait`);
+				if (!hasFailed)
+					logger.error(
+						`failed to write the audit log ${path}: ${errorMessage(error)}; queuing lines until writing succeeds`,
+					);
 				hasFailed = true;
 				if (isClosing) return;
 				await pause(retryMs, clock);
@@ -83,12 +92,14 @@ export function openAuditFile(
 				lostCount++;
 				return;
 			}
+
 			waiting.push(line);
 			waitingBytes += line.length;
 			writing ??= writeWaiting().finally(() => {
 				writing = undefined;
 			});
 		},
+
 		async close() {
 			isClosing = true;
 			await writing;

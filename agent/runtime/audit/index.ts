@@ -3,7 +3,7 @@ import type { AuditFileConfig } from "../../config/index.ts";
 import type { RecordWrite } from "../../http/index.ts";
 import { type AuditFile, openAuditFile } from "./audit-file.ts";
 
-/** Opens the log of writes. Its lines have the form of Consul Enterprise's. */
+/** Opens the audit log, which records writes. Its lines use Consul Enterprise's format. */
 export function openAudit(
 	config: AuditFileConfig,
 	parts: Parameters<typeof openAuditFile>[1],

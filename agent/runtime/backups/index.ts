@@ -9,10 +9,10 @@ import type { AgentContext } from "../agent-context.ts";
 import type { StateEngine } from "../state-engine.ts";
 import { scheduleBackups } from "./schedule.ts";
 
-/** Limits how long `backup.command` runs. */
+/** The timeout for `backup.command`. */
 const commandMsMax = 600_000;
 
-/** Starts the scheduled backups of a server, and their metrics. */
+/** Starts a server's scheduled backups and registers their metrics. */
 export function startBackups(
 	{ config, active, metrics, clock, logger, opened }: AgentContext,
 	parts: {
@@ -26,6 +26,7 @@ export function startBackups(
 	const dirOf = ({ dir }: BackupConfig) => backupDir(dir, `${config.datacenter}-${config.nodeName}`);
 	const startMs = clock.nowMs();
 	let own: BackupState | undefined;
+
 	const elsewhereMs = () =>
 		withoutOtherIncarnations(parts.members())
 			.slice(1)
@@ -56,9 +57,10 @@ export function startBackups(
 		}),
 	);
 
-	// Values that are not a number are left out.
+	// A gauge that returns NaN is omitted.
 	metrics.gauge("backup.age", () => {
 		if (own === undefined) return Number.NaN;
+
 		const nowMs = clock.nowMs();
 		const newestMs = Math.max(0, ...[own.newestMs, ...elsewhereMs()].filter((each) => !isFromFuture(each, nowMs)));
 		return Math.max(0, Math.round((nowMs - (newestMs || startMs)) / 1000));

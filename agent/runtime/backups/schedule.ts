@@ -5,30 +5,30 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { BackupConfig } from "../../config/index.ts";
 import type { Backup } from "../../snapshot/index.ts";
 
-/** How often a server looks whether a backup is due. */
+/** How often a server checks whether a backup is due. */
 const lookMs = 5_000;
-/** A failed step is repeated after this time, or after the interval if that is shorter. */
+/** A failed step is retried after this time, or after the backup interval if that is shorter. */
 const retryMs = 60_000;
 
 export interface ScheduleDependencies {
 	/** Returns the active settings; undefined while backups are off. */
 	readonly config: () => BackupConfig | undefined;
 	readonly leads: () => boolean;
-	/** Returns the time of the newest backup of each other server that is alive. */
+	/** Returns the time of the newest backup on each of the other live servers. */
 	readonly elsewhereMs: () => readonly number[];
 	readonly list: (config: BackupConfig) => Promise<readonly Backup[]>;
 	readonly save: (config: BackupConfig) => Promise<Backup>;
 	/** Runs the user's command. */
 	readonly send: (backup: Backup, command: string) => Promise<void>;
-	/** Called with the state after each look; with undefined while backups are off. */
+	/** Called with the state after each check, or with undefined while backups are off. */
 	readonly onState: (state: BackupState | undefined) => void;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
 
 /**
- * Saves a backup whenever this server leads and the newest one of all servers is older than the interval, so that neither restarts nor elections
- * add or skip backups. Returns a function that stops this.
+ * Saves a backup whenever this server is the leader and the newest backup on any server is older than the interval. As
+ * a result, restarts and elections neither add nor skip backups. Returns a function that stops the schedule.
  */
 export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	const { leads, clock, logger } = deps;
@@ -42,14 +42,19 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	async function look(config: BackupConfig): Promise<void> {
 		const nowMs = clock.nowMs();
 		const newestOf = (times: readonly number[]) => Math.max(0, ...times.filter((each) => !isFromFuture(each, nowMs)));
-		// The folder is read each time, because a backup that was deleted must not count. If it cannot be read, saving fails with the reason.
+
+		// Read the directory each time, because a deleted backup must not count. If it cannot be read, saving fails and
+		// reports why.
 		newestMs = newestOf((await deps.list(config).catch(() => [])).map(({ timeMs }) => timeMs));
+
 		if (!leads()) {
 			[failed, unsent, notBeforeMs] = ["", undefined, 0];
 			return;
 		}
+
 		const isDue = nowMs - newestOf([newestMs, ...deps.elsewhereMs()]) >= config.intervalMs;
 		if (clock.monotonicMs() < notBeforeMs) return;
+
 		let step: BackupState["failed"] = "save";
 		try {
 			if (isDue) {
@@ -58,6 +63,7 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 				logger.info("saved a backup", { file: unsent.path });
 				publish();
 			}
+
 			step = "command";
 			if (unsent !== undefined && config.command !== "") await deps.send(unsent, config.command);
 			[failed, unsent] = ["", undefined];
@@ -82,8 +88,9 @@ export function scheduleBackups(deps: ScheduleDependencies): () => void {
 	}
 
 	publish();
-	// The first look waits, too, until gossip has brought the backups of the other servers.
+	// Delay the first check too, so that gossip has time to report the other servers' backups.
 	let timer = clock.after(lookMs, () => void run());
+
 	return () => {
 		isStopped = true;
 		timer.cancel();

@@ -8,33 +8,37 @@ import type { Memory } from "../../../lib/start/heap.ts";
 import { mebibytes } from "../../fsm/index.ts";
 import type { StateStore } from "../../state/index.ts";
 
-/** Above this share of the heap, V8 ends a process whose collections free little. */
+/** Above this share of the heap, V8 terminates the process if garbage collections free too little. */
 const liveShareMax = 0.8;
-/** Above this share, garbage is collected to find out how much of the heap is alive. */
+/** Above this share, we force a garbage collection to find out how much of the heap is live. */
 const usedShareMax = 0.86;
-/** The memory of Node itself, and of the young generation. */
+/** The memory used by Node itself and by the young generation. */
 const nodeBytes = 80 * 1024 ** 2;
 
 /**
- * Ends the process with advice shortly before V8 or the kernel would end it without any. The quota prevents this, except for a state that was
- * written with more memory or by an older version. A server must not skip entries, so it cannot continue.
+ * Exits with a helpful message shortly before V8 or the kernel would kill the process without one. The quota normally
+ * prevents this, unless the state was written by a server with more memory or by an older version. A server must not
+ * skip log entries, so it cannot continue.
  */
 export function guardMemory(store: StateStore, memory: Memory, logger: Logger): void {
 	store.observe({
 		grew() {
 			if (shortage(memory, usedShareMax) === undefined) return;
+
 			collectGarbage();
 			const advice = shortage(memory, liveShareMax);
 			if (advice === undefined) return;
+
 			logger.error(`stopping, because ${advice}. The stored data is intact`, { code: "MEMORY_FULL" });
 			process.exit(1);
 		},
 	});
 }
 
-/** Fails with `MEMORY_FULL` if a snapshot in the log's folder cannot even be read into the memory. */
+/** Fails with `MEMORY_FULL` if the newest snapshot in the log directory is too large to even be read into memory. */
 export function requireRoomForSnapshots(dir: string, memory: Memory): void {
 	if (statSync(dir, { throwIfNoEntry: false })?.isDirectory() !== true) return;
+
 	const newest = readdirSync(dir)
 		.filter((name) => /^snapshot-\d+$/.test(name))
 		.sort((a, b) => a.localeCompare(b, "en", { numeric: true }))
@@ -44,30 +48,32 @@ export function requireRoomForSnapshots(dir: string, memory: Memory): void {
 		throw new DiscoError("MEMORY_FULL", totalAdvice(memory, 5 * sizeBytes));
 }
 
-/** Returns what is too small and how to raise it, or undefined if there is room. */
+/** Describes which memory limit is too low and how to raise it. Returns undefined if there is enough room. */
 function shortage(memory: Memory, shareMax: number): string | undefined {
 	const { heapBytes, totalBytes } = memory;
 	const oldBytes = getHeapSpaceStatistics()
 		.filter(({ space_name: name }) => !name.startsWith("new_"))
 		.reduce((sum, { space_used_size: size }) => sum + size, 0);
 	const { used_heap_size: allBytes, external_memory: externalBytes } = getHeapStatistics();
-	// The young objects count, because one collection can move all of them to the old generation.
+
+	// Young objects count too, because a single collection can promote all of them to the old generation.
 	if (allBytes > heapBytes * shareMax) {
 		const larger = Math.ceil((4 * heapBytes) / 1024 ** 2);
 		return `the state does not fit into the heap of ${mebibytes(heapBytes)}; raise it, for example with NODE_OPTIONS=--max-old-space-size=${larger}`;
 	}
+
 	const usedBytes = oldBytes + externalBytes;
 	return usedBytes > (totalBytes - nodeBytes) * shareMax ? totalAdvice(memory, 4 * totalBytes) : undefined;
 }
 
 function totalAdvice({ totalBytes }: Memory, largerBytes: number): string {
-	return `the state does not fit into the memory of ${mebibytes(totalBytes)}; raise the limit of the container (docker run --memory), of the service (MemoryMax=) or of the machine, for example to ${mebibytes(largerBytes)}`;
+	return `the state does not fit into ${mebibytes(totalBytes)} of memory; raise the memory limit of the container (docker run --memory), the service (MemoryMax=) or the machine, for example to ${mebibytes(largerBytes)}`;
 }
 
 function collectGarbage(): void {
 	setFlagsFromString("--expose-gc");
 	const collect = runInNewContext("gc") as () => void;
 	collect();
-	// The second collection waits until the buffers of the first one are freed.
+	// The second collection waits until the buffers released by the first have been freed.
 	collect();
 }

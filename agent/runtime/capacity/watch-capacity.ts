@@ -15,15 +15,15 @@ import type { AgentMetricName } from "../metrics/index.ts";
 import { defaultQuotaBytes } from "./budget.ts";
 
 const intervalMs = 2_000;
-/** The used part of the quota is announced in steps, because each change is a message to all agents. */
+/** Quota usage is announced in steps of this size, because each change is gossiped to all agents. */
 const percentStep = 5;
 
 type Tags = AgentMemberRecord["tags"];
 
-/** The room that a server has in its memory and on its disk. */
+/** Tracks how much room a server has in memory and on disk. */
 export interface Capacity {
 	readonly quota: StateQuota;
-	/** Returns the tags with which the server announces its quota and its faults in gossip. */
+	/** Returns the gossip tags that announce this server's quota and any storage failure. */
 	tags(): Tags;
 	/** Calls `changed` whenever these tags have changed. There is only one listener. */
 	onTags(changed: () => void): void;
@@ -46,30 +46,36 @@ interface CapacityDependencies {
 	readonly logger: Logger;
 }
 
-/** Follows the quota and the disk. Every server has the whole state, so the smallest quota among the living servers counts. */
+/**
+ * Monitors the state quota and the free disk space. Every server holds the whole state, so the smallest quota among the
+ * live servers applies.
+ */
 export function watchCapacity(deps: CapacityDependencies): Capacity {
 	const { config, engine, members, metrics, clock, logger } = deps;
 	const { store, log } = engine;
 	const ownBytes = config.cluster.stateBytesMax ?? defaultQuotaBytes(ownMemory());
 	let quotaBytes = ownBytes;
 	let freeBytes = Number.NaN;
+
 	const quota = new StateQuota({
 		store,
 		bytesMax: () => quotaBytes,
 		propose: (command) => log.propose(encodeCommand(command)),
 		barrier: () => log.barrier(),
-		onFailed: (error) => logger.debug("failed to shorten the history of keys", { error: errorMessage(error) }),
+		onFailed: (error) => logger.debug("failed to trim the key history", { error: errorMessage(error) }),
 	});
+
 	metrics.gauge("state.size_bytes", () => store.sizeBytes);
 	metrics.gauge("state.quota_bytes", () => quotaBytes);
 	metrics.gauge("raft.can_write", () => Number([undefined, "disk-low"].includes(faultOf(engine, freeBytes))));
 	metrics.gauge("raft.disk_free_bytes", () => freeBytes);
 
 	const percent = () => Math.min(100, Math.floor((100 * quota.usedShare) / percentStep) * percentStep);
+
 	function presentTags(): Tags {
 		const fault = faultOf(engine, freeBytes);
 		return {
-			// A development agent has no other servers, and the same tags as Consul's.
+			// A dev agent has no other servers, and its tags must match Consul's.
 			...(config.dev ? {} : { [conditionTags.quota]: String(ownBytes) }),
 			...(percent() < stateWarningPercent ? {} : { [conditionTags.state]: String(percent()) }),
 			...(fault === undefined ? {} : { [conditionTags.fault]: fault }),
@@ -81,24 +87,30 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	let loggedPercent = 0;
 	let timer: Timer | undefined;
 	let isClosed = false;
+
 	function look(): void {
 		quotaBytes = smallestQuota(members(), ownBytes);
+
 		if (percent() >= stateWarningPercent && percent() > loggedPercent) {
 			const sizes = { size: mebibytes(store.sizeBytes), quota: mebibytes(quotaBytes) };
 			logger.warn(`the state uses ${percent()}% of its quota; delete data, or give the servers more memory`, sizes);
 		}
 		loggedPercent = percent();
+
 		const next = presentTags();
 		if (JSON.stringify(next) !== JSON.stringify(tags)) {
 			tags = next;
 			onTags();
 		}
+
 		timer = clock.after(untilBeatMs(intervalMs, clock), () => void measure());
 	}
+
 	async function measure(): Promise<void> {
 		if (engine.raft !== undefined) freeBytes = await freeBytesOf(config.dataDir);
 		if (!isClosed) look();
 	}
+
 	void measure();
 	return {
 		quota,
@@ -113,7 +125,7 @@ export function watchCapacity(deps: CapacityDependencies): Capacity {
 	};
 }
 
-/** Returns the smallest quota that a living server announces. Servers of 0.2.0 and older announce none. */
+/** Returns the smallest quota announced by a live server. Servers running 0.2.0 or older do not announce one. */
 export function smallestQuota(
 	members: readonly Pick<AgentMemberRecord, "tags" | "status">[],
 	ownBytes: number,
@@ -135,7 +147,10 @@ function faultOf({ log, raft, etcd }: Engine, freeBytes: number): ServerFault | 
 	return freeBytes < freeBytesMin ? "disk-low" : undefined;
 }
 
-/** Returns NaN if the file system does not tell. The log reports a folder that is gone. */
+/**
+ * Returns the free disk space, or NaN if the file system does not report it. A missing directory is reported by the log
+ * instead.
+ */
 function freeBytesOf(dir: string): Promise<number> {
 	return statfs(dir).then(
 		({ bavail, bsize, blocks }) => (blocks === 0 ? Number.NaN : bavail * bsize),

@@ -4,83 +4,99 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Server } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
-/** An answer is used for this long before the server is asked again. */
+/** How long a server's reply is cached before the server is asked again. */
 const askAgainMs = 10_000;
 
-/** Decides which servers of the pool may be added to the cluster. */
+/** Decides which servers in the gossip pool may be added to the cluster. */
 export interface Admission {
 	/**
-	 * Asks servers that are not in the cluster whether they belong to another one, unless they answered recently. It never fails: servers
-	 * that do not answer are asked again next time.
+	 * Asks servers that are not in this cluster whether they belong to another one, unless they replied recently. Never
+	 * fails: servers that do not reply are asked again next time.
 	 */
 	ask(strangers: readonly ServerMember[]): Promise<void>;
 	mayJoin(member: ServerMember): boolean;
 }
 
 /**
- * Refuses three kinds of servers, and logs each refused server once. A server with the log of another cluster would lose entries that it
- * has confirmed. A Consul server cannot read disco's log, and a server with another engine does not use it. (Consul itself looks for two members with the tag `bootstrap`.)
+ * Creates the admission check. It rejects three kinds of servers, and logs each rejected server once:
+ * - A server with another cluster's log, which would lose entries that it has acknowledged.
+ * - A Consul server, which cannot read disco's log.
+ * - A server with a different engine, which does not use this log.
+ *
+ * Consul itself detects a second cluster by looking for two members with the `bootstrap` tag.
  */
 export function admission(parts: {
 	/** Returns the cluster's servers. */
 	readonly own: () => readonly Server[];
 	/**
-	 * Returns `host:port` of each Raft server that the server at this address knows; empty if it has no log. Fails if it does not answer.
+	 * Returns `host:port` of each Raft server known to the server at this address, or an empty list if it has no log.
+	 * Fails if it does not reply.
 	 */
 	readonly peersOf: (address: string) => Promise<readonly string[]>;
-	/** Returns the IDs of these servers, or undefined if the version of the server at this address cannot say. */
+	/** Returns the IDs of those Raft servers, or undefined if the server at this address is too old to report them. */
 	readonly peerIdsOf: (address: string) => Promise<readonly string[] | undefined>;
-	/** Returns the index of the last entry that the server at this address has applied, or undefined if its version cannot say. */
+	/**
+	 * Returns the index of the last entry applied by the server at this address, or undefined if it is too old to report
+	 * it.
+	 */
 	readonly appliedIndexOf: (address: string) => Promise<number | undefined>;
 	/** Returns the index of the last entry in the cluster's log. */
 	readonly lastIndex: () => number;
-	/** Returns whether `disco cluster remove` removed the server with this ID. It may still run. */
+	/** Returns whether `disco cluster remove` removed the server with this ID. The server may still be running. */
 	readonly isRemoved?: (id: string) => boolean;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }): Admission {
 	const { own, peersOf, peerIdsOf, appliedIndexOf, lastIndex, isRemoved = () => false, clock, logger } = parts;
-	const responses = new Map<string, { readonly address: string; readonly may: boolean; readonly askedMs: number }>();
+	const responses = new Map<
+		string,
+		{ readonly address: string; readonly mayJoin: boolean; readonly askedMs: number }
+	>();
 	const named = new Set<string>();
 
 	async function ask({ id, name, address, engine }: ServerMember): Promise<void> {
 		if (engine === "consul")
 			return refuse(id, name, "it is a Consul server, which cannot read disco's log and snapshots");
-		if (engine !== "raft") return refuse(id, name, `it keeps its log in ${engine} (engine), and this cluster in Raft`);
+		if (engine !== "raft")
+			return refuse(id, name, `it keeps its log in ${engine} (engine), but this cluster uses Raft`);
 		if (isRemoved(id)) return refuse(id, name, "it was removed from the cluster");
+
 		const known = responses.get(id);
 		const askedMs = clock.monotonicMs();
 		if (known?.address === address && askedMs - known.askedMs < askAgainMs) return;
+
 		try {
 			const peers = await peersOf(address);
-			const may = peers.length === 0 || ((await isOurs(address, peers)) && !(await isAhead(address)));
-			responses.set(id, { address, may, askedMs });
-			if (!may)
+			const mayJoin = peers.length === 0 || ((await isOurs(address, peers)) && !(await isAhead(address)));
+			responses.set(id, { address, mayJoin, askedMs });
+			if (!mayJoin)
 				refuse(
 					id,
 					name,
-					"it has the data of another cluster. Either it or this server was started with an empty data directory and -bootstrap. Keep both data directories: disco doctor says how to find the right one",
+					"it has the data of another cluster. Either it or this server was started with an empty data directory and -bootstrap. Keep both data directories: disco doctor explains how to find the right one",
 				);
 		} catch (error) {
 			responses.delete(id);
-			logger.debug("a server that joined the pool does not answer yet", { server: name, error: errorMessage(error) });
+			logger.debug("a server that joined the pool is not responding yet", { server: name, error: errorMessage(error) });
 		}
 	}
 
 	/**
-	 * Returns whether a server's log began in this cluster: it then knows one of our servers. Servers are compared by their IDs, because a server
-	 * with an empty data folder may have begun another cluster at the address of one that the other servers know.
+	 * Returns whether a server's log originated in this cluster, in which case it knows one of our servers. Servers are
+	 * compared by ID, because a server with an empty data directory may have started another cluster at an address that
+	 * the other servers already know.
 	 */
 	async function isOurs(address: string, peers: readonly string[]): Promise<boolean> {
 		const ids = await peerIdsOf(address);
 		if (ids !== undefined) return own().some(({ id }) => ids.includes(id));
-		// Ignore the address of the server itself: if its machine was reinstalled, our configuration still has that address.
+		// Ignore the address of the server itself: if its machine was reinstalled, our configuration still has that
+		// address.
 		return own().some((server) => server.address !== address && peers.includes(server.address));
 	}
 
 	/**
-	 * Returns whether a server has applied entries that this cluster does not have. Then this cluster began with an empty log on a server that
-	 * kept its ID, and would lose the other one's data.
+	 * Returns whether a server has applied entries that this cluster does not have. If so, this cluster was started from
+	 * an empty log on a server that kept its ID, and adding the other server would destroy its data.
 	 */
 	async function isAhead(address: string): Promise<boolean> {
 		return ((await appliedIndexOf(address)) ?? 0) > lastIndex();
@@ -97,11 +113,13 @@ export function admission(parts: {
 			const ids = new Set(strangers.map(({ id }) => id));
 			for (const id of responses.keys()) if (!ids.has(id)) responses.delete(id);
 			for (const id of named) if (!ids.has(id)) named.delete(id);
+
 			await Promise.all(strangers.map(ask));
 		},
+
 		mayJoin: ({ id, address }) => {
 			const response = responses.get(id);
-			return response?.may === true && response.address === address && !isRemoved(id);
+			return response?.mayJoin === true && response.address === address && !isRemoved(id);
 		},
 	};
 }

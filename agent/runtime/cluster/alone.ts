@@ -7,8 +7,8 @@ import type { ServerMember } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
 
 /**
- * The role of a server that keeps its state in memory (`-dev`) and therefore always leads. Its health in the catalog comes from its own
- * registration, or with `keepsItself` from gossip, as in a cluster.
+ * Creates the role of a server that keeps its state in memory (`-dev`) and is therefore always the leader. Its health
+ * in the catalog comes from its own registration or, with `keepsItself`, from gossip, as in a cluster.
  */
 export function alone(parts: {
 	readonly self: Peer;
@@ -22,6 +22,7 @@ export function alone(parts: {
 }): ServerRole {
 	const { self, nodeName, keepsItself, log, clock, logger } = parts;
 	let warned = false;
+
 	return {
 		leadership: { leads: () => true, observe: () => undefined },
 		serverPool: createLonelyServerPool({ ...self, node: nodeName, version: apiVersion, log, clock }),
@@ -31,9 +32,10 @@ export function alone(parts: {
 		leaderChangeCount: () => 0,
 		standsAlone: () => true,
 		begin: () => undefined,
-		look() {
+		poolChanged() {
 			const other = parts.servers().find(({ id, status }) => id !== self.id && status === "alive");
 			if (other === undefined || warned) return;
+
 			warned = true;
 			logger.warn(
 				"another server is in the pool, but this server runs with -dev: it keeps its state in memory and does not share it",

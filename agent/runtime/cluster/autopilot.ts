@@ -7,7 +7,7 @@ import type { ServerMember } from "./server-member.ts";
 export type ServerStep = ConfigurationChange & {
 	/** The reason, for the log. */
 	readonly why: string;
-	/** Name of a failed member that gossip should treat as one that left. */
+	/** The name of a failed member that gossip should treat as having left. */
 	readonly forget?: string;
 };
 
@@ -24,26 +24,36 @@ export interface ClusterFacts {
 	readonly nowMs: number;
 	/** Returns whether a server that is not in Raft's configuration may be added. */
 	readonly mayJoin: (member: ServerMember) => boolean;
-	/** Whether this server has led long enough to have seen the whole pool: a server that gossip does not show is then gone. */
+	/**
+	 * Whether this server has been the leader long enough to have seen the whole pool. If so, a server that is missing
+	 * from gossip is gone.
+	 */
 	readonly knowsPool: boolean;
 	/** Whether servers stay members until an operator removes them (`keepsFailedServers`). */
 	readonly keepsServers?: boolean;
 }
 
-/** With two voters, the next failure stops the cluster, even if the third server has returned by then. */
+/**
+ * The minimum number of voters when failed servers are kept. With only two, the next failure would stop the cluster,
+ * even if the third server had returned by then.
+ */
 const keptVoters = 3;
 
-/** Returns whether failed servers stay members. This holds in clusters of `disco cluster init`, which have an explicit list of members. */
+/**
+ * Returns whether failed servers remain members. They do in clusters created with `disco cluster init`, which have an
+ * explicit member list.
+ */
 export function keepsFailedServers({ identity, compat }: Pick<RuntimeConfig, "identity" | "compat">): boolean {
 	return identity !== undefined && identity.stage === undefined && !compat;
 }
 
 /**
- * Returns the next change of Raft's configuration, or undefined. It returns one change at a time, so that the next decision is based on
- * the new configuration. Pure.
+ * Returns the next change to the Raft configuration, or undefined if none is needed. It returns one change at a time,
+ * so that the next decision is based on the new configuration. Has no side effects.
  *
- * A server that joins the gossip pool is added without a vote, and gets one when it has been healthy for `serverStabilizationTimeMs`. A
- * server that left is removed. A read replica never gets a vote, and loses one that it had.
+ * A server that joins the gossip pool is added as a non-voter, and is promoted once it has been healthy for
+ * `serverStabilizationTimeMs`. A server that has left is removed. A read replica is never promoted, and is demoted if
+ * it is a voter.
  */
 export function nextJoinStep({
 	selfId,
@@ -57,35 +67,41 @@ export function nextJoinStep({
 	for (const { id } of servers) {
 		if (id !== selfId && members.get(id)?.status === "left") return { kind: "remove", id, why: "it left" };
 	}
+
 	for (const member of members.values()) {
 		if (member.status !== "alive") continue;
 		const { id, address } = member;
 		const present = servers.find((server) => server.id === id);
 		if (present?.address === address || (present === undefined && !mayJoin(member))) continue;
+
 		const holder = servers.find((server) => server.address === address && server.id !== id);
-		// The machine was reinstalled, so the server with the former ID will not come back.
+		// The machine was reinstalled, so the server with the previous ID will not come back.
 		if (holder !== undefined && holder.id !== selfId)
-			return { kind: "remove", id: holder.id, why: `its address is that of ${member.name} now` };
+			return { kind: "remove", id: holder.id, why: `its address now belongs to ${member.name}` };
 		if (holder !== undefined) continue;
+
 		if (present?.voter === true) return { kind: "add-voter", id, address, why: "its address has changed" };
 		return { kind: "add-non-voter", id, address, why: "it joined" };
 	}
+
 	for (const { id, address, voter, healthy, stableSinceMs } of health) {
 		const wanted = members.get(id)?.voter === true;
 		if (!voter && wanted && healthy && nowMs - stableSinceMs >= autopilot.serverStabilizationTimeMs)
 			return { kind: "add-voter", id, address, why: "it was healthy for long enough" };
 	}
+
 	for (const { id, voter } of servers) {
 		const member = members.get(id);
 		if (voter && id !== selfId && member?.status === "alive" && !member.voter)
 			return { kind: "demote-voter", id, why: "it is a read replica" };
 	}
+
 	return undefined;
 }
 
 /**
- * Returns the removals of servers that failed or that gossip no longer knows. It removes only a minority of the voters and keeps at least
- * `minQuorum` of them. Pure.
+ * Returns the steps that remove servers that have failed or that gossip no longer knows. It removes only a minority of
+ * the voters and keeps at least `minQuorum` of them. Has no side effects.
  */
 export function deadServers(facts: ClusterFacts): ServerStep[] {
 	const { selfId, servers, members, autopilot, knowsPool, keepsServers } = facts;
@@ -95,16 +111,19 @@ export function deadServers(facts: ClusterFacts): ServerStep[] {
 	let voters = servers.filter(({ voter }) => voter).length;
 	let mayGo = Math.floor((voters - 1) / 2);
 	const steps: ServerStep[] = [];
+
 	for (const { id, voter } of servers) {
 		const member = members.get(id);
 		const dead = member === undefined ? knowsPool : member.status === "failed";
 		if (id === selfId || !dead) continue;
+
 		if (voter && (mayGo < 1 || voters - 1 < minQuorum)) continue;
 		if (voter) {
 			mayGo--;
 			voters--;
 		}
-		const why = member === undefined ? "nobody knows it any more" : "it failed";
+
+		const why = member === undefined ? "it is no longer in the gossip pool" : "it failed";
 		steps.push({ kind: "remove", id, why, ...(member === undefined ? {} : { forget: member.name }) });
 	}
 	return steps;

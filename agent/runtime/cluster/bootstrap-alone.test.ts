@@ -70,7 +70,7 @@ it("waits while another server does not say whether it has a log", async () => {
 	await clock.advanceAsync(60_000);
 	expect(seen.begun).toBe(0);
 	expect(lines).toHaveLength(1);
-	expect(lines[0]).toMatch(/does not begin a cluster yet.*no answer/);
+	expect(lines[0]).toMatch(/not bootstrapping a cluster yet.*no answer/);
 	peers["s3:8300"] = [];
 	await clock.advanceAsync(5_000);
 	expect(seen.begun).toBe(1);

@@ -3,15 +3,18 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
-/** Longest wait for the first attempt to join other agents. */
+/** The longest time to wait for the first attempt to join other agents. */
 const joinMsMax = 10_000;
-/** Pause between two attempts while another server does not answer. */
+/** The delay between attempts while another server is not responding. */
 const retryMs = 1_000;
 
-/** Number of failed attempts after which the reason is logged as a warning. Servers that are just starting answer sooner. */
+/**
+ * The number of failed attempts after which the reason is logged as a warning. Servers that are merely starting up
+ * respond sooner.
+ */
 const patientAttempts = 10;
 
-/** `bootstrap` on a server with an empty log that also joins other agents. */
+/** Implements `bootstrap` for a server that has an empty log and is also configured to join other agents. */
 export interface FirstServer {
 	/** Call this when the first attempt to join other agents has ended, successfully or not. */
 	joinTried(): void;
@@ -19,8 +22,9 @@ export interface FirstServer {
 }
 
 /**
- * Begins a cluster with this server alone, unless the pool has one already. Without this, a server whose data folder was emptied, and whose
- * configuration still has `bootstrap`, would begin an empty cluster next to the one with the data.
+ * Bootstraps a single-server cluster, unless the pool already has a cluster. Without this check, a server whose data
+ * directory was wiped, but whose configuration still has `bootstrap`, would start an empty cluster next to the one with
+ * the data.
  */
 export function beginUnlessFound(parts: {
 	/** Servers in the pool, including this one. */
@@ -29,9 +33,12 @@ export function beginUnlessFound(parts: {
 	readonly selfId: string;
 	/** Whether this server has a log now. */
 	readonly hasLog: () => boolean;
-	/** `host:port` of each Raft server that the server at this address knows; empty if it has no log. Fails if it does not answer. */
+	/**
+	 * Returns `host:port` of each Raft server known to the server at this address, or an empty list if it has no log.
+	 * Fails if it does not reply.
+	 */
 	readonly peersOf: (address: string) => Promise<readonly string[]>;
-	/** Begins the cluster. */
+	/** Bootstraps the cluster. */
 	readonly begin: () => void;
 	readonly clock: Clock;
 	readonly logger: Logger;
@@ -50,18 +57,23 @@ export function beginUnlessFound(parts: {
 			others.map(async ({ name, address }) => ({ name, hasLog: (await peersOf(address)).length > 0 })),
 		);
 		if (isOver || hasLog()) return;
+
 		const found = known.find((each) => each.hasLog);
 		if (found !== undefined) {
 			isOver = true;
 			logger.warn(
-				"the pool already has a cluster, so -bootstrap has no effect: this server waits until that cluster adds it. Remove the option. If that cluster has no leader, disco doctor says how to continue with its data",
+				"the pool already has a cluster, so -bootstrap has no effect: this server waits until that cluster adds it. Remove the option. If that cluster has no leader, disco doctor explains how to continue with its data",
 				{ server: found.name },
 			);
 			return;
 		}
-		// If several servers with `bootstrap` start at the same time, one of them begins, and the others find its log.
+
+		// If several servers with `bootstrap` start at the same time, the one with the lowest ID bootstraps the cluster,
+		// and the others find its log.
 		const first = others.find(({ id, bootstrap }) => bootstrap && id < selfId);
-		if (first !== undefined) throw new Error(`${first.name} was also started with -bootstrap, and begins the cluster`);
+		if (first !== undefined)
+			throw new Error(`${first.name} was also started with -bootstrap and will bootstrap the cluster`);
+
 		isOver = true;
 		begin();
 	}
@@ -69,7 +81,7 @@ export function beginUnlessFound(parts: {
 	function logWaiting(error: unknown): void {
 		const level = ++failedCount === patientAttempts ? "warn" : "debug";
 		logger[level](
-			"this server does not begin a cluster yet, because another server of the pool may have one and does not answer; trying again",
+			"not bootstrapping a cluster yet, because another server in the pool may already have one and is not responding; trying again",
 			{ error: errorMessage(error) },
 		);
 	}

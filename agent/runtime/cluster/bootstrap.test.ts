@@ -63,7 +63,7 @@ describe("bootstrap_expect", () => {
 		expect(lines.map((line) => line.replace(/^.*\[INFO\] +/, "").trim())).toEqual([
 			"waiting for 2 more servers to join before the cluster can start: expected=3 joined=1",
 			"waiting for 1 more server to join before the cluster can start: expected=3 joined=2",
-			"all expected servers have joined; the cluster starts: servers=3",
+			"all expected servers have joined; starting the cluster: servers=3",
 		]);
 	});
 

@@ -4,20 +4,23 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { Configuration } from "../../raft/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
-/** Pause between two attempts while servers are missing. */
+/** The delay between attempts while servers are missing. */
 const retryMs = 1_000;
 
-/** `bootstrap_expect`: starts the cluster when all expected servers are in the pool and none of them belongs to a cluster. */
+/**
+ * Implements `bootstrap_expect`: starts the cluster once all expected servers are in the pool and none of them belongs
+ * to a cluster.
+ */
 export interface ExpectedServers {
 	/** Call this when the pool has changed. */
-	look(): void;
+	poolChanged(): void;
 	close(): void;
 }
 
 /**
- * Each expected server builds the same list (all servers that gossip shows, sorted by ID), so that each can start the cluster by
- * itself. Two groups of the expected size that never saw each other would start two clusters: start exactly as many servers as
- * are expected, and further ones later.
+ * Waits for the expected servers and then starts the cluster. Each of them builds the same list (all servers in gossip,
+ * sorted by ID), so each can start the cluster on its own. Two groups of the expected size that never saw each other
+ * would start two clusters, so operators must start exactly the expected number of servers first and add more later.
  */
 export function awaitExpectedServers(parts: {
 	/** Number of expected servers, including this one. */
@@ -28,7 +31,10 @@ export function awaitExpectedServers(parts: {
 	readonly selfId: string;
 	/** Whether this server has a log now. */
 	readonly hasLog: () => boolean;
-	/** `host:port` of each Raft server that the server at this address knows; empty if it has no log. Fails if it does not answer. */
+	/**
+	 * Returns `host:port` of each Raft server known to the server at this address, or an empty list if it has no log.
+	 * Fails if it does not reply.
+	 */
 	readonly peersOf: (address: string) => Promise<readonly string[]>;
 	/** Starts the cluster, like `RaftLog.bootstrap`. */
 	readonly begin: (configuration: Configuration) => boolean;
@@ -39,7 +45,7 @@ export function awaitExpectedServers(parts: {
 	let timer: Timer | undefined;
 	let over = false;
 	let looking = false;
-	/** Number of missing servers that was logged last. */
+	/** The number of missing servers in the last log line. */
 	let missingLogged = 0;
 	let differenceLogged = "";
 
@@ -53,12 +59,12 @@ export function awaitExpectedServers(parts: {
 		});
 	}
 
-	/** Logs each difference once, because there is an attempt every second. */
+	/** Logs each mismatch only once, because an attempt runs every second. */
 	function logDifference({ name, expect: theirs }: ServerMember): void {
 		const difference = `${name} ${theirs}`;
 		if (difference === differenceLogged) return;
 		differenceLogged = difference;
-		logger.error("the servers have different values for bootstrap_expect; give all of them the same", {
+		logger.error("the servers have different values for bootstrap_expect; use the same value on all of them", {
 			server: name,
 			theirs,
 			ours: expect,
@@ -78,34 +84,39 @@ export function awaitExpectedServers(parts: {
 			over = true;
 			return;
 		}
+
 		const odd = seen.find((server) => server.expect !== 0 && server.expect !== expect);
 		if (odd !== undefined) {
 			logDifference(odd);
 			return;
 		}
+
 		const voters = seen.filter(({ voter }) => voter).sort((a, b) => (a.id < b.id ? -1 : 1));
 		if (voters.length < expect) return logMissing(expect - voters.length);
 		if (!voters.some(({ id }) => id === selfId)) return;
+
 		const peers = await Promise.all(voters.filter(({ id }) => id !== selfId).map(({ address }) => peersOf(address)));
 		if (over || hasLog()) return;
 		if (peers.some(({ length }) => length > 0)) {
-			logger.info("the other servers have a cluster already; this server waits until that cluster adds it");
+			logger.info("the other servers already have a cluster; this server waits until that cluster adds it");
 			over = true;
 			return;
 		}
+
 		const began = begin({ servers: voters.map(({ id, address }) => ({ id, address, voter: true })) });
 		over = true;
-		if (began) logger.info("all expected servers have joined; the cluster starts", { servers: voters.length });
+		if (began) logger.info("all expected servers have joined; starting the cluster", { servers: voters.length });
 	}
 
 	function look(): void {
 		if (hasLog()) over = true;
 		if (over || looking) return;
+
 		looking = true;
 		timer?.cancel();
 		attempt()
 			.catch((error: unknown) =>
-				logger.debug("an expected server does not answer yet; trying again", { error: errorMessage(error) }),
+				logger.debug("an expected server is not responding yet; trying again", { error: errorMessage(error) }),
 			)
 			.finally(() => {
 				looking = false;
@@ -114,8 +125,9 @@ export function awaitExpectedServers(parts: {
 	}
 
 	look();
+
 	return {
-		look,
+		poolChanged: look,
 		close() {
 			over = true;
 			timer?.cancel();

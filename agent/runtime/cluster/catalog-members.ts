@@ -16,16 +16,22 @@ const read: ReadOptions = { datacenter: "", token: "", consistency: "stale", min
 
 const write = { datacenter: "", token: "" };
 
-/** The text that Consul writes. */
+/** The check output that Consul writes for a failed member. */
 const failedOutput = "Agent not live or unreachable";
 
 /** Updates the catalog with the health of the gossip pool's members. Only the leader uses it. */
 export interface CatalogMembers {
-	/** Writes a member's state to the catalog if it differs there. Fails if the write fails. */
+	/** Writes a member's state to the catalog if the catalog is out of date. Fails if the write fails. */
 	reconcile(member: AgentMemberRecord): Promise<void>;
-	/** Removes every node that has the check of gossip but is no longer a member of the pool. A kept server is marked as failed instead. */
+	/**
+	 * Removes every node that has the gossip health check but is no longer in the pool. A server that the cluster keeps
+	 * is marked as failed instead.
+	 */
 	removeStrangers(members: readonly AgentMemberRecord[]): Promise<void>;
-	/** Removes the nodes of agents that cannot return, such as the servers from before a restore, unless they are still in the pool. */
+	/**
+	 * Removes the nodes of agents that cannot return, such as servers from before a restore, unless they are still in the
+	 * pool.
+	 */
 	removeExpelled(members: readonly AgentMemberRecord[]): Promise<void>;
 }
 
@@ -34,19 +40,19 @@ export function catalogMembers(parts: {
 	readonly endpoints: Pick<Endpoints, "catalog" | "health">;
 	readonly datacenter: string;
 	readonly selfName: string;
-	/** Returns whether a living member of the pool has this node ID. */
+	/** Returns whether a live member of the pool has this node ID. */
 	readonly isAlive: (id: string) => boolean;
-	/** Returns whether a node is a server that stays a member although gossip has forgotten it. */
+	/** Returns whether a node is a server that remains a cluster member even though gossip has forgotten it. */
 	readonly isKept: (node: string) => boolean;
-	/** Returns the IDs and names of the agents whose certificates the cluster refuses. */
+	/** Returns the IDs and names of the agents whose certificates the cluster rejects. */
 	readonly expelled: () => readonly { readonly nodeId: string; readonly node: string }[];
 	readonly clock: Clock;
 }): CatalogMembers {
 	const { endpoints, datacenter, selfName, isAlive, isKept, expelled, clock } = parts;
 
 	/**
-	 * Marks a node as failed, for example if its name now belongs to an agent with another ID, because its data folder was deleted. Otherwise the catalog
-	 * would refuse the new agent, as long as it believes that the former one is alive.
+	 * Marks a node as failed. This is needed, for example, when an agent's data directory was deleted and the name now
+	 * belongs to a new ID: the catalog rejects the new agent as long as it believes that the previous one is alive.
 	 */
 	async function retire({ node, id, address, taggedAddresses, meta }: NodeContent): Promise<void> {
 		const check = { ...serfHealth, status: "critical", output: failedOutput } as const;
@@ -60,17 +66,21 @@ export function catalogMembers(parts: {
 			endpoints.catalog.node(name, read),
 			endpoints.health.node(name, read),
 		]);
+
 		const isServer = tags["role"] === "consul" && tags["port"] !== undefined;
 		const service = isServer ? serverService(tags) : undefined;
 		const known = checks.find(({ checkId }) => checkId === check.checkId);
 		const hasService = service === undefined || present?.services.some((each) => isSameService(each, service)) === true;
+
 		const id = tags["id"] ?? "";
 		const previousId = present?.node.id.toLowerCase() ?? "";
 		const isReplaced = ![id.toLowerCase(), ""].includes(previousId) && id !== "" && check.status === "passing";
 		if (isReplaced && present !== undefined && !isAlive(previousId)) await retire(present.node);
 		else if (present?.node.address === address && known?.status === check.status && hasService) return;
+
 		// Ignore failures of nodes that are not in the catalog.
 		if (present === undefined && check.status !== "passing") return;
+
 		const registration: Registration = {
 			node: name,
 			id,
@@ -79,7 +89,7 @@ export function catalogMembers(parts: {
 			taggedAddresses: present?.node.taggedAddresses ?? null,
 			meta: present?.node.meta ?? null,
 			...(present?.node.locality === undefined ? {} : { locality: present.node.locality }),
-			// The agent itself writes more details of its node than gossip knows, so only a changed address is updated here.
+			// The agent writes more details about its node than gossip knows, so only a changed address is updated here.
 			skipNodeUpdate: present === undefined || (present.node.address === address && !isReplaced),
 			...(service === undefined ? {} : { service }),
 			checks: [check],
@@ -90,14 +100,18 @@ export function catalogMembers(parts: {
 	return {
 		async reconcile(member) {
 			if (!isAgent(member, datacenter)) return;
-			// A failed node stays critical until its agent has corrected the addresses, which other containers may have now.
+			// A failed node stays critical until its agent has corrected its service addresses, which may now belong to other
+			// containers.
 			if (member.status === "alive") return behindTag in member.tags ? undefined : setHealth(member, serfHealth);
+
 			if (member.status === "failed")
 				return setHealth(member, { ...serfHealth, status: "critical", output: failedOutput });
+
 			if (member.status !== "left" || member.name === selfName) return;
 			const { value } = await endpoints.catalog.node(member.name, read);
 			if (value !== undefined) await endpoints.catalog.deregister({ node: member.name }, write);
 		},
+
 		async removeStrangers(members) {
 			const known = new Set(members.map(({ name }) => name.toLowerCase()));
 			const { value: checks } = await endpoints.health.state("any", read);
@@ -114,6 +128,7 @@ export function catalogMembers(parts: {
 				}
 			}
 		},
+
 		async removeExpelled(members) {
 			const known = new Set(members.map(({ name }) => name));
 			for (const { nodeId, node } of expelled().filter((each) => !known.has(each.node))) {
@@ -124,7 +139,10 @@ export function catalogMembers(parts: {
 	};
 }
 
-/** Returns whether a member is an agent of this datacenter. Other programs may be in the pool, but do not belong in the catalog. */
+/**
+ * Returns whether a member is an agent of this datacenter. Other programs may be in the pool, but do not belong in the
+ * catalog.
+ */
 function isAgent({ tags }: AgentMemberRecord, datacenter: string): boolean {
 	return (tags["role"] === "consul" || tags["role"] === "node") && tags["dc"] === datacenter;
 }

@@ -4,72 +4,84 @@ import type { Logger } from "../../../lib/log/index.ts";
 
 /** Smaller differences between clocks are ignored. */
 const differenceMsMax = 10_000;
-/** Pause between two comparisons, and after the start while no server has answered yet. */
+/** The delay between clock comparisons. */
 const compareMs = 60_000;
+/** The delay between attempts after startup, until a server replies. */
 const retryMs = 1_000;
-/** After this time the own clock counts as compared, so that a server whose others are lost deletes expired tokens, too. */
+/**
+ * After this time, the local clock counts as compared, so that a server that has lost its peers still deletes expired
+ * tokens.
+ */
 const waitMsMax = 30_000;
-/** The time of a server that does not answer any more is used for this long. */
+/** How long the last known time of an unresponsive server is still used. */
 const keptMs = 3_600_000;
 /** A wrong clock is logged again after this time. */
 const repeatMs = 3_600_000;
 
-/** The time of most servers of a datacenter. */
+/** A clock that follows the majority of a datacenter's servers. */
 export interface CommonClock extends Clock {
-	/** Returns whether this server has compared its clock with the others'. Before that, nothing should be deleted because of its age. */
+	/**
+	 * Returns whether this server has compared its clock with the other servers' clocks. Until it has, nothing should be
+	 * deleted because of its age.
+	 */
 	isCompared(): boolean;
-	/** Compares the clocks from now on. */
+	/** Starts comparing the clocks periodically. */
 	begin(): void;
 	close(): void;
 }
 
 /**
- * Returns a clock that shows the time of this server, unless more than half of the servers agree that it is wrong. Then it shows theirs. A single
- * server with a wrong clock would otherwise delete tokens too early, or sign certificates that the others do not accept yet. Two servers
- * cannot know which of them is right, so each uses its own time.
+ * Returns a clock that shows this server's time, unless more than half of the servers agree that it is wrong, in which
+ * case it shows their time. Otherwise a single server with a wrong clock would delete tokens too early, or sign
+ * certificates that the others do not accept yet. Two servers cannot tell which of them is right, so each uses its own
+ * time.
  *
- * The others' times are stored relative to the monotonic clock. If this server's clock jumps, or its machine was suspended, they are asked again
- * immediately, and until they have answered, this server uses its own time.
+ * The other servers' times are stored relative to the monotonic clock. If this server's clock jumps or its machine was
+ * suspended, it asks them again immediately, and uses its own time until they reply.
  */
 export function commonClock(parts: {
 	readonly clock: Clock;
 	/** Returns the addresses of the other servers that are alive. */
 	readonly others: () => readonly string[];
-	/** Returns the wall-clock time of a server. Fails if it does not answer, or if its version cannot say. */
+	/** Returns a server's wall-clock time. Fails if the server does not reply or is too old to report it. */
 	readonly timeOf: (address: string) => Promise<number>;
 	/** Whether no other server is part of the cluster. */
 	readonly isAlone: () => boolean;
 	readonly logger: Logger;
 }): CommonClock {
 	const { clock, others, timeOf, isAlone, logger } = parts;
-	/** Since when this server has waited for the first answer: since its start, or since its clock jumped. */
+	/** When this server began waiting for the first reply: at startup, or when its clock last jumped. */
 	let waitsSinceMs = clock.monotonicMs();
-	/** The others' times by address, and when they answered. Kept for a while after a server is lost. */
+	/**
+	 * The other servers' times by address, and when each replied. An entry is kept for a while after its server is lost.
+	 */
 	let responses = new Map<string, Response>();
 	let range = anyTime;
-	/** The own time at the last comparison, relative to the monotonic clock. */
+	/** This server's time at the last comparison, relative to the monotonic clock. */
 	let comparedMs: number | undefined;
 	let isAsking = false;
 	let loggedMs: number | undefined;
 	let timer: Timer | undefined;
 	let isClosed = false;
 
-	/** Returns the own time relative to the monotonic clock. It changes if the clock is set. */
+	/** Returns this server's time relative to the monotonic clock. The value changes when the clock is set. */
 	const ownOffset = () => clock.nowMs() - clock.monotonicMs();
 
 	/** Returns how far this server's clock is ahead of the time that most servers agree on; 0 if it is right. */
 	function aheadMs(): number {
 		if (comparedMs === undefined) return 0;
+
 		const ownMs = ownOffset();
 		if (Math.abs(ownMs - comparedMs) > differenceMsMax) {
 			forget();
 			return 0;
 		}
+
 		if (ownMs > range.latestMs + differenceMsMax) return ownMs - range.latestMs;
 		return ownMs < range.earliestMs - differenceMsMax ? ownMs - range.earliestMs : 0;
 	}
 
-	/** Asks the others again, because their former answers mean nothing any more. */
+	/** Discards the other servers' times, which are meaningless after a clock jump, and asks for them again. */
 	function forget(): void {
 		comparedMs = undefined;
 		waitsSinceMs = clock.monotonicMs();
@@ -92,6 +104,7 @@ export function commonClock(parts: {
 		await Promise.all(others().map(ask));
 		isAsking = false;
 		if (isClosed) return;
+
 		const sinceMs = clock.monotonicMs() - keptMs;
 		for (const [address, { atMs }] of responses) if (atMs < sinceMs) responses.delete(address);
 		if (responses.size > 0) {
@@ -99,7 +112,8 @@ export function commonClock(parts: {
 			comparedMs = ownMs;
 			report();
 		}
-		// Servers of older versions never answer.
+
+		// Servers that run older versions never reply.
 		const isEarly = responses.size === 0 && clock.monotonicMs() - waitsSinceMs < waitMsMax;
 		timer = clock.after(isEarly ? retryMs : compareMs, () => void compare());
 	}
@@ -108,15 +122,17 @@ export function commonClock(parts: {
 		const differenceMs = aheadMs();
 		const nowMs = clock.monotonicMs();
 		if (differenceMs === 0) {
-			if (loggedMs !== undefined) logger.info("this server's clock agrees with the others' again");
+			if (loggedMs !== undefined) logger.info("this server's clock agrees with the other servers' clocks again");
 			loggedMs = undefined;
 			return;
 		}
+
 		if (loggedMs !== undefined && nowMs - loggedMs < repeatMs) return;
 		loggedMs = nowMs;
+
 		const difference = formatDuration(Math.round(Math.abs(differenceMs) / 1_000) * 1_000);
 		logger.warn(
-			`the clock of this machine is ${difference} ${differenceMs > 0 ? "ahead of" : "behind"} those of most servers; let it follow a time server. Until then, tokens and new certificates use the others' time`,
+			`the clock of this machine is ${difference} ${differenceMs > 0 ? "ahead of" : "behind"} most servers' clocks; synchronize it with a time server. Until then, tokens and new certificates use the other servers' time`,
 		);
 	}
 
@@ -125,7 +141,7 @@ export function commonClock(parts: {
 		monotonicMs: () => clock.monotonicMs(),
 		after: (delayMs, callback) => clock.after(delayMs, callback),
 		isCompared() {
-			// Notices a jump of the clock.
+			// Called for its side effect: it detects a clock jump.
 			aheadMs();
 			return comparedMs !== undefined || isAlone() || clock.monotonicMs() - waitsSinceMs >= waitMsMax;
 		},
@@ -150,7 +166,10 @@ interface TimeRange {
 
 const anyTime: TimeRange = { earliestMs: Number.NEGATIVE_INFINITY, latestMs: Number.POSITIVE_INFINITY };
 
-/** Returns the range outside of which this server's time is wrong, because more than half of all servers, including this one, are on one side of it. */
+/**
+ * Returns the range of acceptable times. Outside it, this server's time is wrong, because more than half of all servers
+ * (counting this one in the total) are on the same side of it.
+ */
 export function agreedRange(others: readonly number[]): TimeRange {
 	const sorted = others.toSorted((a, b) => a - b);
 	const majority = Math.floor((others.length + 1) / 2) + 1;

@@ -10,7 +10,7 @@ import { type CommandResult, stateMachine } from "../../fsm/index.ts";
 import type { Peer } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
 
-/** A server's state, whose log is in etcd. */
+/** A server's state, with its log in etcd. */
 export interface EtcdEngine {
 	readonly store: StateStore;
 	readonly log: EtcdLog<CommandResult>;
@@ -28,7 +28,7 @@ export async function etcdEngine(parts: {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** See `raftEngine`. */
+	/** See `createRaftEngine`. */
 	readonly onNewerData: () => void;
 	readonly wakeSlices: (slice: () => void) => void;
 	readonly hashSecret: (secret: string) => string;
@@ -36,15 +36,19 @@ export async function etcdEngine(parts: {
 	const { self, config, datacenter, clock, random, logger } = parts;
 	const { endpoints, prefix, leaseMs } = config;
 	const { snapshotAfterEntries } = parts.cluster;
+
 	const access = accessOf(config);
-	// Errors in files are reported at the start, and not later by a connection.
+	// Read the files now, so that errors are reported at startup rather than when connecting.
 	access.tls?.();
 	access.login?.password();
+
 	// Only servers with this engine load the client.
 	const { EtcdLog, openEtcdClient } = await import("../../etcd/index.ts");
+
 	const store = new StateStore({ wakeSlices: parts.wakeSlices, hashSecret: parts.hashSecret });
 	const observers: ((leads: boolean) => void)[] = [];
 	let leads = false;
+
 	const log = new EtcdLog<CommandResult>({
 		self,
 		prefix,
@@ -63,18 +67,19 @@ export async function etcdEngine(parts: {
 			for (const observer of observers) observer(now);
 		},
 	});
+
 	return {
 		store,
 		log,
 		leadership: {
-			// After a suspended machine wakes up, the lease may be over before its timer runs.
+			// When a suspended machine wakes up, the lease may have expired before its timer fires.
 			leads: () => leads && log.state().role === "leader",
 			observe: (observer) => void observers.push(observer),
 		},
 	};
 }
 
-/** Returns functions that read the certificates and the password again for each connection. */
+/** Returns functions that reread the certificates and the password for each connection. */
 function accessOf({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tls" | "login"> {
 	return {
 		...(tls === undefined
@@ -93,15 +98,16 @@ function accessOf({ tls, login }: EtcdEngineConfig): Pick<EtcdClientOptions, "tl
 	};
 }
 
-/** Returns the first line of the file. Errors name the file, but never contain any of its text. */
+/** Reads the password from a single-line file. Errors include the path, but never any of the file's content. */
 function passwordIn(path: string): string {
-	const advice = "write the password into a text file with one line";
+	const advice = "put the password in a text file with a single line";
 	let text: string;
 	try {
 		text = readTextFileSync(path, { maxBytes: passwordBytesMax });
 	} catch (error) {
 		throw invalid(`failed to read engine_password_file: ${errorMessage(error)}; ${advice}`);
 	}
+
 	const password = text.replace(/\r?\n$/, "");
 	if (password === "" || /[\r\n]/.test(password))
 		throw invalid(`engine_password_file ${path} ${password === "" ? "is empty" : "has several lines"}; ${advice}`);

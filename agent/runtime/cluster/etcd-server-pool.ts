@@ -15,10 +15,16 @@ export interface ServerReport {
 	readonly lastContactMs: number;
 }
 
-/** A follower hears from etcd once a second, and reports when the leader asks it. */
+/**
+ * How long a healthy follower may go without contact. It hears from etcd once a second, and reports when the leader
+ * asks.
+ */
 const pauseMs = 2_000;
 
-/** The servers of a cluster whose log is in etcd, as gossip shows them. Nobody votes, so each of them counts as a voter that may lead. */
+/**
+ * Lists the servers of an etcd-backed cluster, based on gossip. These servers do not vote, but any of them can lead, so
+ * each is reported as a voter.
+ */
 export function etcdServerPool(parts: {
 	readonly self: Peer & { readonly node: string };
 	readonly log: {
@@ -31,14 +37,17 @@ export function etcdServerPool(parts: {
 	/** The last reports of the other servers, by ID. Only the leader has them. */
 	readonly reports: ReadonlyMap<string, ServerReport>;
 	readonly limits: () => HealthLimits;
-	/** Whether the failure tolerance is that of a majority, which Consul's tools expect of so many servers. */
+	/**
+	 * Whether to report the failure tolerance of a Raft quorum, which is what Consul's tools expect for this number of
+	 * servers.
+	 */
 	readonly compat: boolean;
 	readonly clock: Clock;
 }): ServerPool {
 	const { self, log, members, reports, limits, clock } = parts;
 	const times = createHealthTimes(clock);
 
-	/** Returns all servers that did not leave, this one first. */
+	/** Returns all servers that have not left, this one first. */
 	function present(): readonly Pick<ServerMember, "id" | "name" | "address" | "status" | "version">[] {
 		const known = members();
 		const own = { id: self.id, name: self.node, address: self.address, status: "alive", version: apiVersion } as const;
@@ -60,15 +69,18 @@ export function etcdServerPool(parts: {
 		const state = log.state();
 		const { lastContactThresholdMs, maxTrailingLogs } = limits();
 		const byId = new Map(present().map((each) => [each.id, each]));
+
 		return servers().map((server) => {
 			const { status = "none", version = "" } = byId.get(server.id) ?? {};
 			const report = server.id === self.id ? state : reports.get(server.id);
 			const { appliedIndex = 0, term = 0, lastContactMs = 0 } = report ?? {};
+
 			const healthy =
 				status === "alive" &&
 				report !== undefined &&
 				lastContactMs <= lastContactThresholdMs + pauseMs &&
 				appliedIndex + maxTrailingLogs >= state.lastIndex;
+
 			return {
 				...server,
 				serfStatus: status,
@@ -86,7 +98,7 @@ export function etcdServerPool(parts: {
 		servers,
 		health,
 		changeIndex: () => 0,
-		// Any server that is left can lead.
+		// Any remaining server can lead.
 		...(parts.compat ? {} : { failureTolerance: (healthyCount: number) => Math.max(0, healthyCount - 1) }),
 		dataFormat: () =>
 			Math.min(

@@ -1,8 +1,8 @@
 import type { Clock } from "../../../lib/env/index.ts";
 
-/** Remembers since when each server has been healthy or unhealthy. */
+/** Remembers how long each server has been healthy or unhealthy. */
 export interface HealthTimes {
-	/** Records the server's present health, and returns since when it is the same, in milliseconds since the Unix epoch. */
+	/** Records the server's current health, and returns when it last changed, in milliseconds since the Unix epoch. */
 	sinceMs(id: string, healthy: boolean): number;
 	clear(): void;
 }
@@ -13,9 +13,11 @@ export function createHealthTimes(clock: Clock): HealthTimes {
 		sinceMs(id, healthy) {
 			const before = stable.get(id);
 			const nowMs = clock.nowMs();
-			// If the clock was set back, the stable time starts again. Otherwise the server would get its vote only after the clock has caught
-			// up.
+
+			// If the clock was set back, restart the stable period. Otherwise the server would not be promoted until the
+			// clock had caught up.
 			if (before?.healthy === healthy && before.sinceMs <= nowMs) return before.sinceMs;
+
 			stable.set(id, { healthy, sinceMs: nowMs });
 			return nowMs;
 		},

@@ -1,6 +1,6 @@
 /**
- * Connects gossip and Raft: it opens Raft's engine, starts a cluster, and does the leader's duties (autopilot, members in the catalog).
- * No other folder uses both.
+ * Connects gossip and Raft: opens the Raft engine, bootstraps a cluster, and performs the leader's duties (autopilot,
+ * and keeping members in the catalog). No other directory uses both.
  */
 export { type CommonClock, commonClock } from "./common-clock.ts";
 export { type EtcdEngine, etcdEngine } from "./etcd-engine.ts";

@@ -4,8 +4,8 @@ const lookMs = 1_000;
 const rememberedMs = 10 * 60_000;
 
 /**
- * Counts how often another leader, or the same one in another term, was seen in the last ten minutes. Many changes mean that servers are
- * overloaded or that the network between them fails.
+ * Counts how often the leader or its term changed in the last ten minutes. Frequent changes mean that the servers are
+ * overloaded or that the network between them is unreliable.
  */
 export function countLeaderChanges(
 	/** Returns the leader's address and term, or undefined if no leader is known. */
@@ -16,6 +16,7 @@ export function countLeaderChanges(
 	let changedMs: readonly number[] = [];
 	let timer: Timer | undefined;
 	const recent = () => changedMs.filter((ms) => ms > clock.monotonicMs() - rememberedMs);
+
 	const look = () => {
 		const found = leader();
 		if (found !== undefined) {
@@ -25,6 +26,7 @@ export function countLeaderChanges(
 		}
 		timer = clock.after(untilBeatMs(lookMs, clock), look);
 	};
+
 	look();
 	return { count: () => recent().length, close: () => timer?.cancel() };
 }

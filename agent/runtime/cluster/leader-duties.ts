@@ -10,30 +10,37 @@ const lookMs = 2_000;
 const cleanUpMs = 10_000;
 const compareMs = 60_000;
 
-/** Duties that a leader has only if other servers can take part in its log. */
+/** The additional duties of a leader whose log can be shared with other servers. */
 export interface RaftDuties {
 	/** Called when this server becomes the leader or stops leading. */
-	led(leads: boolean): void;
-	/** Called once when the leadership begins. Fails if a write fails, and is then repeated. */
+	leadershipChanged(leads: boolean): void;
+	/** Called once when leadership begins. Fails if a write fails, and is then retried. */
 	begin(): Promise<void>;
-	/** Called when a member has left, also if gossip has forgotten it immediately. */
+	/** Called when a member has left, even if gossip forgot it immediately. */
 	left(member: AgentMemberRecord): void;
 	/** Checks the servers: adds those that joined and removes those that left. */
-	look(): Promise<void>;
-	/** Removes failed servers from the Raft configuration. With `knowsPool`, it also removes servers that gossip does not show. */
+	checkServers(): Promise<void>;
+	/**
+	 * Removes failed servers from the Raft configuration. With `knowsPool`, it also removes servers that gossip does not
+	 * show.
+	 */
 	cleanUp(knowsPool: boolean): Promise<void>;
 }
 
-/** Does the leader's background work: it updates the catalog and Raft's configuration when members of the gossip pool change. */
+/**
+ * Does the leader's background work: it updates the catalog and Raft's configuration when members of the gossip pool
+ * change.
+ */
 export interface LeaderDuties {
 	/** Called when a member has changed or was removed from the pool. */
 	changed(member: AgentMemberRecord): void;
 	/**
-	 * Called after a snapshot was restored. The leader immediately registers the members that the snapshot lacks, such as the servers. Its nodes get the
-	 * usual time to appear in the pool before they are removed.
+	 * Called after a snapshot has been restored. The leader immediately registers the members that are missing from the
+	 * snapshot, such as the servers. Nodes from the snapshot get the usual time to appear in the pool before they are
+	 * removed.
 	 */
 	restored(): void;
-	/** Resolves when this server leads for the first time and the catalog matches the pool. */
+	/** Resolves once this server has become the leader for the first time and the catalog matches the pool. */
 	readonly begun: Promise<void>;
 	close(): void;
 }
@@ -50,8 +57,9 @@ export function leaderDuties(parts: {
 }): LeaderDuties {
 	const { leadership, members, keeps, catalog, raft, clock, logger } = parts;
 	const changed = new Map<string, AgentMemberRecord>();
-	/** The last refusal of each member, so that it is not repeated in the log. */
+	/** The last registration error for each member, so that it is logged only once. */
 	const refused = new Map<string, string>();
+
 	let timer: Timer | undefined;
 	let running = false;
 	let closed = false;
@@ -59,6 +67,7 @@ export function leaderDuties(parts: {
 	let sinceMs = 0;
 	let cleanedUpMs = 0;
 	let comparedMs = 0;
+
 	let markBegun: () => void = () => {};
 	const firstBegun = new Promise<void>((resolve) => {
 		markBegun = resolve;
@@ -67,8 +76,9 @@ export function leaderDuties(parts: {
 	function start(leads: boolean): void {
 		begun = false;
 		changed.clear();
-		raft?.led(leads);
+		raft?.leadershipChanged(leads);
 		if (!leads || closed) return;
+
 		sinceMs = clock.monotonicMs();
 		cleanedUpMs = sinceMs;
 		comparedMs = sinceMs;
@@ -82,6 +92,7 @@ export function leaderDuties(parts: {
 
 	async function run(): Promise<void> {
 		if (running || closed || !leadership.leads()) return;
+
 		running = true;
 		let failed = false;
 		try {
@@ -91,39 +102,46 @@ export function leaderDuties(parts: {
 			// The failed pass may have lost changes, so the next one compares everything again.
 			begun = false;
 			if (leadership.leads())
-				logger.warn("failed to update the catalog and the servers as the leader; trying again", {
+				logger.warn("the leader failed to update the catalog or the list of servers; trying again", {
 					error: errorMessage(error),
 				});
 		}
+
 		running = false;
-		if (!closed && leadership.leads()) soon(failed ? lookMs : changed.size > 0 ? 0 : untilBeatMs(lookMs, clock));
+		if (closed || !leadership.leads()) return;
+
+		if (failed) soon(lookMs);
+		else soon(changed.size > 0 ? 0 : untilBeatMs(lookMs, clock));
 	}
 
 	async function pass(): Promise<void> {
 		const nowMs = clock.monotonicMs();
 		if (!begun) {
-			// Set first, because a snapshot may be restored in the meantime.
+			// Set this first, because a snapshot restore during the steps below resets it.
 			begun = true;
 			await raft?.begin();
 			await reconcileAll();
 			await catalog.removeExpelled(members());
 			markBegun();
 		}
+
 		for (const [name, member] of [...changed]) {
 			changed.delete(name);
 			await reconcile(member);
 		}
-		await raft?.look();
+
+		await raft?.checkServers();
 		// Servers that gossip no longer knows are recorded as lost before the comparison removes their nodes and services.
 		if (nowMs - cleanedUpMs >= cleanUpMs || nowMs - comparedMs >= compareMs) {
 			cleanedUpMs = nowMs;
 			await raft?.cleanUp(nowMs - sinceMs >= compareMs);
 			await catalog.removeExpelled(members());
 		}
+
 		if (nowMs - comparedMs < compareMs) return;
 		comparedMs = nowMs;
 		await reconcileAll();
-		// Only after a minute of leadership: before that, this server may not have seen the whole pool.
+		// This first runs after a minute of leadership. Before that, this server may not have seen the whole pool.
 		await catalog.removeStrangers(members());
 	}
 
@@ -137,17 +155,18 @@ export function leaderDuties(parts: {
 			await catalog.reconcile(member);
 			refused.delete(member.name);
 		} catch (error) {
-			// Two agents with one name must not keep the leader from its other duties.
+			// Two agents with the same name must not keep the leader from its other duties.
 			if (errorCode(error) !== "NODE_NAME_TAKEN") throw error;
 			const text = errorMessage(error);
 			if (refused.get(member.name) !== text)
-				logger.warn("an agent is missing in the catalog", { node: member.name, error: text });
+				logger.warn("an agent is missing from the catalog", { node: member.name, error: text });
 			refused.set(member.name, text);
 		}
 	}
 
 	leadership.observe(start);
 	if (leadership.leads()) start(true);
+
 	return {
 		begun: firstBegun,
 		changed(member) {

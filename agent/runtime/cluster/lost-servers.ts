@@ -3,16 +3,25 @@ import { DiscoError } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import type { AutopilotContent, LostServer, StateStore, WithLostServers } from "../../state/index.ts";
 
-/** Limits the lost servers. The oldest one is forgotten first. */
+/** The maximum number of lost servers to remember. The oldest is forgotten first. */
 const serversMax = 32;
-/** Limits the names of services that are kept for each server. */
+/** The maximum number of service names to keep for each server. */
 const servicesMax = 50;
 
-/** Keeps the replicated list of servers that autopilot removed, because neither Raft nor the catalog shows them afterwards. Only the leader uses it. */
+/**
+ * Keeps the replicated list of servers that autopilot removed, because neither Raft nor the catalog shows them
+ * afterwards. Only the leader uses it.
+ */
 export interface LostServers {
-	/** Records a server with its services, before both are removed. `name` is undefined if gossip no longer knows it. Fails if the write fails. */
+	/**
+	 * Records a server with its services, before both are removed. `name` is undefined if gossip no longer knows it.
+	 * Fails if the write fails.
+	 */
 	remember(server: { readonly id: string; readonly name: string | undefined; readonly address: string }): Promise<void>;
-	/** Forgets the servers whose ID or name one of these working servers has, and those that `disco cluster remove` removed. */
+	/**
+	 * Forgets the lost servers that share an ID or name with one of these working servers, and those removed by
+	 * `disco cluster remove`.
+	 */
 	forgetReturned(working: readonly { readonly id: string; readonly name: string }[]): Promise<void>;
 }
 
@@ -26,20 +35,22 @@ export function lostServers(parts: {
 	const { store, write, clock, logger } = parts;
 	const listed = () => store.autopilot().value?.lostServers ?? [];
 
-	async function replace(lostServers: readonly LostServer[]): Promise<void> {
+	async function replace(servers: readonly LostServer[]): Promise<void> {
 		const { value } = store.autopilot();
 		if (value !== undefined) {
 			const { createIndex: _, modifyIndex, ...settings } = value;
-			if (await write({ ...settings, lostServers }, modifyIndex)) return;
+			if (await write({ ...settings, lostServers: servers }, modifyIndex)) return;
 		}
-		const text = "failed to write the list of lost servers: the settings of autopilot were changed at the same time";
+
+		const text = "failed to write the list of lost servers: the autopilot settings were changed concurrently";
 		throw new DiscoError("AUTOPILOT_CHANGED", text, { retryable: true });
 	}
 
 	return {
 		async remember({ id, name: known, address }) {
-			// An earlier attempt may have seen services that are gone now.
+			// Keep an existing record, because the earlier attempt may have seen services that are now gone.
 			if (listed().some((each) => each.id === id)) return;
+
 			const name = known ?? store.nodeById(id)?.node ?? address;
 			const instances = (store.nodeServices(name).value?.services ?? []).filter(({ service }) => service !== "consul");
 			const services = [...new Set(instances.map(({ service }) => service))].sort().slice(0, servicesMax);
@@ -51,12 +62,14 @@ export function lostServers(parts: {
 				services,
 				instanceCount: instances.length,
 			};
+
 			await replace([...listed().filter((each) => each.name !== name), lost].slice(-serversMax));
 			logger.warn("a server is lost; disco status reports it until it returns", {
 				server: name,
 				instances: instances.length,
 			});
 		},
+
 		async forgetReturned(working) {
 			const isSettled = ({ id, name }: LostServer) =>
 				store.enrollment.admission(id)?.isRemoved === true ||

@@ -12,10 +12,10 @@ import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportUnknownLeader } from "./unknown-leader.ts";
 import { untilLed } from "./until-led.ts";
 
-/** Time-out for asking another server how far it is. */
+/** The timeout for asking another server how much of the log it has applied. */
 const reportTimeoutMs = 1_000;
 
-/** The role of a server whose log is in etcd, where the servers elect their leader. */
+/** Creates the role of a server whose log is in etcd. The servers also elect their leader through etcd. */
 export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 	const { config, self, engine, servers, clock, network, logger } = deps;
 	const { log, store, leadership } = engine;
@@ -25,6 +25,7 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 	const nameForeign = reportForeignServers("etcd", logger);
 	const ours = () => servers().filter((server) => server.engine === "etcd");
 	const othersAlive = () => ours().filter(({ id, status }) => id !== self.id && status === "alive");
+
 	const pool = etcdServerPool({
 		self: { ...self, node: config.nodeName },
 		log,
@@ -34,10 +35,12 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 		limits,
 		clock,
 	});
+
 	const leaderChanges = countLeaderChanges(() => {
 		const leader = log.leader();
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
 	}, clock);
+
 	const stopComparing = reportUnknownLeader({
 		self,
 		leader: () => log.leader(),
@@ -49,6 +52,7 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 	async function gatherReports(): Promise<void> {
 		const others = othersAlive();
 		for (const id of reports.keys()) if (!others.some((other) => other.id === id)) reports.delete(id);
+
 		await Promise.all(
 			others.map(async ({ id, name, address }) => {
 				const question = { method: methods.raftStats, argument: {}, timeoutMs: reportTimeoutMs };
@@ -61,18 +65,19 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 					});
 				} catch (error) {
 					reports.delete(id);
-					logger.debug("a server does not report its state", { server: name, error: errorMessage(error) });
+					logger.debug("failed to get a server's state", { server: name, error: errorMessage(error) });
 				}
 			}),
 		);
 	}
 
 	/**
-	 * Makes gossip treat failed servers as ones that left (`cleanup_dead_servers`). If no other server is alive, this server may be the one that
-	 * lost its connection.
+	 * Makes gossip treat failed servers as having left (`cleanup_dead_servers`). Does nothing if no other server is
+	 * alive, because this server may be the one that lost its connection.
 	 */
 	async function forgetFailed(): Promise<void> {
 		if (!limits().cleanupDeadServers || othersAlive().length === 0) return;
+
 		for (const { id, name, address, status } of ours()) {
 			if (status !== "failed") continue;
 			await deps.lost.remember({ id, name, address });
@@ -82,12 +87,12 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 	}
 
 	const duties: RaftDuties = {
-		led: () => reports.clear(),
+		leadershipChanged: () => reports.clear(),
 		async begin() {
 			if (store.autopilot().value === undefined) await deps.writeAutopilot(configured);
 		},
 		left: () => undefined,
-		async look() {
+		async checkServers() {
 			await gatherReports();
 			await deps.lost.forgetReturned(ours().filter(({ status }) => status === "alive"));
 		},
@@ -104,9 +109,10 @@ export function onEtcd(deps: ReplicatedDependencies<EtcdEngine>): ServerRole {
 		leaderChangeCount: () => leaderChanges.count(),
 		standsAlone: () => leadership.leads() && othersAlive().length === 0,
 		begin: () => undefined,
-		look: () => nameForeign(servers()),
+		poolChanged: () => nameForeign(servers()),
 		async stepDown() {
 			if (!leadership.leads() || othersAlive().length === 0) return;
+
 			try {
 				await log.transferLeadership();
 				await untilLed(() => log.leader() !== undefined, clock);

@@ -18,21 +18,27 @@ import { amongOthers } from "./raft-role.ts";
 import { type ServerMember, serversOf } from "./server-member.ts";
 import type { ServerRole } from "./server-role.ts";
 
-/** This server's part in the cluster, as the rest of the agent uses it. */
-export interface Cluster extends Omit<ServerRole, "duties" | "keeps" | "look"> {
+/** This server's role in the cluster, as exposed to the rest of the agent. */
+export interface Cluster extends Omit<ServerRole, "duties" | "keeps" | "poolChanged"> {
 	/** Returns the servers in the gossip pool, including this one. */
 	servers(): readonly ServerMember[];
-	/** Called when a member of the pool has changed. `hasExpired`: it counts as left only because it has been failed for days. */
+	/**
+	 * Called when a member of the pool has changed. `hasExpired` means that it counts as having left only because it
+	 * failed days ago.
+	 */
 	memberChanged(member: AgentMemberRecord, hasExpired?: boolean): void;
 	/** Called after a snapshot replaced the state. */
 	restored(): void;
 	/**
-	 * Resolves when this server leads and the catalog matches the pool. It resolves immediately on a server that needs others for an
-	 * election.
+	 * Resolves once this server is the leader and the catalog matches the pool. Resolves immediately if this server
+	 * cannot win an election on its own.
 	 */
 	settled(): Promise<void>;
 }
 
+/**
+ * Chooses this server's role for its engine (Raft, etcd or in-memory), and connects the role to the leader's duties.
+ */
 export function openCluster(parts: {
 	readonly config: RuntimeConfig;
 	readonly self: Peer;
@@ -43,7 +49,7 @@ export function openCluster(parts: {
 	};
 	/** Returns the members of the pool, this agent first; empty while the pool is not open. */
 	readonly members: () => readonly AgentMemberRecord[];
-	/** Makes gossip treat a failed member as one that left, like `MemberPool.forceLeave`. */
+	/** Makes gossip treat a failed member as having left, like `MemberPool.forceLeave`. */
 	readonly forceLeave: (name: string) => Promise<void>;
 	/** Returns the endpoints of this server. Not called before `begin`. */
 	readonly endpoints: () => Endpoints;
@@ -61,6 +67,7 @@ export function openCluster(parts: {
 		const common = { self, servers, clock, logger };
 		const write = async (content: AutopilotContent, index: number) =>
 			(await endpoints().operator?.setAutopilotConfiguration(content, index, { datacenter: "", token: "" })) === true;
+
 		const replicated = ({ store }: RaftEngine | EtcdEngine) => ({
 			...common,
 			config,
@@ -69,6 +76,7 @@ export function openCluster(parts: {
 			lost: lostServers({ store, write, clock, logger }),
 			writeAutopilot: async (content: AutopilotContent) => void (await write(content, 0)),
 		});
+
 		if (raft !== undefined) return amongOthers({ ...replicated(raft), engine: raft });
 		if (etcd !== undefined) return onEtcd({ ...replicated(etcd), engine: etcd });
 		return alone({ ...common, nodeName: config.nodeName, keepsItself: config.acl.enabled, log });
@@ -111,7 +119,8 @@ export function openCluster(parts: {
 		memberChanged(member, hasExpired) {
 			if (member.tags["role"] === "consul" && incarnationOf(member.tags) !== (config.identity?.incarnation ?? 0))
 				return;
-			role.look();
+
+			role.poolChanged();
 			if (hasExpired && isKept(member.name)) return;
 			duties?.changed(member);
 		},

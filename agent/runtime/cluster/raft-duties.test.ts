@@ -48,10 +48,10 @@ it("takes only the vote from a fourth server that has failed", async () => {
 
 it("removes a server that left from Raft's configuration, although gossip has forgotten it", async () => {
 	const { duties, ids } = leaderOf([1, 2, 3], [1, 3].map(record));
-	await duties.look();
+	await duties.checkServers();
 	// This leader may not know the whole pool yet.
 	expect(ids()).toHaveLength(3);
 	duties.left({ ...record(2), status: "left" } as unknown as Parameters<typeof duties.left>[0]);
-	await duties.look();
+	await duties.checkServers();
 	expect(ids()).toEqual(["1", "3"]);
 });

@@ -10,10 +10,10 @@ import type { RaftEngine } from "./raft-engine.ts";
 import type { RaftServerPool } from "./raft-server-pool.ts";
 import { type ServerMember, serverMember } from "./server-member.ts";
 
-/** A limit for the changes in one check. No cluster has this many servers. */
+/** The maximum number of configuration changes in one check. No cluster has this many servers. */
 const stepsMax = 16;
 
-/** The autopilot: it changes Raft's configuration to match the servers in the gossip pool. */
+/** Creates the autopilot, which changes the Raft configuration to match the servers in the gossip pool. */
 export function raftDuties(parts: {
 	readonly selfId: string;
 	readonly log: RaftEngine["log"];
@@ -23,7 +23,7 @@ export function raftDuties(parts: {
 	readonly autopilot: () => AutopilotContent;
 	/** Writes the configured autopilot settings if the cluster has none yet. */
 	readonly writeAutopilot: () => Promise<void>;
-	/** Makes gossip treat a failed member as one that left. */
+	/** Makes gossip treat a failed member as having left. */
 	readonly forget: (name: string) => Promise<void>;
 	readonly lost: LostServers;
 	readonly keepsServers?: boolean;
@@ -31,7 +31,10 @@ export function raftDuties(parts: {
 	readonly logger: Logger;
 }): RaftDuties {
 	const { selfId, log, pool, admission, autopilot, forget, lost, keepsServers = false, clock, logger } = parts;
-	/** Servers that left. Gossip forgets them immediately after `force-leave -prune`, but they are still in Raft's configuration. */
+	/**
+	 * Servers that left. Gossip forgets them immediately after `force-leave -prune`, but they are still in Raft's
+	 * configuration.
+	 */
 	const gone = new Map<string, ServerMember>();
 	const members = () => new Map([...gone, ...parts.members()]);
 
@@ -39,6 +42,7 @@ export function raftDuties(parts: {
 		const { servers } = log.cluster().configuration;
 		const health = pool.health();
 		const { mayJoin } = admission;
+
 		return {
 			selfId,
 			servers,
@@ -58,7 +62,10 @@ export function raftDuties(parts: {
 		return [...members().values()].filter(({ id, status }) => status === "alive" && !known.has(id));
 	}
 
-	/** Transfers the leadership if this server is a read replica. It can lead if it had a vote before it was restarted as a replica. */
+	/**
+	 * Transfers leadership if this server is a read replica. A replica can become the leader if it was a voter before
+	 * being restarted as a replica.
+	 */
 	async function giveWay(): Promise<void> {
 		const { servers } = log.cluster().configuration;
 		const isReplica = members().get(selfId)?.voter === false;
@@ -70,6 +77,7 @@ export function raftDuties(parts: {
 		const name = members().get(change.id)?.name ?? "(unknown)";
 		logger.info(`autopilot: ${change.kind}`, { server: name, id: change.id, why });
 		await log.changeConfiguration(change);
+
 		if (forgotten === undefined) return;
 		await forget(forgotten).catch((error: unknown) =>
 			logger.warn("failed to remove a failed server from the gossip pool", {
@@ -80,21 +88,23 @@ export function raftDuties(parts: {
 	}
 
 	return {
-		led: () => pool.reset(),
+		leadershipChanged: () => pool.reset(),
 		begin: () => parts.writeAutopilot(),
 		left(member) {
 			const server = serverMember(member);
 			if (server !== undefined) gone.set(server.id, server);
 		},
-		async look() {
+		async checkServers() {
 			await admission.ask(strangers());
 			await giveWay();
+
 			for (let count = 0; count < stepsMax; count++) {
 				const step = nextJoinStep(facts(false));
 				if (step === undefined) break;
 				await take(step);
 			}
 			gone.clear();
+
 			const { servers } = log.cluster().configuration;
 			const isBack = ({ id, status }: ServerMember) => status === "alive" && servers.some((each) => each.id === id);
 			await lost.forgetReturned([...members().values()].filter(isBack));
@@ -104,13 +114,14 @@ export function raftDuties(parts: {
 			for (const step of deadServers(now)) {
 				const { forget: name, ...removal } = step;
 				if (keepsServers && name !== undefined) {
-					// It loses only its vote. It may just be restarting, so its node and services stay in the catalog as failed.
+					// The server only loses its vote. It may just be restarting, so its node and services stay in the catalog,
+					// marked as failed.
 					await take(removal);
 					continue;
 				}
 
 				const { id } = step;
-				// This comes first, so that the server cannot vanish without a trace if the leader fails in between.
+				// Record the server first, so that it cannot vanish without a trace if the leader fails between the two steps.
 				await lost.remember({ id, name, address: now.servers.find((each) => each.id === id)?.address ?? "" });
 				await take(step);
 			}

@@ -7,23 +7,24 @@ import { type CommandResult, stateMachine } from "../../fsm/index.ts";
 import { type Peer, RaftLog, StreamTransport, serveRaftStream, type Timings } from "../../raft/index.ts";
 import { StateStore } from "../../state/index.ts";
 
-/** A server's state with the log that it replicates with other servers. */
+/** A server's state and the log that it replicates with other servers. */
 export interface RaftEngine {
 	readonly store: StateStore;
 	readonly log: RaftLog<CommandResult>;
 	readonly leadership: Leadership;
-	/** Longest pause between two heartbeats, in milliseconds. */
+	/** The longest time between two heartbeats, in milliseconds. */
 	readonly heartbeatPauseMs: number;
-	/** Answers Raft's calls on a connection whose first byte has already been read. Resolves when the connection ends. */
+	/** Handles Raft calls on a connection whose first byte has already been read. Resolves when the connection closes. */
 	serve(connection: Connection): Promise<void>;
 	/**
-	 * Sets the function that decides about calls from other servers. It returns the reason to refuse a call, or undefined. Until it is set,
-	 * all calls are refused.
+	 * Sets the function that screens calls from other servers. It returns the reason for rejecting a call, or undefined
+	 * to accept it. Until it is set, all calls are rejected.
 	 */
 	refuseCalls(reason: (from: Peer) => string | undefined): void;
 	/**
-	 * Sets the function that returns the present address of a server. Until it is set, the addresses in Raft's configuration are used, which are
-	 * outdated if servers were restarted at other addresses. Only a leader can change them, so an election needs the present ones.
+	 * Sets the function that returns a server's current address. Until it is set, the addresses in the Raft configuration
+	 * are used. Those are outdated if servers were restarted at different addresses, and only a leader can update them,
+	 * so an election needs the current addresses.
 	 */
 	locateServers(addressOf: (server: Peer) => string): void;
 	/** Returns the IDs of the servers in Raft's configuration. Empty while the log is not running. */
@@ -43,16 +44,22 @@ function timingsOf({ raftMultiplier }: ClusterConfig): Timings {
 	};
 }
 
-/** How long a caller stays admitted before it is looked up among the members again. A leader makes thousands of calls a second. */
+/**
+ * How long a caller stays admitted before it is looked up in the member list again. A leader makes thousands of calls
+ * per second.
+ */
 const admittedMs = 1_000;
 
 /** Creates the engine. `log.start()` starts it. */
 export function raftEngine(parts: {
 	readonly self: Peer;
 	readonly config: ClusterConfig;
-	/** The folder of the log, which no other code uses. */
+	/** The log's directory, which no other code uses. */
 	readonly dir: string;
-	/** Limits the entries that are collected before a snapshot, and those that are kept after it. Absent: the log's own defaults. */
+	/**
+	 * Limits the size of the entries collected before a snapshot, and of those kept after it. If absent, the log's
+	 * defaults apply.
+	 */
 	readonly logBytes?: number;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -61,15 +68,20 @@ export function raftEngine(parts: {
 	readonly logger: Logger;
 	/** Called when the log has stopped, because a newer version wrote data that this one cannot read. */
 	readonly onNewerData: () => void;
-	/** Runs a function after other work had its turn. Waiting readers are woken in such slices. */
+	/**
+	 * Schedules a function to run after other work has had its turn. Waiting readers are woken in slices through this
+	 * function.
+	 */
 	readonly wakeSlices: (slice: () => void) => void;
 	/** Returns the SHA-256 of a token's secret. */
 	readonly hashSecret: (secret: string) => string;
 }): RaftEngine {
 	const { self, config, dir, clock, random, disk, network, logger } = parts;
 	const store = new StateStore({ wakeSlices: parts.wakeSlices, hashSecret: parts.hashSecret });
+
 	let addressOf = ({ address }: Peer) => address;
 	const transport = new StreamTransport({ network, clock, addressOf: (server) => addressOf(server) });
+
 	const { snapshotAfterEntries, trailingEntries } = config;
 	const observers: ((leads: boolean) => void)[] = [];
 	const timings = timingsOf(config);
@@ -77,6 +89,7 @@ export function raftEngine(parts: {
 	/** The reason that was last logged for each address, so that it is not repeated. */
 	const refused = new Map<string, string>();
 	let refusal: (from: Peer) => string | undefined = () => "this server is still starting";
+
 	const log = new RaftLog<CommandResult>({
 		self,
 		clock,
@@ -92,14 +105,14 @@ export function raftEngine(parts: {
 		onFailed: (error) => {
 			const isNewer = error.code === "DATA_NEWER";
 			const text = isNewer
-				? "this version of disco cannot read the data of a newer one; stopping"
+				? "this version of disco cannot read data written by a newer version; stopping"
 				: "failed to write the log; this server no longer accepts writes";
 			logger.error(text, { error: error.message });
 			if (isNewer) parts.onNewerData();
 		},
 		onDiskFull: (isFull) => {
 			if (isFull)
-				logger.error("no space left on the disk; this server accepts writes again as soon as there is space", {
+				logger.error("no space left on the disk; this server will accept writes again as soon as there is space", {
 					dir,
 				});
 			else logger.info("there is space on the disk again", { dir });
@@ -118,6 +131,7 @@ export function raftEngine(parts: {
 			for (const observer of observers) observer(now);
 		},
 	});
+
 	return {
 		store,
 		log,
@@ -131,11 +145,13 @@ export function raftEngine(parts: {
 					const { id, address } = request.from;
 					const nowMs = clock.monotonicMs();
 					if (id === admitted.id && nowMs < admitted.untilMs) return log.handle(request, state);
+
 					const why = refusal(request.from);
 					if (why === undefined) {
 						admitted = { id, untilMs: nowMs + admittedMs };
 						return log.handle(request, state);
 					}
+
 					if (refused.get(address) !== why)
 						logger.info("refusing Raft calls from another server", { from: address, why });
 					refused.set(address, why);

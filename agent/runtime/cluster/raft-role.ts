@@ -18,40 +18,42 @@ import type { ReplicatedDependencies, ServerRole } from "./server-role.ts";
 import { reportCopiedServers, serversById } from "./servers-by-id.ts";
 import { untilLed } from "./until-led.ts";
 
-/** Time-out for asking another server whether it has a log. */
+/** The timeout for asking another server whether it has a log. */
 const peersTimeoutMs = 5_000;
 
-/** How long the addresses of servers are used before they are looked up among the members again. */
+/** How long server addresses are cached before they are looked up in the member list again. */
 const locatedMs = 1_000;
 
-/** A server that joins a cluster normally becomes part of it within this time. */
+/** A server that joins the pool is normally added to the cluster within this time. */
 const joinedWithinMs = 10_000;
 
 type Dependencies = ReplicatedDependencies<RaftEngine>;
 
-/** The servers as Raft and gossip know them. */
+/** The servers as seen by Raft and gossip. */
 interface RaftView {
 	readonly isRunning: () => boolean;
-	/** Returns the servers in Raft's configuration, or none if the log has stopped. */
+	/** Returns the servers in the Raft configuration, or an empty list if the log has stopped. */
 	readonly configuredServers: () => readonly Server[];
 	readonly members: () => ReadonlyMap<string, ServerMember>;
 }
 
 interface Forming {
 	joinTried(): void;
-	look(): void;
+	poolChanged(): void;
 	close(): void;
 }
 
-/** The role of a server that replicates its log with other servers. It may also be the only one. */
+/** Creates the role of a server that replicates its log with Raft. It may be the only server in the cluster. */
 export function amongOthers(deps: Dependencies): ServerRole {
 	const { config, self, engine, servers, clock, logger } = deps;
 	const { log, store, leadership } = engine;
 	const configured: AutopilotContent = { ...autopilotDefaults, ...config.cluster.autopilot };
 	const autopilot = () => store.autopilot().value ?? configured;
+
 	const view = raftView(deps);
 	const { isRunning, configuredServers, members } = view;
 	const voters = () => configuredServers().filter(({ voter }) => voter);
+
 	const pool = raftServerPool({
 		log,
 		members,
@@ -60,10 +62,12 @@ export function amongOthers(deps: Dependencies): ServerRole {
 		heartbeatPauseMs: engine.heartbeatPauseMs,
 		clock,
 	});
+
 	const leaderChanges = countLeaderChanges(() => {
 		const leader = isRunning() ? log.cluster().leader : undefined;
 		return leader === undefined ? undefined : { address: leader.address, term: log.state().term };
 	}, clock);
+
 	const locator = serverLocator(members, clock);
 	let forming: Forming | undefined;
 	const nameForeign = reportForeignServers("raft", logger);
@@ -84,14 +88,15 @@ export function amongOthers(deps: Dependencies): ServerRole {
 			forming = formCluster(deps, view);
 		},
 		joinTried: () => forming?.joinTried(),
-		look() {
+		poolChanged() {
 			locator.clear();
 			nameForeign(servers());
 			nameCopies(servers());
-			forming?.look();
+			forming?.poolChanged();
 		},
 		async stepDown() {
 			if (!leadership.leads() || voters().length <= 1) return;
+
 			try {
 				await log.transferLeadership();
 				await untilLed(() => log.cluster().leader !== undefined, clock);
@@ -128,6 +133,7 @@ function dutiesOf(
 ) {
 	const { self, clock, logger } = deps;
 	const { log, store } = deps.engine;
+
 	return raftDuties({
 		selfId: self.id,
 		log,
@@ -154,8 +160,8 @@ function dutiesOf(
 }
 
 /**
- * Returns why Raft calls of another server are refused, or undefined if they are accepted. Calls of a Consul leader must be refused,
- * because this server would treat its entries as disco's.
+ * Returns the reason for rejecting Raft calls from another server, or undefined if they are accepted. Calls from a
+ * Consul leader must be rejected, because this server would mistake its entries for disco's.
  */
 function refusal(
 	{ engine: { log }, servers }: Dependencies,
@@ -165,29 +171,38 @@ function refusal(
 	const member = members().get(id);
 	const isCopy = member?.address !== address && servers().some((each) => each.id === id && each.address === address);
 	if (member?.status === "alive" && isCopy) return `${member.name} has the same ID, and was in the cluster first`;
+
 	if (member !== undefined) return member.engine === "raft" ? undefined : "it is not a disco server with the same log";
+
 	const known = log.cluster().configuration.servers.some((server) => server.id === id);
 	return known ? undefined : "it is not in the gossip pool";
 }
 
-/** Begins a cluster as `bootstrap` or `bootstrap_expect` say, or waits until one adds this server. */
+/**
+ * Bootstraps a cluster according to `bootstrap` or `bootstrap_expect`, or waits until an existing cluster adds this
+ * server.
+ */
 function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
 	const { config, self, servers, clock, logger } = deps;
 	const { log } = deps.engine;
 	const { peersOf } = serverQuestions(deps);
 	const hasLog = () => log.state().lastIndex > 0;
+
 	let expected: ExpectedServers | undefined;
 	let first: FirstServer | undefined;
 	let reminder: Timer | undefined;
 
-	/** Logs how to form a cluster. Without `bootstrap_expect`, a server with an empty log silently waits until a cluster adds it. */
+	/**
+	 * Logs how to form a cluster. Without `bootstrap_expect`, a server with an empty log silently waits until a cluster
+	 * adds it.
+	 */
 	function remind(): void {
 		if (hasLog() || !isRunning()) return;
 		const others = servers().filter(({ id, status }) => id !== self.id && status === "alive").length;
 		logger.warn(
 			others === 0
-				? "this server belongs to no cluster and has not found another server. Join one with -retry-join=ADDRESS, or start the first server with -bootstrap"
-				: "this server belongs to no cluster: the other servers have not added it. If they have no leader either, start all of them with -bootstrap-expect=N, where N is their number",
+				? "this server does not belong to a cluster and has not found another server. Join one with -retry-join=ADDRESS, or start the first server with -bootstrap"
+				: "this server does not belong to a cluster: the other servers have not added it. If they have no leader either, start all of them with -bootstrap-expect=N, where N is the number of servers",
 			{ "other-servers": others },
 		);
 	}
@@ -197,7 +212,9 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
 	if (config.bootstrap && joinsOthers && !hasLog())
 		first = beginUnlessFound({ servers, selfId: self.id, hasLog, peersOf, begin: beginAlone, clock, logger });
 	else if (config.bootstrap) beginAlone();
+
 	if (config.bootstrapExpect === 0 && !hasLog()) reminder = clock.after(joinedWithinMs, remind);
+
 	if (config.bootstrapExpect !== 0)
 		expected = awaitExpectedServers({
 			expect: config.bootstrapExpect,
@@ -209,9 +226,10 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
 			clock,
 			logger,
 		});
+
 	return {
 		joinTried: () => first?.joinTried(),
-		look: () => expected?.look(),
+		poolChanged: () => expected?.poolChanged(),
 		close() {
 			reminder?.cancel();
 			expected?.close();
@@ -221,10 +239,16 @@ function formCluster(deps: Dependencies, { isRunning }: RaftView): Forming {
 }
 
 function serverLocator(members: RaftView["members"], clock: Dependencies["clock"]) {
-	/** The servers that `locate` uses until the pool changes. A pool can have thousands of members, and Raft makes thousands of calls a second. */
+	/**
+	 * Caches the servers for `locate` until the pool changes. A pool can have thousands of members, and Raft makes
+	 * thousands of calls per second.
+	 */
 	let located: { readonly members: ReadonlyMap<string, ServerMember>; readonly untilMs: number } | undefined;
 
-	/** Returns the present address of a server: the one that gossip shows, or that in Raft's configuration if gossip does not know the server. */
+	/**
+	 * Returns a server's current address from gossip, or the address in the Raft configuration if gossip does not show
+	 * the server as alive.
+	 */
 	function locate({ id, address }: Peer): string {
 		const nowMs = clock.monotonicMs();
 		if (located === undefined || nowMs >= located.untilMs) located = { members: members(), untilMs: nowMs + locatedMs };
@@ -247,13 +271,19 @@ function serverQuestions({ config, network, clock }: Dependencies) {
 		return (await callServer({ network, clock }, address, question)) ?? [];
 	}
 
-	/** Returns the IDs of the Raft servers that the server at this address knows, or undefined if its version cannot say. */
+	/**
+	 * Returns the IDs of the Raft servers known to the server at this address, or undefined if it is too old to report
+	 * them.
+	 */
 	async function peerIdsOf(address: string): Promise<readonly string[] | undefined> {
 		const question = { method: methods.raftServers, timeoutMs: peersTimeoutMs };
 		return ifKnown(callServer({ network, clock }, address, question).then((ids) => ids ?? []));
 	}
 
-	/** Returns the index of the last entry that the server at this address has applied, or undefined if its version cannot say. */
+	/**
+	 * Returns the index of the last entry applied by the server at this address, or undefined if it is too old to report
+	 * it.
+	 */
 	async function appliedIndexOf(address: string): Promise<number | undefined> {
 		const question = { method: methods.raftStats, timeoutMs: peersTimeoutMs };
 		return ifKnown(callServer({ network, clock }, address, question).then(({ LastIndex }) => LastIndex));
@@ -262,7 +292,7 @@ function serverQuestions({ config, network, clock }: Dependencies) {
 	return { peersOf, peerIdsOf, appliedIndexOf };
 }
 
-/** Returns the answer of another server, or undefined if it has an older version that does not know the method. */
+/** Returns another server's reply, or undefined if it runs an older version that does not support the method. */
 async function ifKnown<Response>(response: Promise<Response>): Promise<Response | undefined> {
 	try {
 		return await response;

@@ -12,7 +12,7 @@ export interface HealthLimits {
 
 /** Combines what Raft and gossip know about the servers. */
 export interface RaftServerPool extends ServerPool {
-	/** Updates the health of every server, so that `stableSinceMs` is right. The leader calls this every few seconds. */
+	/** Updates the health of every server, to keep `stableSinceMs` accurate. The leader calls this every few seconds. */
 	observe(): void;
 	/** Forgets the health of all servers. Called when the leadership begins or ends. */
 	reset(): void;
@@ -28,14 +28,14 @@ export function raftServerPool(parts: {
 	/** Returns the name of a server that gossip has forgotten, if the cluster has a list of its members. */
 	readonly admittedName?: (id: string) => string | undefined;
 	readonly limits: () => HealthLimits;
-	/** Longest pause between two heartbeats. A healthy follower may be silent for this long. */
+	/** The longest time between two heartbeats. A healthy follower may be silent for this long. */
 	readonly heartbeatPauseMs: number;
 	readonly clock: Clock;
 }): RaftServerPool {
 	const { log, members, limits, heartbeatPauseMs, clock } = parts;
 	const times = createHealthTimes(clock);
 
-	/** Returns how much of the log each server has, including this one. */
+	/** Returns how much of the log each follower has, and how long it has been silent. */
 	function progress(): Map<string, { readonly matchIndex: number; readonly silentMs: number }> {
 		const { followers } = log.cluster();
 		return new Map(followers.map(({ id, ...rest }) => [id, rest]));
@@ -59,16 +59,19 @@ export function raftServerPool(parts: {
 		const { lastContactThresholdMs, maxTrailingLogs } = limits();
 		const known = members();
 		const far = progress();
+
 		return servers().map((server) => {
 			const member = known.get(server.id);
 			const own = server.leader ? { matchIndex: commitIndex, silentMs: 0 } : far.get(server.id);
 			const { matchIndex, silentMs } = own ?? { matchIndex: 0, silentMs: Number.MAX_SAFE_INTEGER };
 			const lastTerm = log.termAt(matchIndex) ?? (matchIndex === 0 ? 0 : term);
+
 			const healthy =
 				member?.status === "alive" &&
 				silentMs <= lastContactThresholdMs + heartbeatPauseMs &&
 				matchIndex + maxTrailingLogs >= commitIndex &&
 				matchIndex > 0;
+
 			return {
 				...server,
 				serfStatus: member?.status ?? "none",
@@ -99,6 +102,7 @@ export function raftServerPool(parts: {
 		remove: async (id) => {
 			// Raft allows one change at a time, and autopilot may just have made one.
 			while (log.cluster().configurationIndex > log.cluster().commitIndex) await log.barrier();
+
 			const left = servers().filter((server) => server.voter && server.id !== id);
 			if (left.length === 0) throw lastPeer(id);
 			await log.changeConfiguration({ kind: "remove", id });

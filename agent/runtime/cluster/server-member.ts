@@ -10,18 +10,24 @@ export interface ServerMember {
 	/** `host:port` of its server port. */
 	readonly address: string;
 	readonly status: AgentMemberRecord["status"];
-	/** Number of servers that it waits for before the first election (0: it does not wait). */
+	/** The number of servers that it waits for before the first election, or 0 if it does not wait. */
 	readonly expect: number;
-	/** Whether it was started with `-bootstrap` and so began a cluster by itself. */
+	/** Whether it was started with `-bootstrap` and therefore started a cluster on its own. */
 	readonly bootstrap: boolean;
 	readonly voter: boolean;
-	/** The Consul version in its tag `build`, for example `1.14.4`. A disco server names the version that it is compatible with. */
+	/**
+	 * The Consul version in its `build` tag, for example `1.14.4`. A disco server reports the version that it is
+	 * compatible with.
+	 */
 	readonly version: string;
-	/** What replicates its log. Servers with different engines do not share their state. */
+	/** The engine that replicates its log. Servers with different engines do not share their state. */
 	readonly engine: "raft" | "etcd" | "consul";
-	/** Whether its tag `build` contains disco's version. Such servers know the commands that were added after the log's first release. */
+	/**
+	 * Whether its `build` tag contains a disco version. Such servers support the commands that were added after the log's
+	 * first release.
+	 */
 	readonly knowsNewCommands: boolean;
-	/** The newest data format that it knows. */
+	/** The newest data format that it supports. */
 	readonly dataFormat: number;
 }
 
@@ -31,7 +37,8 @@ export interface DatacenterServer extends ServerMember {
 }
 
 /**
- * Returns the server that a member is. Returns undefined for other members, and for servers with invalid tags, which Consul ignores, too.
+ * Parses a member's tags as those of a server. Returns undefined if the member is not a server or its tags are invalid;
+ * Consul also ignores such servers.
  */
 export function serverMember(
 	member: Pick<AgentMemberRecord, "tags" | "name" | "address" | "status">,
@@ -39,6 +46,7 @@ export function serverMember(
 	const { tags, name, address, status } = member;
 	const datacenter = tags["dc"] ?? "";
 	if (tags["role"] !== "consul" || datacenter === "") return undefined;
+
 	const port = integerOf(tags["port"]);
 	const expect = integerOf(tags["expect"] ?? "0");
 	const version = /^\d+\.\d+\.\d+/.exec(tags["build"] ?? "")?.[0];
@@ -46,6 +54,8 @@ export function serverMember(
 	const isDisco = tags["build"]?.endsWith(":disco") === true;
 	if (port === undefined || expect === undefined || version === undefined || id === "") return undefined;
 	if (integerOf(tags["vsn"]) === undefined) return undefined;
+
+	const discoEngine = tags["disco_engine"] === "etcd" ? "etcd" : "raft";
 	return {
 		id,
 		name,
@@ -55,9 +65,9 @@ export function serverMember(
 		bootstrap: tags["bootstrap"] !== undefined,
 		voter: tags["nonvoter"] === undefined && tags["read_replica"] === undefined,
 		version,
-		engine: !isDisco ? "consul" : tags["disco_engine"] === "etcd" ? "etcd" : "raft",
+		engine: isDisco ? discoEngine : "consul",
 		knowsNewCommands: /^[^:]+:\d[^:]*:disco$/.test(tags["build"] ?? ""),
-		// Formats 1 to 3 were not announced.
+		// Servers with formats 1 to 3 do not announce their format.
 		dataFormat: integerOf(tags["disco_data"]) ?? 3,
 		datacenter,
 	};
@@ -67,7 +77,7 @@ function integerOf(text: string | undefined): number | undefined {
 	return text !== undefined && /^\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
-/** Returns the servers of one datacenter, like `allServersOf`. */
+/** Works like `serversInAllDatacenters`, but for a single datacenter. */
 export function serversOf(members: readonly AgentMemberRecord[], datacenter: string): DatacenterServer[] {
 	return allServersOf(members).filter((server) => server.datacenter === datacenter);
 }

@@ -8,7 +8,7 @@ import type { RaftDuties } from "./leader-duties.ts";
 import type { LostServers } from "./lost-servers.ts";
 import type { ServerMember } from "./server-member.ts";
 
-/** The differences between a server that keeps its state in memory and one with a replicated log. */
+/** The behavior that differs between a server that keeps its state in memory and one with a replicated log. */
 export interface ServerRole {
 	readonly leadership: Leadership;
 	readonly serverPool: ServerPool;
@@ -16,32 +16,34 @@ export interface ServerRole {
 	readonly duties?: RaftDuties;
 	/** Returns whether the leader updates this member's health in the catalog. */
 	keeps(member: AgentMemberRecord): boolean;
-	/** Returns `host:port` of the leader, or an empty text if no leader is known. */
+	/** Returns `host:port` of the leader, or an empty string if no leader is known. */
 	leaderAddress(): string;
 	peerAddresses(): readonly string[];
 	/** Returns how often the leader changed in the last ten minutes. */
 	leaderChangeCount(): number;
-	/** Returns whether this server has the only vote, so that it leads as soon as it runs. */
+	/** Returns whether this server is the only voter, and therefore becomes the leader as soon as it starts. */
 	standsAlone(): boolean;
 	/** Called when the gossip pool is open. */
 	begin(): void;
 	/** Called when the first attempt to join the configured agents has ended. */
 	joinTried?(): void;
 	/** Called when the gossip pool has changed. */
-	look(): void;
-	/** Transfers the leadership before this server leaves. Never fails, because the others elect a new leader in any case. */
+	poolChanged(): void;
+	/**
+	 * Transfers leadership before this server leaves. Never fails, because the other servers elect a new leader anyway.
+	 */
 	stepDown(): Promise<void>;
 	close(): void;
 }
 
-/** The parts of a server whose log is replicated by `Engine`. */
+/** The dependencies of a server whose log is replicated by `Engine`. */
 export interface ReplicatedDependencies<Engine> {
 	readonly config: RuntimeConfig;
 	readonly self: Peer;
 	readonly engine: Engine;
 	/** Servers in the gossip pool, including this one. */
 	readonly servers: () => readonly ServerMember[];
-	/** Makes gossip treat a failed member as one that left. */
+	/** Makes gossip treat a failed member as having left. */
 	readonly forget: (name: string) => Promise<void>;
 	readonly lost: LostServers;
 	/** Writes the autopilot settings of a new cluster. Called on the leader. */

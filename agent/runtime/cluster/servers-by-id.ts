@@ -2,9 +2,9 @@ import type { Logger } from "../../../lib/log/index.ts";
 import type { ServerMember } from "./server-member.ts";
 
 /**
- * Returns the servers by their IDs. If several have the same ID, because a data folder was copied, the living one counts, and among
- * several living ones the one at the address that `addressOf` returns, which is the address in Raft's configuration. Otherwise the copy would
- * take over the vote of the original.
+ * Indexes servers by ID. Several servers can share an ID if a data directory was copied. A live server then wins, and
+ * among live servers, the one at the address in the Raft configuration (`addressOf`). Otherwise the copy would take
+ * over the original's vote.
  */
 export function serversById(
 	servers: readonly ServerMember[],
@@ -24,20 +24,23 @@ function isBetter(server: ServerMember, other: ServerMember, addressOf: (id: str
 	return server.address === addressOf(server.id);
 }
 
-/** Returns a function that logs each living server that has the ID of another living one. */
+/** Returns a function that logs each pair of live servers that share an ID. */
 export function reportCopiedServers(logger: Logger): (servers: readonly ServerMember[]) => void {
 	const named = new Set<string>();
+
 	return (servers) => {
 		const alive = new Map<string, ServerMember>();
 		for (const server of servers) {
 			if (server.status !== "alive") continue;
 			const other = alive.get(server.id);
 			alive.set(server.id, server);
+
 			const pair = [other?.name, server.name].sort().join(" ");
 			if (other === undefined || named.has(pair)) continue;
+
 			named.add(pair);
 			logger.error(
-				"two servers have the same ID, because the data directory of one is a copy of the other's. Only the one that was in the cluster first takes part in it. Stop the copy, and start it with an empty data directory",
+				"two servers have the same ID, because one's data directory is a copy of the other's. Only the server that joined first takes part in the cluster. Stop the copy, and start it with an empty data directory",
 				{ servers: `${other.name} at ${other.address}, ${server.name} at ${server.address}`, id: server.id },
 			);
 		}

@@ -100,7 +100,7 @@ describe("the file with the agent's tokens", () => {
 	it.each([
 		["{secret", "is not JSON"],
 		['["secret"]', "is not a JSON object"],
-		['{"agent":{"a":"secret"}}', 'has a value for "agent" that is not a text'],
+		['{"agent":{"a":"secret"}}', 'has a value for "agent" that is not a string'],
 	])("is refused if it is %s", async (content, reason) => {
 		const disk = new FakeDisk();
 		await disk.writeAtomic(path, new TextEncoder().encode(content));

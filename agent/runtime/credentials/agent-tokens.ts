@@ -5,18 +5,18 @@ import type { AclConfig, ConfiguredTokens } from "../../config/index.ts";
 import { type AgentTokenName, type AgentTokens, agentTokenNames } from "../../local/index.ts";
 import type { KeptTokens, TokensFile } from "./tokens-file.ts";
 
-/** `AgentTokens` with the method that a reload needs. */
+/** `AgentTokens` that can be reloaded. */
 export interface ReloadableTokens extends AgentTokens {
 	/**
-	 * Uses the tokens of a new configuration. Tokens that were set through the API stay only if they are on disk, because the configuration
-	 * describes everything else.
+	 * Switches to the tokens of a new configuration. Tokens that were set through the API are kept only if they are
+	 * persisted on disk; all others come from the configuration.
 	 */
 	reload(config: AclConfig): void;
 }
 
 /**
- * Reads the agent's tokens. Those in the file take precedence over those in the configuration. `file` is undefined if tokens are not
- * persisted. Fails with `TOKENS_FILE_INVALID`.
+ * Reads the agent's tokens. Those in the file take precedence over those in the configuration. `file` is undefined if
+ * tokens are not persisted. Fails with `TOKENS_FILE_INVALID`.
  */
 export async function openAgentTokens(
 	config: AclConfig,
@@ -27,7 +27,7 @@ export async function openAgentTokens(
 	let tokens = combined(config, kept, logger);
 	const writes = new InOrder();
 
-	/** Writes the present tokens after all earlier writes, so that the last one wins. */
+	/** Writes the current tokens after all earlier writes have finished, so that the last write wins. */
 	function save(): Promise<void> {
 		return writes.run(async () => file?.write(kept));
 	}
@@ -59,11 +59,13 @@ function combined({ tokens }: AclConfig, kept: KeptTokens, logger: Logger): Toke
 		agentTokenNames.map((name) => {
 			const configured = tokens[configuredAs[name]];
 			const { [name]: found = "" } = kept;
+
 			if (found !== "" && configured !== "" && found !== configured) {
 				logger.warn(
-					`acl.tokens.${name} is ignored, because another token was set later and is in the data directory; change it with \`disco acl set-agent-token ${name}\``,
+					`acl.tokens.${name} is ignored, because another token was set later and is stored in the data directory; change it with \`disco acl set-agent-token ${name}\``,
 				);
 			}
+
 			return [name, found || configured];
 		}),
 	) as Tokens;
@@ -78,7 +80,7 @@ const configuredAs: Readonly<Record<AgentTokenName, keyof ConfiguredTokens>> = {
 	config_file_service_registration: "configFileServiceRegistration",
 };
 
-/** Compares two secrets. The duration does not show how many characters are right. */
+/** Compares two secrets in constant time, so that timing does not reveal how many characters match. */
 function isEqual(given: string, secret: string): boolean {
 	if (given.length !== secret.length) return false;
 	const [a, b] = [Buffer.from(given), Buffer.from(secret)];

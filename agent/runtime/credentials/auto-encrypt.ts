@@ -14,19 +14,22 @@ import { askForCertificate, firstBytes } from "../../rpc/index.ts";
 const connectMsMax = 5_000;
 const firstPauseMs = 2_000;
 const pauseMsMax = 60_000;
-/** The certificate is renewed after this part of its time, at the earliest and at the latest. */
+/** The certificate is renewed at a random point between these fractions of its lifetime. */
 const renewedPart = { first: 0.5, last: 0.8 };
 
-/** The certificate of a client agent that gets it from the servers, as Consul's agents do. */
+/** Manages the certificate that a client agent gets from the servers, as Consul's agents do. */
 export interface AutoEncrypt {
-	/** Returns a configuration with the present certificate. */
+	/** Returns a copy of the configuration that includes the current certificate. */
 	apply(config: RuntimeConfig): RuntimeConfig;
 	stop(): void;
 }
 
 type Texts = NonNullable<RuntimeConfig["tls"]["internalRpc"]["texts"]>;
 
-/** Asks the servers in `retry_join` for a certificate until one answers, and renews it. `onChange` is called after each new one. */
+/**
+ * Asks the servers in `retry_join` for a certificate until one replies, and keeps renewing it. `onChange` is called
+ * after each new certificate.
+ */
 export function startAutoEncrypt(
 	config: RuntimeConfig,
 	parts: {
@@ -43,14 +46,16 @@ export function startAutoEncrypt(
 	let isStopped = false;
 	let timer = clock.after(0, run);
 
-	/** Resolves with the time until the next request. */
+	/** Fetches a new certificate and returns the delay until the next renewal. */
 	async function renew(): Promise<number> {
 		const { privateKey } = createKeyPair();
 		const { certificate, authorities, verifyServerHostname } = await askServers(config, privateKey, token(), parts);
 		present = { texts: { ca: authorities, cert: certificate, key: privateKey }, verifyServerHostname };
+
 		const { validTo } = new X509Certificate(certificate);
 		onChange();
 		logger.info("got a certificate from a server", { expires: validTo });
+
 		const part = renewedPart.first + random.next() * (renewedPart.last - renewedPart.first);
 		return Math.max(pauseMsMax, (Date.parse(validTo) - clock.nowMs()) * part);
 	}
@@ -73,11 +78,13 @@ export function startAutoEncrypt(
 	return {
 		apply(given) {
 			if (present === undefined) return given;
+
 			const { internalRpc } = given.tls;
 			const verifyServerHostname = internalRpc.verifyServerHostname || present.verifyServerHostname;
 			const own = { ...internalRpc, texts: present.texts, verifyOutgoing: true, verifyServerHostname };
 			return { ...given, tls: { ...given.tls, internalRpc: own } };
 		},
+
 		stop() {
 			isStopped = true;
 			timer.cancel();
@@ -92,15 +99,17 @@ async function askServers(
 	{ clock, logger }: { readonly clock: Clock; readonly logger: Logger },
 ) {
 	const { datacenter, nodeName, autoEncrypt, join, ports } = config;
+
 	const names = {
 		uris: [`spiffe://unknown/agent/client/dc/${datacenter}/id/${encodeURIComponent(nodeName)}`],
 		dnsNames: ["localhost", ...(autoEncrypt?.dnsNames ?? [])],
 		ipAddresses: ["127.0.0.1", "::1", ...(autoEncrypt?.ipAddresses ?? [])],
 	};
 	const csr = createSigningRequest(names, createPrivateKey(privateKey));
+
 	const faults: string[] = [];
 	for (const address of await discoverAddresses([...join.start, ...join.retry], { variables: process.env, logger })) {
-		// These are the addresses of gossip; the server port is the same on all agents.
+		// These are gossip addresses, so drop their ports. The server port is the same on all agents.
 		const host = address.replace(/^\[(.*)\](?::\d+)?$/, "$1").replace(/^([^:]*):\d+$/, "$1");
 		try {
 			const connection = await connect(config, { host, port: ports.server });
@@ -113,10 +122,14 @@ async function askServers(
 			faults.push(`${host}: ${errorMessage(error)}`);
 		}
 	}
+
 	throw new DiscoError("CERTIFICATE_MISSING", faults.join("; ") || "no servers are known; set retry_join");
 }
 
-/** The token is sent only to a server whose certificate an authority in `ca_file` has signed. */
+/**
+ * Opens a TLS connection to a server. Its certificate must be signed by a CA in `ca_file`, because the token is sent
+ * over this connection.
+ */
 async function connect({ tls, datacenter, dns }: RuntimeConfig, to: { readonly host: string; readonly port: number }) {
 	const files = readTlsFiles(tls.internalRpc);
 	const plain = await nodeNetwork.connect(to, { timeoutMs: connectMsMax });

@@ -147,7 +147,7 @@ describe("without a server", () => {
 		await ask();
 		await settle();
 		expect(await ask()).toBe("a");
-		expect(lines.join("")).toContain("failed to ask a server about a token");
+		expect(lines.join("")).toContain("failed to resolve a token on a server");
 		expect(lines.join("")).not.toContain("other");
 	});
 

@@ -21,31 +21,33 @@ export interface ClientPermissionsOptions {
 	/** Asks a server for the token with this secret. An empty secret stands for the anonymous token. */
 	readonly readToken: (secret: string) => Promise<AclExpandedToken | undefined>;
 	/**
-	 * Returns what the token grants according to this server's copies of policies and roles; undefined if one of them is not copied yet. A
-	 * client agent has no copies, and uses those in the answer.
+	 * Returns what the token grants according to this server's replicated policies and roles, or undefined if one of them
+	 * has not been replicated yet. A client agent has no replicas and uses the policies and roles in the reply.
 	 */
-	readonly copiedGrants?: (response: AclExpandedToken) => Granted | undefined;
+	readonly copiedGrants?: (reply: AclExpandedToken) => Granted | undefined;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
 
-/** Limits the tokens whose rights are cached. The least recently used one is removed first. */
+/** The maximum number of tokens whose permissions are cached. The least recently used is evicted first. */
 const tokensMax = 4096;
 
-/** How long everything is allowed after a server has said that its ACLs are off. Consul's clients wait as long. */
+/**
+ * How long everything is allowed after a server reports that its ACLs are off. Consul's clients use the same duration.
+ */
 const offMs = 30_000;
 
-/** The accessor ID that Consul shows for a token that no server could be asked about. */
+/** The accessor ID that Consul shows for a token that could not be resolved because no server was reachable. */
 const unknownAccessorId = "primary-dc-down";
 
-/** Codes of answers that are about the token itself. All others mean that no server could answer. */
+/** Error codes that concern the token itself. Any other code means that no server could handle the request. */
 const refusals: ReadonlySet<string> = new Set(["ACL_NOT_FOUND", "ACL_ROOT_DENIED", "PERMISSION_DENIED"]);
 
-/** For this long, the answer stays the same if no server has confirmed it. */
+/** How long a result that no server has confirmed stays valid. */
 const unconfirmedMs = 1_000;
 
 interface CachedPermissions extends PermissionsElsewhere {
-	readonly answer: AclExpandedToken;
+	readonly reply: AclExpandedToken;
 	readonly askedMs: number;
 	readonly ttlMs: number;
 	/** Wall-clock time; `Infinity` for a token that does not expire. */
@@ -53,8 +55,8 @@ interface CachedPermissions extends PermissionsElsewhere {
 }
 
 /**
- * Returns the rights of tokens at a client agent. It asks a server and caches the answer for the shortest of `token_ttl`, `policy_ttl` and
- * `role_ttl` that concerns the token. While no server answers, `down_policy` decides.
+ * Resolves the permissions of tokens on a client agent. It asks a server and caches the reply for the shortest of
+ * `token_ttl`, `policy_ttl` and `role_ttl` that applies to the token. While no server responds, `down_policy` applies.
  */
 export function createClientPermissions(options: ClientPermissionsOptions): AskedPermissions {
 	return new ClientPermissions(options);
@@ -68,7 +70,7 @@ class ClientPermissions implements AskedPermissions {
 	readonly #options: ClientPermissionsOptions;
 	readonly #compiled: PermissionsCache;
 	readonly #down: TokenPermissions;
-	/** By the hash of the secret. */
+	/** Keyed by the hash of the secret. */
 	readonly #cache = new BoundedMap<string, CachedPermissions>({ entriesMax: tokensMax });
 	readonly #asking = new Map<string, Promise<PermissionsElsewhere>>();
 	#offUntilMs = 0;
@@ -78,6 +80,7 @@ class ClientPermissions implements AskedPermissions {
 		const { defaultPolicy, downPolicy } = config;
 		this.#options = options;
 		this.#compiled = new PermissionsCache({ datacenter, defaultPolicy, countMax: tokensMax });
+
 		const isStatic = downPolicy === "allow" || downPolicy === "deny";
 		const whenDown = new PermissionsCache({
 			datacenter,
@@ -91,23 +94,27 @@ class ClientPermissions implements AskedPermissions {
 		const { clock, config } = this.#options;
 		const nowMs = clock.monotonicMs();
 		if (nowMs < this.#offUntilMs) return this.#unconfirmed({ accessorId: "", permissions: allowAll });
+
 		const key = sha256(secret);
 		const cached = this.#cache.peek(key);
 		if (cached === undefined) return this.#ask(secret, key);
 		if (cached.expiresMs <= clock.nowMs()) throw tokenNotFound();
+
 		if (nowMs - cached.askedMs < cached.ttlMs) {
 			const present = this.#withCopies(cached);
 			if (present instanceof Promise) return present.then(() => this.permissionsOf(secret));
 			if (present !== undefined) return this.#keep(key, present);
 		}
+
 		const response = this.#ask(secret, key);
 		if (config.downPolicy !== "async-cache") return response;
-		// The next request gets the new rights, or learns that the token does not exist any more.
+
+		// Refresh in the background. The next request gets the new permissions, or learns that the token no longer exists.
 		response.catch(() => undefined);
 		return this.#unconfirmed(cached);
 	}
 
-	/** Requests that arrive while a server is being asked share its answer. */
+	/** Fetches a token's permissions. Concurrent requests for the same token share one call to the server. */
 	#ask(secret: string, key: string): Promise<PermissionsElsewhere> {
 		const asking = this.#asking.get(key) ?? this.#askServer(secret, key).finally(() => this.#asking.delete(key));
 		this.#asking.set(key, asking);
@@ -122,27 +129,30 @@ class ClientPermissions implements AskedPermissions {
 		} catch (error) {
 			return this.#withoutResponse(error, key);
 		}
+
 		return this.#keep(key, await this.#compile(found));
 	}
 
-	/** Decides about a token that a server has refused or could not be asked about. */
+	/** Handles a token that a server rejected, or that could not be resolved because the call failed. */
 	#withoutResponse(error: unknown, key: string): PermissionsElsewhere {
 		const { clock, logger, copiedGrants } = this.#options;
 		if (refusals.has(errorCode(error) ?? "")) {
 			this.#cache.delete(key);
 			throw error;
 		}
+
 		// A server enforces its own configuration, even if ACLs are off in the primary datacenter.
 		if (errorCode(error) === "ACL_OFF" && copiedGrants === undefined) {
 			if (this.#offUntilMs === 0) logger.warn("ACLs are off on the servers, so this agent allows every request");
 			this.#offUntilMs = clock.monotonicMs() + offMs;
 			return this.#unconfirmed({ accessorId: "", permissions: allowAll });
 		}
-		logger.error("failed to ask a server about a token; acl.down_policy decides", { error: errorMessage(error) });
+
+		logger.error("failed to resolve a token on a server; applying acl.down_policy", { error: errorMessage(error) });
 		return this.#withoutServer(key, this.#cache.peek(key));
 	}
 
-	/** Extends the time for which rights are cached, or decides without them. */
+	/** Applies `down_policy`: extends the cached permissions, or falls back to the fixed ones. */
 	#withoutServer(key: string, cached: CachedPermissions | undefined): PermissionsElsewhere {
 		const { clock, config } = this.#options;
 		const { downPolicy } = config;
@@ -150,6 +160,7 @@ class ClientPermissions implements AskedPermissions {
 			const untilMs = Math.min(cached.expiresMs, clock.nowMs() + cached.ttlMs);
 			return this.#keep(key, { ...cached, askedMs: clock.monotonicMs(), untilMs });
 		}
+
 		this.#cache.delete(key);
 		return this.#unconfirmed(this.#down);
 	}
@@ -163,22 +174,25 @@ class ClientPermissions implements AskedPermissions {
 	}
 
 	/**
-	 * Returns the rights with the present copies of policies and roles; undefined if a server has to be asked again. While large policies are compiled,
-	 * it returns a promise, and the caller has to ask again afterwards.
+	 * Recomputes cached permissions from the current replicas of policies and roles. Returns undefined if a server must
+	 * be asked again. While large policies are being compiled, it returns a promise, and the caller must try again once
+	 * that resolves.
 	 */
 	#withCopies(cached: CachedPermissions): CachedPermissions | undefined | Promise<unknown> {
 		const { copiedGrants } = this.#options;
 		if (copiedGrants === undefined) return cached;
-		const granted = copiedGrants(cached.answer);
+		const granted = copiedGrants(cached.reply);
 		if (granted === undefined) return undefined;
+
 		const permissions = inSlices(this.#compiled.permissionsInSteps(granted), this.#options.clock);
 		return permissions instanceof Promise ? permissions : { ...cached, permissions };
 	}
 
-	async #compile(answer: AclExpandedToken): Promise<CachedPermissions> {
-		const { token, policies, roles } = answer;
+	async #compile(reply: AclExpandedToken): Promise<CachedPermissions> {
+		const { token, policies, roles } = reply;
 		const { clock, config, copiedGrants } = this.#options;
 		const { tokenTtlMs, policyTtlMs, roleTtlMs } = config;
+
 		const holders = [token, ...roles];
 		const granted: Granted = {
 			policies,
@@ -186,24 +200,28 @@ class ClientPermissions implements AskedPermissions {
 			nodeIdentities: holders.flatMap(({ nodeIdentities }) => nodeIdentities),
 			templatedPolicies: holders.flatMap(({ templatedPolicies }) => templatedPolicies),
 		};
+
 		const ttlMs = Math.min(
 			tokenTtlMs,
 			policies.length === 0 ? Number.POSITIVE_INFINITY : policyTtlMs,
 			roles.length === 0 ? Number.POSITIVE_INFINITY : roleTtlMs,
 		);
+
 		const nowMs = clock.nowMs();
-		// The server has just accepted the token. If it seems to have expired, this machine's clock is wrong, and the server has to be asked often.
+		// The server has just accepted the token. If it appears to have expired, this machine's clock is wrong, so the
+		// result is cached only briefly.
 		const isClockWrong = token.expiresMs !== undefined && token.expiresMs <= nowMs;
 		const expiresMs = isClockWrong ? Number.POSITIVE_INFINITY : (token.expiresMs ?? Number.POSITIVE_INFINITY);
 		const lifeMs = isClockWrong ? Math.min(ttlMs, unconfirmedMs) : ttlMs;
+
 		return {
 			accessorId: token.accessorId,
 			askedMs: clock.monotonicMs(),
 			permissions: await inSlices(
-				this.#compiled.permissionsInSteps(copiedGrants?.(answer) ?? granted),
+				this.#compiled.permissionsInSteps(copiedGrants?.(reply) ?? granted),
 				this.#options.clock,
 			),
-			answer,
+			reply,
 			ttlMs: lifeMs,
 			expiresMs,
 			untilMs: Math.min(expiresMs, nowMs + lifeMs),

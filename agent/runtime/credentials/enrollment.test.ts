@@ -34,6 +34,6 @@ it("refuses what a revoked authority has signed, also through the authority of a
 	const signer = { certificate: present.certificate, chain: [], sealedKey: "", sealKeys: {} };
 	const content = { authorities: [present.certificate], signer, domain: "consul", revoked: ["CN=former"] };
 	store.enrollmentChange(1, { kind: "create", content });
-	const why = "its authority was replaced after a theft";
+	const why = "its CA was revoked after being compromised";
 	expect(all.map(refusalOf)).toEqual([why, why, undefined]);
 });

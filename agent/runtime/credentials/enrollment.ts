@@ -21,15 +21,16 @@ import type { StateStore } from "../../state/index.ts";
 import { aliveServers, serversOf } from "../cluster/index.ts";
 import type { LanPool } from "../pool/index.ts";
 
-/** Agents whose gossip addresses a new agent gets. */
+/** The maximum number of addresses that are sent to a new agent. */
 const addressesMax = 10;
 
 /** Returns what a server needs to admit agents; undefined if the cluster was not created with `disco cluster init`. */
 export function enrollmentSettings(
 	config: RuntimeConfig,
 	parts: {
-		/** Return `host:port` of the servers' server ports, and the members of the gossip pool. */
+		/** Returns `host:port` of each server's server port. */
 		readonly servers: () => readonly string[];
+		// Returns the members of the gossip pool.
 		readonly members: () => readonly AgentMemberRecord[];
 		readonly keyring: () => OperatorEndpoints["keyring"];
 		readonly pool: () => Pick<LanPool, "createKey" | "keyWithReference"> | undefined;
@@ -42,8 +43,9 @@ export function enrollmentSettings(
 ): EnrollmentSettings | undefined {
 	const { identity, gossip, dataDir } = config;
 	if (identity?.authorityKey === undefined) return undefined;
+
 	return {
-		// The file changes when the authority is replaced.
+		// Reread the identity file, because it changes when the CA is replaced.
 		signerAccess: () => signerAccess(readIdentity(dataDir) ?? identity),
 		routesKey: identity.routesKey,
 		incarnation: identity.incarnation,
@@ -87,7 +89,7 @@ function poolAgent({ name, address, status, tags }: AgentMemberRecord): PoolAgen
 	};
 }
 
-/** Returns the seal key of the key that signs certificates at the moment; undefined in other clusters. */
+/** Returns the seal key of the current signing key, or undefined if the cluster does not have its own CA. */
 export function currentSealKey({ identity, dataDir }: RuntimeConfig, store: StateStore): string | undefined {
 	const signer = store.enrollment.get().value?.signer;
 	if (identity?.authorityKey === undefined || signer === undefined) return identity?.authorityKey?.sealKey;
@@ -102,10 +104,12 @@ function enrollmentElsewhere(
 		own: () => wanAddresses(parts.wanMembers(), datacenter),
 		primary() {
 			if (identity?.primary === undefined) return undefined;
+
 			const { primary, domain } = identity;
 			const reached = wanAddresses(parts.wanMembers(), primary.datacenter);
 			const known = reached.join.length === 0 ? primary : reached;
 			const token = parts.replicationToken();
+
 			return {
 				datacenter: { ...primary, ...known },
 				token,
@@ -117,7 +121,7 @@ function enrollmentElsewhere(
 	};
 }
 
-/** Returns the addresses of some servers of a datacenter that are alive in the WAN pool. */
+/** Returns the addresses of a few of a datacenter's servers that are alive in the WAN pool. */
 function wanAddresses(members: readonly AgentMemberRecord[], datacenter: string): WanAddresses {
 	const inDatacenter = withoutOtherIncarnations(members).filter(({ tags }) => tags["dc"] === datacenter);
 	return {
@@ -126,7 +130,7 @@ function wanAddresses(members: readonly AgentMemberRecord[], datacenter: string)
 	};
 }
 
-/** Returns the gossip addresses of some servers that are alive. */
+/** Returns the gossip addresses of a few live servers. */
 export function gossipAddresses(members: readonly AgentMemberRecord[]): readonly string[] {
 	return members
 		.filter(({ status, tags }) => status === "alive" && tags["role"] === "consul")
@@ -134,37 +138,48 @@ export function gossipAddresses(members: readonly AgentMemberRecord[]): readonly
 		.map(({ address, port }) => hostPort(address, port));
 }
 
-/** Returns the names of nodes whose agents were removed, except those that another agent has now. */
+/** Returns the names of nodes whose agents were removed, except names that another agent now uses. */
 export function removedNodes({ enrollment }: StateStore): ReadonlySet<string> {
 	const admissions = enrollment.admissions();
-	const present = new Set(admissions.filter(({ isRemoved }) => !isRemoved).map(({ node }) => node));
-	return new Set(admissions.map(({ node }) => node).filter((node) => !present.has(node)));
+	const inUse = new Set(admissions.filter(({ isRemoved }) => !isRemoved).map(({ node }) => node));
+	return new Set(admissions.map(({ node }) => node).filter((node) => !inUse.has(node)));
 }
 
-/** Returns a function that says why a certificate is refused although the authority has signed it: its agent was removed, or it is a service's. */
+/**
+ * Returns a function that checks a certificate that the CA has signed. It returns the reason for rejecting the
+ * certificate (for example, its agent was removed, or it belongs to a service), or undefined.
+ */
 export function refuseRemoved(store: StateStore): (certificate: X509Certificate) => string | undefined {
 	const isRemoved = (id: string | undefined) => id !== undefined && store.enrollment.admission(id)?.isRemoved === true;
+
 	return (certificate) => {
 		const { subjectAltName = "", issuer } = certificate;
 		if (/URI:spiffe:\/\/[^,]*\/svc\//.test(subjectAltName))
 			return "it has the certificate of a service; agents need their own";
+
 		if (isRemoved(/URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1]))
 			return "its agent was removed from the cluster";
+
 		const { revoked = [] } = store.enrollment.get().value ?? {};
 		if (revoked.length > 0 && issuersOf(certificate).some((each) => revoked.includes(each)))
-			return "its authority was replaced after a theft";
-		// The authorities of other datacenters have their IDs in their names.
+			return "its CA was revoked after being compromised";
+
+		// The CA of another datacenter has that datacenter's ID in its name.
 		return isRemoved(/^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1])
 			? "its datacenter was removed from the cluster"
 			: undefined;
 	};
 }
 
-/** Returns the names of all authorities that lead from a certificate to its root. Other datacenters have an authority of their own in between. */
+/**
+ * Returns the names of all CAs in the chain from a certificate to its root. Other datacenters have their own
+ * intermediate CA.
+ */
 function issuersOf(leaf: X509Certificate): readonly string[] {
-	// An agent sends all authorities that it trusts, also those that have not signed its certificate.
+	// An agent sends all the CAs that it trusts, including those that did not sign its certificate.
 	const sent = new Set<X509Certificate>();
 	for (let next = leaf.issuerCertificate; next !== undefined; next = next.issuerCertificate) sent.add(next);
+
 	const names: string[] = [];
 	for (let at: X509Certificate | undefined = leaf; at !== undefined; ) {
 		const present: X509Certificate = at;

@@ -1,12 +1,16 @@
 import type { Clock, Timer } from "../../../lib/env/index.ts";
 import { type StateStore, WatchSet } from "../../state/index.ts";
 
-/** Consul's agents replace their certificates within a minute after the authority has changed. */
+/**
+ * How long the previous CA is still accepted. Consul's agents replace their certificates within a minute of a CA
+ * change.
+ */
 const graceMs = 3_600_000;
 
 /**
- * Calls `accept` with the authority of a datacenter that was set up without `disco cluster init`, now and when it is created. Once the cluster has an
- * authority for its agents, that one counts instead, because every snapshot contains the key of the other one.
+ * Calls `accept` with the CA of a datacenter that was set up without `disco cluster init`, immediately and again when
+ * that CA is created. Once the cluster has a CA for its agents, that CA takes over, because the key of the other CA is
+ * in every snapshot.
  */
 export function followCa(
 	{ store, clock }: { readonly store: StateStore; readonly clock: Clock },
@@ -14,6 +18,7 @@ export function followCa(
 ): () => void {
 	let end = () => {};
 	let timer: Timer | undefined;
+
 	function read(): void {
 		const watchSet = new WatchSet();
 		const { value } = store.authority(watchSet);
@@ -21,6 +26,7 @@ export function followCa(
 		else timer ??= clock.after(graceMs, () => accept([]));
 		end = watchSet.wait(read);
 	}
+
 	read();
 	return () => {
 		end();

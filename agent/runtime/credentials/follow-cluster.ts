@@ -16,11 +16,14 @@ import {
 /** How long a call waits for a change. */
 const waitMsMax = 300_000;
 const plainWaitMsMax = 5_000;
-/** Pause after the first failure. It doubles each time, up to the maximum. */
+/** The delay after the first failure. It doubles each time, up to the maximum. */
 const retryDelay = { firstMs: 1_000, maxMs: 60_000 };
-/** Number of failures in a row after which one is logged as a warning. */
+/** The number of consecutive failures after which a warning is logged. */
 const failuresQuiet = 8;
-/** Number of failures in a row after which the agent may have missed a change without which no server understands it. */
+/**
+ * The number of consecutive failures after which the agent may have missed a change that it needs in order to talk to
+ * the servers.
+ */
 const failuresLost = 3;
 
 export interface Following {
@@ -30,8 +33,8 @@ export interface Following {
 }
 
 /**
- * Follows the changes of the cluster's enrollment: learns which authorities to trust, stores them in the identity file, and reports to the leader
- * what this agent uses.
+ * Follows changes to the cluster's enrollment. It learns which CAs to trust, stores them in the identity file, and
+ * reports to the leader which certificates and keys this agent uses.
  */
 export function followCluster(
 	dataDir: string,
@@ -41,11 +44,11 @@ export function followCluster(
 		readonly token: () => string;
 		/** Makes the agent use the changed identity. */
 		readonly onChanged: () => Promise<void>;
-		/** Returns what else to report. Servers that report agents without TLS do so again soon. */
+		/** Returns additional fields for the report. A server that reports agents without TLS reports again sooner. */
 		readonly report: () => Pick<FollowReport, "stage" | "plainPeers">;
-		/** Called with each answer, after its authorities are in use. */
+		/** Called with each reply, once its CAs are in use. */
 		readonly onFollowed: (response: FollowResult) => Promise<void> | void;
-		/** Called after some failures in a row, with the reason of the last one. */
+		/** Called after several consecutive failures, with the reason for the last one. */
 		readonly onLost: (why: string) => void;
 		readonly clock: Clock;
 		readonly random: Random;
@@ -55,10 +58,11 @@ export function followCluster(
 	const { enrollment, token, onChanged, onFollowed, onLost, clock, random, logger } = parts;
 	const stopping = new AbortController();
 	const { signal: stopped } = stopping;
-	/** Ends the present call. */
+
+	/** Aborts the current call. */
 	let asking = new AbortController();
 	let index = 0;
-	/** The authorities that connections use. They can differ from those in the file if a reload has failed. */
+	/** The CAs that connections use. They can differ from those in the file if a reload has failed. */
 	let trusted = readIdentity(dataDir)?.authorities ?? [];
 
 	async function once(): Promise<void> {
@@ -67,19 +71,23 @@ export function followCluster(
 		const identity = readIdentity(dataDir);
 		const endpoints = enrollment();
 		if (identity === undefined || endpoints === undefined) return;
+
 		const report = { ...reportOf(identity, trusted), ...parts.report() };
 		const maxWaitMs = report.plainPeers === undefined ? waitMsMax : plainWaitMsMax;
 		const options = { datacenter: "", token: token(), consistency: "default", maxWaitMs, signal } as const;
 		const response = await endpoints.follow(report, { ...options, minIndex: index });
+
 		const { authorities } = response.value;
 		if (authorities.join() !== trusted.join()) {
 			await changeIdentity(dataDir, (present) => ({ ...present, authorities }));
 			await onChanged();
 			trusted = authorities;
-			logger.info("the authorities of the cluster have changed", { authorities: authorities.length });
+			logger.info("the cluster's CAs have changed", { authorities: authorities.length });
 		}
+
 		await onFollowed(response.value);
-		// A restored snapshot can have a smaller index. Only now, so that a failed step is repeated.
+		// Advance the index only now, so that a failed step is retried. Reset it if it went backwards, which can happen
+		// after a snapshot restore.
 		index = response.index < index ? 0 : response.index;
 	}
 
@@ -89,23 +97,26 @@ export function followCluster(
 			try {
 				await once();
 				failures = 0;
-				// The index is 0 before the first answer, and without an identity.
+				// The index is 0 before the first reply, and while the agent has no identity.
 				if (index > 0) continue;
 			} catch (error) {
 				if (asking.signal.aborted) continue;
+
 				failures++;
 				const why = errorMessage(error);
 				if (failures % failuresLost === 0) onLost(why);
 				// Short interruptions are normal when the leader changes, and while the servers are upgraded.
 				const level = failures === failuresQuiet ? "warn" : "debug";
-				logger[level]("failed to follow the changes of the cluster; trying again", { error: why });
+				logger[level]("failed to follow cluster changes; trying again", { error: why });
 			}
+
 			const pauseMs = backoffMs(retryDelay, failures + 1);
 			await pause(pauseMs * (0.5 + random.next()), clock, stopped);
 		}
 	}
 
 	void run();
+
 	return {
 		stop() {
 			stopping.abort();

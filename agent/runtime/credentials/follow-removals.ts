@@ -10,12 +10,13 @@ import { openRemovedElsewhere, removedIds, removedTag, removedTagOf } from "./re
 const askMsMax = 5_000;
 
 /**
- * Makes the server port refuse agents that this datacenter or another one has removed, and closes their connections. Returns a function to call
- * when the gossip pool is open.
+ * Makes the server port reject agents that were removed from this or another datacenter, and closes their connections.
+ * Returns a function to call once the gossip pool is open.
  */
 export async function followRemovals(deps: ServerDependencies, store: StateStore): Promise<(pool: LanPool) => void> {
 	const { config, rpcTls, clock, opened } = deps;
 	const isSecure = () => deps.active.current().config.identity !== undefined;
+
 	const elsewhere = await openRemovedElsewhere({
 		path: config.dataDir === "" ? undefined : join(config.dataDir, "cluster", "removed-elsewhere.json"),
 		datacenter: config.datacenter,
@@ -31,17 +32,22 @@ export async function followRemovals(deps: ServerDependencies, store: StateStore
 		logger: deps.logger.named("agent.server"),
 	});
 	opened.push(elsewhere.close);
+
 	const refuseOwn = refuseRemoved(store);
-	const closeRefused = rpcTls.judge((certificate) => refuseOwn(certificate) ?? elsewhere.refusalOf(certificate));
+	const closeRefused = rpcTls.judge(
+		(certificate) => refuseOwn(certificate) ?? elsewhere.findRefusalReason(certificate),
+	);
+
 	const announce = () => deps.pool()?.setTag(removedTag, removedTagOf(removedIds(store)));
 	const changed = () => {
 		closeRefused();
 		announce();
 	};
 	store.observe({ enrollmentChanged: changed, restored: changed });
+
 	return (pool) => {
-		pool.onServers(elsewhere.look);
-		elsewhere.look();
+		pool.onServers(elsewhere.poolChanged);
+		elsewhere.poolChanged();
 		announce();
 	};
 }

@@ -25,8 +25,9 @@ export const managementInput = {
 };
 
 /**
- * Writes the authority and the tokens of the first server into the state of a new cluster. It may be called at every start: what exists
- * stays. `disco cluster init` has chosen the secrets, so that the identity file is complete before the first start.
+ * Writes the CA and the first server's tokens to the state of a new cluster. It is safe to call on every start, because
+ * anything that already exists is kept. `disco cluster init` chooses the secrets in advance, so that the identity file
+ * is complete before the first start.
  */
 export function foundCluster(
 	{ identity, nodeName, datacenter }: RuntimeConfig,
@@ -44,6 +45,7 @@ export function foundCluster(
 
 	async function found(): Promise<void> {
 		if (store.enrollment.get().value !== undefined) return;
+
 		const agent = await tokenOf(identity as Identity, "agent");
 		const dns = await tokenOf(identity as Identity, "dns");
 		const ofTools = await toolTokensOf(identity as Identity);
@@ -52,13 +54,15 @@ export function foundCluster(
 			admission: firstAdmission(identity as Identity, [agent, dns, ...ofTools], clock.nowMs()),
 			usedToken: "",
 		});
-		// Until access control is on, only this token can create join tokens in a cluster that was open before.
+
+		// In a cluster that was previously open, only this token can create join tokens until access control is on.
 		if (identity?.stage !== undefined) await addManagementToken(identity.founding?.managementToken ?? "", store, acl);
 		await forgetOthers();
+
 		const signer = ownSigner(identity as Identity);
 		if (signer === undefined) return;
 		const { authorities, domain, stage } = identity as Identity;
-		// This comes last, because its presence means that everything exists.
+		// Write this last, because its presence means that everything else exists.
 		await write({
 			kind: "create",
 			content: {
@@ -72,21 +76,23 @@ export function foundCluster(
 		logger.info("created the cluster", { datacenter });
 	}
 
-	/** Forgets the servers that were killed while they created an authority for this cluster. */
+	/** Forgets servers that were killed while they were creating a CA for this cluster. */
 	async function forgetOthers(): Promise<void> {
 		if (identity?.stage === undefined) return;
 		const others = store.enrollment.admissions().filter(({ nodeId }) => nodeId !== identity.nodeId);
 		if (others.length === 0) return;
+
 		const accessorIds = others.flatMap((each) => each.accessorIds);
 		await deleteTokens(acl, accessorIds);
 		await write({ kind: "forget", nodeIds: others.map(({ nodeId }) => nodeId) });
 	}
 
-	/** Creates one of the tokens whose secrets are in the identity, and returns its accessor ID. */
+	/** Creates one of the tokens whose secrets are in the identity, unless it exists. Returns its accessor ID. */
 	async function tokenOf({ tokens }: Identity, purpose: "agent" | "dns"): Promise<string> {
 		const secretId = tokens[purpose];
 		const known = store.acl.tokens.withSecret(secretId).value;
 		if (known !== undefined) return known.accessorId;
+
 		const grants =
 			purpose === "agent" ? await nodeGrants(acl, nodeName, datacenter) : { nodeIdentities: [], policies: [] };
 		const input: AclTokenInput = {
@@ -101,15 +107,17 @@ export function foundCluster(
 			nodeIdentities: grants.nodeIdentities,
 			templatedPolicies: purpose === "dns" ? [{ template: "builtin/dns", name: "", datacenters: [] }] : [],
 		};
+
 		return (await acl.setToken(input, true, own)).accessorId;
 	}
 
-	/** Creates the tokens of the tools on this machine, and returns their accessor IDs. */
+	/** Creates the tokens for the tools on this machine, unless they exist. Returns their accessor IDs. */
 	async function toolTokensOf({ tokens }: Identity): Promise<readonly string[]> {
 		const accessorIds: string[] = [];
 		for (const tool of tools) {
 			const secretId = tokens[tool];
 			if (secretId === undefined) continue;
+
 			const known = store.acl.tokens.withSecret(secretId).value;
 			accessorIds.push((known ?? (await acl.setToken(toolTokenInput(tool, nodeName, secretId), true, own))).accessorId);
 		}
@@ -119,15 +127,16 @@ export function foundCluster(
 	const attempt = (): void => {
 		if (leadership?.leads() === false) return;
 		found().catch((error: unknown) => {
-			logger.debug("the cluster is not complete yet; trying again", { error: errorMessage(error) });
+			logger.debug("the cluster is not fully initialized yet; trying again", { error: errorMessage(error) });
 			clock.after(retryMs, attempt);
 		});
 	};
+
 	leadership?.observe(attempt);
 	attempt();
 }
 
-/** Creates a token that may do everything, unless the secret exists. */
+/** Creates a token with full permissions, unless a token with this secret already exists. */
 export async function addManagementToken(secretId: string, store: StateStore, acl: AclEndpoints): Promise<void> {
 	if (secretId === "" || store.acl.tokens.withSecret(secretId).value !== undefined) return;
 	await acl.setToken({ ...managementInput, secretId }, true, own);

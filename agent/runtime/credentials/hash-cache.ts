@@ -1,12 +1,12 @@
 import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 
-/** Limits the cached texts. The oldest one is evicted first. */
+/** The maximum number of cached hashes. The oldest is evicted first. */
 const textsMax = 1024;
 
 /**
- * Returns a hash function that caches its latest results, because a client sends the same secret with each request, and hashing it would
- * cost more than the rest of a permission check. Secrets are found by V8's own hash, which is different in each process, so the time does
- * not tell a client how much of a guessed secret is right.
+ * Wraps a hash function with a cache of its latest results. A client sends the same secret with every request, and
+ * hashing it would cost more than the rest of the permission check. Lookups use V8's string hash, which is seeded
+ * differently in each process, so timing does not reveal how much of a guessed secret is correct.
  */
 export function cacheHashes(hash: (text: string) => string): (text: string) => string {
 	const cache = new BoundedMap<string, string>({ entriesMax: textsMax });

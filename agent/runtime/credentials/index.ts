@@ -1,4 +1,4 @@
-/** The agent's own tokens, and the rights of the tokens that its clients send. */
+/** The agent's own tokens, and the permissions of the tokens that its clients send. */
 export { openAgentTokens, type ReloadableTokens } from "./agent-tokens.ts";
 export { type AutoEncrypt, startAutoEncrypt } from "./auto-encrypt.ts";
 export { createClientPermissions } from "./client-permissions.ts";

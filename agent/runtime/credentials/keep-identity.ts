@@ -10,8 +10,8 @@ type RenewalDependencies = Parameters<typeof renewCertificate>[1];
 type FollowDependencies = Parameters<typeof followCluster>[1];
 
 /**
- * Keeps the identity file of an agent up to date: its certificate, the authorities that it trusts, and on a server the key that signs
- * certificates. Returns a function that stops this.
+ * Keeps an agent's identity file up to date: its certificate, the CAs that it trusts and, on a server, the key that
+ * signs certificates. Returns a function that stops the updates.
  */
 export function keepIdentity(
 	config: RuntimeConfig,
@@ -25,14 +25,16 @@ export function keepIdentity(
 		},
 ): () => void {
 	if (config.identity === undefined) return () => {};
+
 	const { store, onChanged } = deps;
 	const { dataDir } = config;
 	const current = () => store?.enrollment.get().value;
 
-	/** Stores the key that signs certificates, so that a server can renew its own one when no other server answers. */
+	/** Stores the signing key, so that a server can renew its own certificate when no other server responds. */
 	async function keepCaKey(): Promise<void> {
 		const signer = current()?.signer;
 		if (signer === undefined) return;
+
 		await changeIdentity(dataDir, (identity) =>
 			identity.authorityKey === undefined || identity.authorityKey.sealed === signer.sealedKey
 				? identity
@@ -49,13 +51,14 @@ export function keepIdentity(
 			following.reportAgain();
 		},
 	});
+
 	const stages = followStage(config.identity, { ...deps, dataDir });
 	const following = followCluster(dataDir, {
 		...deps,
 		report: stages.report,
 		onLost: (why) => {
-			// An agent that was killed while it renewed its certificate may have one whose authority was removed meanwhile. Otherwise, only another
-			// stage can separate an agent from the servers that it sees.
+			// An agent that was killed while renewing its certificate may hold one from a CA that has since been removed.
+			// Apart from that, only a stage change can cut an agent off from the servers that it sees.
 			if (stages.report().stage !== undefined || why.includes("certificate")) renewal.lost();
 		},
 		onFollowed: async ({ signerId, spreadMs, stage, routesKeyId }) => {
@@ -65,6 +68,7 @@ export function keepIdentity(
 			await stages.enter(stage);
 		},
 	});
+
 	return () => {
 		following.stop();
 		renewal.stop();

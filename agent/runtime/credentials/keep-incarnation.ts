@@ -2,7 +2,10 @@ import { changeIdentity, followIncarnations, incarnationTag } from "../../securi
 import type { AgentContext } from "../agent-context.ts";
 import type { LanPool } from "../pool/index.ts";
 
-/** Keeps the incarnation of the cluster in the agent's identity file and in its gossip tags, from which all parts choose their servers. */
+/**
+ * Stores the cluster's incarnation in the agent's identity file and gossip tags. All components use those tags to
+ * choose their servers.
+ */
 export function keepIncarnation({ config, active, clock, logger, opened }: AgentContext, pool: LanPool): void {
 	const follower = followIncarnations(config.identity ?? {}, {
 		isServer: config.server,
@@ -15,6 +18,7 @@ export function keepIncarnation({ config, active, clock, logger, opened }: Agent
 		clock,
 		logger: logger.named("agent"),
 	});
+
 	opened.push(follower.close);
 	pool.onServers(follower.changed);
 	follower.changed();

@@ -11,8 +11,9 @@ import { createClientPermissions } from "./client-permissions.ts";
 const fromThisServer = { datacenter: "", consistency: "stale", minIndex: 0, maxWaitMs: 0 } as const;
 
 /**
- * Returns the rights of global tokens for a server that does not copy them from the primary datacenter. `acl` reads them there. The policies
- * and roles are this server's copies, so that their changes count as soon as they are copied.
+ * Resolves the permissions of global tokens on a server that does not replicate them from the primary datacenter. `acl`
+ * reads the tokens from there. Policies and roles come from this server's replicas, so changes to them apply as soon as
+ * they are replicated.
  */
 export function primaryPermissions({
 	config,
@@ -38,9 +39,10 @@ export function primaryPermissions({
 
 function copiedGrants(tables: AclTables, { token, policies }: AclExpandedToken): Granted | undefined {
 	const idsOf = (links: readonly { readonly id: string }[]) => links.map(({ id }) => id);
-	// Policies that stand for identities and templates are in no table.
+	// The synthetic policies for identities and templates are not stored in any table.
 	const stored = policies.filter(({ createIndex }) => createIndex > 0);
 	const content = { ...token, policies: idsOf(token.policies), roles: idsOf(token.roles) };
+
 	const isCopied =
 		[...content.policies, ...idsOf(stored)].every((id) => tables.policies.get(id).value !== undefined) &&
 		content.roles.every((id) => tables.roles.get(id).value !== undefined);

@@ -10,8 +10,8 @@ import {
 type RecoveryToken = Pick<AgentTokens, "isRecovery">;
 
 /**
- * Accepts the agent's recovery token in addition to the tokens of the cluster. It may manage this agent and see the nodes, also while no
- * server can be reached.
+ * Accepts the agent's recovery token in addition to the cluster's tokens. The recovery token may manage this agent and
+ * read nodes, even while no server is reachable.
  */
 export function withRecoveryToken(
 	source: PermissionsSource,
@@ -22,7 +22,7 @@ export function withRecoveryToken(
 	return { permissionsOf: (secret) => (tokens.isRecovery(secret) ? recovery : source.permissionsOf(secret)) };
 }
 
-/** Works like `withRecoveryToken` for the rights that a server finds in its state. */
+/** Works like `withRecoveryToken`, but for the permissions that a server resolves from its own state. */
 export function withServerRecoveryToken(
 	source: ServerPermissions,
 	tokens: RecoveryToken,

@@ -3,27 +3,32 @@ import type { Clock } from "../../../lib/env/index.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { ClientRates } from "../../util/client-rates.ts";
 
-/** Refusals of the same address for the same reason are logged once in this time. */
+/** Rejections with the same address and reason are logged at most once per this interval. */
 const quietMs = 600_000;
 const linesPerSecondMax = 10;
-/** Number of addresses and reasons that are remembered; the oldest is then forgotten. */
+/** The maximum number of address and reason pairs to remember. The oldest is forgotten first. */
 const rememberedMax = 1_000;
 const whyLengthMax = 200;
 
-/** Returns a function that logs refused requests of new agents. Strangers can send any number of them, so most are only counted. */
+/**
+ * Returns a function that logs rejected join requests. Anyone can send any number of them, so most are only counted.
+ */
 export function refusalLog(clock: Clock, logger: Logger): (from: string, why: string) => void {
 	const logged = new BoundedMap<string, { readonly loggedMs: number; repeated: number }>({ entriesMax: rememberedMax });
 	const rate = new ClientRates(clock);
+
 	return (from, given) => {
-		// The text may repeat a part of the request.
+		// Truncate the reason, because it may quote part of the request.
 		const why = given.slice(0, whyLengthMax);
 		const key = `${from} ${why}`;
+
 		const nowMs = clock.monotonicMs();
 		const previous = logged.peek(key);
 		if (previous !== undefined && nowMs - previous.loggedMs < quietMs) {
 			previous.repeated++;
 			return;
 		}
+
 		if (!rate.allows("all", linesPerSecondMax)) return;
 		logged.set(key, { loggedMs: nowMs, repeated: 0 });
 		const repeated = previous?.repeated ?? 0;

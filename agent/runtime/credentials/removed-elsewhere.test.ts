@@ -60,16 +60,16 @@ it("refuses what other datacenters have removed of their own, also after a faile
 			logger: silentLogger,
 		});
 	const first = await open();
-	first.look();
+	first.poolChanged();
 	await clock.advanceAsync(10_000);
-	first.look();
+	first.poolChanged();
 	expect(asked).toEqual(["dc1", "dc3", "dc1"]);
 	const certificates = [
 		...[certificate(11, "dc1"), certificate(12, "dc1"), certificate(12, "dc3")],
 		...[certificate(41, "dc4", `disco dc4 ${idOf(40)}`), certificate(51, "dc5", `disco dc5 ${idOf(50)}`)],
 	];
-	for (const { refusalOf } of [first, await open()])
-		expect(certificates.map(refusalOf)).toEqual([
+	for (const { findRefusalReason } of [first, await open()])
+		expect(certificates.map(findRefusalReason)).toEqual([
 			...["its agent was removed from datacenter dc1", undefined, "its agent was removed from datacenter dc3"],
 			...["its datacenter was removed from the cluster", undefined],
 		]);

@@ -7,12 +7,15 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 import type { StateStore } from "../../state/index.ts";
 import { allServersOf } from "../cluster/index.ts";
 
-/** The gossip tag with a hash of the agents that a server's datacenter has removed. When it changes, servers of other datacenters ask for the list. */
+/**
+ * The gossip tag that holds a hash of the agents removed from a server's datacenter. When it changes, servers in other
+ * datacenters fetch the list.
+ */
 export const removedTag = "disco_removed";
-/** Limits the IDs that are kept for one datacenter. The oldest are dropped first. */
+/** The maximum number of IDs kept per datacenter. The oldest are dropped first. */
 const idsMax = 10_000;
 const retryMs = 2_000;
-/** Number of failures in a row after which one is logged as a warning. */
+/** The number of consecutive failures after which a warning is logged. */
 const failuresQuiet = 5;
 
 /** Returns the IDs of the agents and datacenters that this datacenter has removed. */
@@ -27,16 +30,17 @@ export function removedTagOf(ids: readonly string[]): string | undefined {
 
 /** The agents that other datacenters have removed. */
 export interface RemovedElsewhere {
-	/** Returns why a certificate is refused; undefined if it is not. */
-	refusalOf(certificate: X509Certificate): string | undefined;
+	/** Returns the reason for rejecting a certificate, or undefined if it is accepted. */
+	findRefusalReason(certificate: X509Certificate): string | undefined;
 	/** Called when a member of the WAN pool has changed. */
-	look(): void;
+	poolChanged(): void;
 	close(): void;
 }
 
 /**
- * Learns which agents the other datacenters have removed, and keeps their IDs in a file, so that they stay refused while their datacenter is away.
- * A datacenter can name only its own agents, and only the primary one can name other datacenters.
+ * Learns which agents other datacenters have removed, and stores their IDs in a file, so that they are still rejected
+ * while their datacenter is unavailable. A datacenter can list only its own agents, and only the primary can list other
+ * datacenters.
  */
 export async function openRemovedElsewhere(parts: {
 	/** Undefined if nothing is stored. */
@@ -54,20 +58,23 @@ export async function openRemovedElsewhere(parts: {
 }): Promise<RemovedElsewhere> {
 	const { path, members, disk, clock, logger } = parts;
 	const removed = await readLists(parts);
-	/** The tag that each server had when it answered, by its ID. */
+	/** The tag that each server had when it last replied, by server ID. */
 	const answered = new Map<string, string>();
 	const asking = new Set<string>();
 	let failures = 0;
 	let saving: Promise<void> = Promise.resolve();
 	let timer: Timer | undefined;
 	let isClosed = false;
+
 	const has = (datacenter: string, id: string | undefined) =>
 		id !== undefined && removed.get(datacenter)?.has(id) === true;
 
 	async function learn(datacenter: string, address: string): Promise<void> {
 		const ids = await parts.ask(datacenter, address);
-		removed.set(datacenter, new Set([...new Set([...(removed.get(datacenter) ?? []), ...ids])].slice(-idsMax)));
+		const merged = new Set([...(removed.get(datacenter) ?? []), ...ids]);
+		removed.set(datacenter, new Set([...merged].slice(-idsMax)));
 		parts.onChanged();
+
 		if (path === undefined) return;
 		const save = () => {
 			const lists = Object.fromEntries([...removed].map(([name, each]) => [name, [...each]]));
@@ -79,13 +86,16 @@ export async function openRemovedElsewhere(parts: {
 
 	function look(): void {
 		if (isClosed) return;
+
 		const pool = members();
 		const tags = new Map(pool.map(({ tags: own }) => [own["id"], own[removedTag]]));
 		for (const id of answered.keys()) if (!tags.has(id)) answered.delete(id);
+
 		for (const { id, datacenter, address, status } of allServersOf(pool)) {
 			const tag = tags.get(id);
 			const isNews = tag !== undefined && tag !== answered.get(id) && !asking.has(id);
 			if (!isNews || status !== "alive" || datacenter === parts.datacenter || has(datacenter, id)) continue;
+
 			asking.add(id);
 			learn(datacenter, address).then(
 				() => {
@@ -109,15 +119,16 @@ export async function openRemovedElsewhere(parts: {
 	}
 
 	return {
-		refusalOf({ subjectAltName = "", issuer }) {
+		findRefusalReason({ subjectAltName = "", issuer }) {
 			const id = /URI:urn:uuid:([\da-f-]{36})/i.exec(subjectAltName)?.[1];
 			const datacenter = /DNS:(?:server|client)\.([^.,]+)\./.exec(subjectAltName)?.[1] ?? "";
+
 			if (has(datacenter, id)) return `its agent was removed from datacenter ${datacenter}`;
 			return has(parts.primaryDatacenter, /^CN=disco \S+ ([\da-f-]{36})$/im.exec(issuer)?.[1])
 				? "its datacenter was removed from the cluster"
 				: undefined;
 		},
-		look,
+		poolChanged: look,
 		close() {
 			isClosed = true;
 			timer?.cancel();
@@ -132,11 +143,12 @@ async function readLists({
 }: Parameters<typeof openRemovedElsewhere>[0]): Promise<Map<string, ReadonlySet<string>>> {
 	const bytes = path === undefined ? undefined : await disk.read(path);
 	if (bytes === undefined) return new Map();
+
 	try {
 		const lists = JSON.parse(new TextDecoder().decode(bytes)) as Record<string, readonly string[]>;
 		return new Map(Object.entries(lists).map(([datacenter, ids]) => [datacenter, new Set(ids)]));
 	} catch (error) {
-		logger.warn("a file is damaged; asking the other datacenters for its content", {
+		logger.warn("the file of removed agents is damaged; fetching the lists from the other datacenters again", {
 			path,
 			error: errorMessage(error),
 		});

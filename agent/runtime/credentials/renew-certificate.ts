@@ -21,40 +21,49 @@ import {
 
 const dayMs = 86_400_000;
 const checkMs = 60_000;
-/** An agent that reaches no server by gossip this long after its start asks the servers that it knows. */
+/**
+ * If gossip has not reached any server this long after startup, the agent contacts the servers in its identity file.
+ */
 const joinMs = 1_000;
-/** Pause after the first failure. It doubles each time, up to the maximum. */
+/** The delay after the first failure. It doubles each time, up to the maximum. */
 const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
-/** Time until the other servers know a new authority, too. */
+/** The time that the other servers need to learn about a new CA. */
 const renewalPauseMs = 1_000;
-/** The certificate is renewed when this part of its time has passed. */
+/** The certificate is renewed once this fraction of its lifetime has passed. */
 const renewedPart = 1 / 3;
 
 export interface Renewal {
 	stop(): void;
-	/** Gets a new certificate within this time, at random, if another authority has signed the present one. */
+	/**
+	 * Schedules a renewal at a random point within `withinMs` if the current certificate was signed by a different CA.
+	 */
 	signedBy(signerId: string, withinMs: number): void;
-	/** Does the same if the agent has another routes key, because the response to a renewal contains the present one. */
+	/**
+	 * Does the same if the agent's routes key is outdated, because the response to a renewal contains the current key.
+	 */
 	routesKeyIs(id: string | undefined, withinMs: number): void;
 	/**
-	 * Asks the servers of the identity file soon. For an agent that no server understands any more, because the cluster has entered another stage
-	 * while the agent was off.
+	 * Contacts the servers in the identity file soon. This is for an agent that can no longer talk to any server, because
+	 * the cluster entered a new stage while the agent was down.
 	 */
 	lost(): void;
 }
 
 /**
- * Renews the certificate of an agent whose cluster was created with `disco cluster init`, and stores it in the identity file. An agent that
- * finds no server by gossip also gets the current gossip key in this way, because the key may have been replaced while the agent was off.
+ * Renews the certificate of an agent whose cluster was created with `disco cluster init`, and stores it in the identity
+ * file. An agent that finds no server through gossip also uses a renewal to get the current gossip key, which may have
+ * been replaced while the agent was down.
  */
 export function renewCertificate(
 	{ identity: given, dataDir, advertiseAddress, ports }: RuntimeConfig,
 	parts: {
 		/** Returns `host:port` of the server ports of all other servers that gossip reaches. */
 		readonly servers: () => readonly string[];
-		/** Returns the gossip addresses of such servers. */
+		/** Returns the gossip addresses of those servers. */
 		readonly join: () => readonly string[];
-		/** Whether the state has what `Identity.founding` is for. */
+		/**
+		 * Returns whether the cluster's initial state has been written, so that `Identity.founding` is no longer needed.
+		 */
 		readonly isFounded: () => boolean;
 		/** Makes gossip use a key, and joins these agents. */
 		readonly rejoin: (gossipKey: string, addresses: readonly string[]) => Promise<void>;
@@ -66,12 +75,14 @@ export function renewCertificate(
 	},
 ): Renewal {
 	if (given === undefined) return { stop() {}, signedBy() {}, routesKeyIs() {}, lost() {} };
+
 	const { servers, join, isFounded, rejoin, onRenewed, clock, random, logger } = parts;
-	/** A server also asks itself, so that the state has the new date if it is the only one. */
+	/** A server also asks itself, so that the state records the new expiry date even if there is no other server. */
 	const own = given.kind === "server" ? [hostPort(advertiseAddress, ports.server)] : [];
-	/** Agents that were admitted together do not ask together. */
+	/** Random jitter, so that agents that were admitted together do not renew together. */
 	const delayMs = random.next() * dayMs;
-	/** The authority that has to sign the certificate; undefined if any may. */
+
+	/** The CA that must sign the certificate, or undefined if any CA will do. */
 	let signerId: string | undefined;
 	let wantedKeyId: string | undefined;
 	let soonMs: number | undefined;
@@ -81,20 +92,23 @@ export function renewCertificate(
 	let isStarting = true;
 	const backoff = new Backoff(retryDelay);
 
-	/** Returns whether the agent is connected to the other servers, as far as it knows any. */
+	/** Renews the certificate if necessary. Returns false if the agent knows other servers but is cut off from them. */
 	async function check(): Promise<boolean> {
-		// `disco cluster init` changes the file, too.
+		// Reread the file, because `disco cluster init` also changes it.
 		const identity = readIdentity(dataDir);
 		if (identity === undefined) return true;
+
 		const reached = servers();
 		const isCutOff = (isLost || reached.length === 0) && identity.servers.length > 0;
 		const isOfOther = signerId !== undefined && signerId !== signerIdOf(identity);
 		const hasOldKey =
 			wantedKeyId !== undefined && identity.routesKey !== undefined && routesKeyId(identity.routesKey) !== wantedKeyId;
 		const isDue = isOfOther || hasOldKey || clock.nowMs() >= dueMs(identity) + delayMs;
+
 		const addresses = [...(isCutOff ? identity.servers : reached), ...own];
 		if (isDue || (isCutOff && !isStarting)) await renew(identity, [...new Set(addresses)], isCutOff);
 		else await update(identity, reached);
+
 		isLost = false;
 		return !isCutOff;
 	}
@@ -102,32 +116,36 @@ export function renewCertificate(
 	async function renew(identity: Identity, addresses: readonly string[], isCutOff: boolean): Promise<void> {
 		const change = await renewedParts(identity, addresses, { nowMs: clock.nowMs(), advertiseAddress });
 		const renewed = { ...identity, ...change };
-		await changeIdentity(dataDir, (present) => ({ ...present, ...change }));
+
+		await changeIdentity(dataDir, (current) => ({ ...current, ...change }));
 		await onRenewed();
 		logger.info("renewed the certificate", { expires: new X509Certificate(renewed.certificate).validTo });
 		if (isCutOff) await rejoin(renewed.gossipKey, renewed.join);
 	}
 
 	/**
-	 * Stores the present servers, so that the next start does not depend on those that are gone, and removes what only the first start of the
-	 * cluster needed.
+	 * Stores the current servers, so that the next start does not depend on servers that are gone. Also removes the data
+	 * that only the cluster's first start needed.
 	 */
 	async function update(identity: Identity, reached: readonly string[]): Promise<void> {
 		const isDone = identity.founding !== undefined && !isStarting && isFounded();
 		const isSame = reached.length === 0 || reached.toSorted().join() === identity.servers.toSorted().join();
 		if (isSame && !isDone) return;
-		const present = isSame ? {} : { servers: reached, join: join() };
+
+		const addresses = isSame ? {} : { servers: reached, join: join() };
 		await changeIdentity(dataDir, ({ founding, ...others }) => ({
 			...others,
 			...(founding === undefined || isDone ? {} : { founding }),
-			...present,
+			...addresses,
 		}));
 	}
 
 	let timer = clock.after(0, run);
+
 	function run(): void {
 		isRunning = true;
 		soonMs = undefined;
+
 		void check()
 			.catch((error: unknown) => {
 				logger.warn("failed to renew the certificate; trying again", { error: errorMessage(error) });
@@ -136,12 +154,15 @@ export function renewCertificate(
 			.then((isWell) => {
 				isRunning = false;
 				if (isStopped) return;
-				const nextMs = isWell ? checkMs : isStarting ? joinMs : backoff.nextMs();
+
+				let nextMs = checkMs;
+				if (!isWell) nextMs = isStarting ? joinMs : backoff.nextMs();
 				if (isWell || isStarting) backoff.reset();
 				isStarting = false;
 				timer = clock.after(soonMs ?? nextMs * (0.5 + random.next()), run);
 			});
 	}
+
 	function hurry(withinMs: number): void {
 		soonMs = renewalPauseMs + random.next() * withinMs;
 		if (isRunning) return;
@@ -173,8 +194,8 @@ export function renewCertificate(
 }
 
 /**
- * Gets a new certificate, and returns the fields of the identity that change with it. A server signs it itself if no other one answers, because
- * after a long time without power no server could ask another one.
+ * Gets a new certificate, and returns the identity fields that change with it. If no other server responds, a server
+ * signs the certificate itself, because after a long power outage no server would be able to ask another.
  */
 async function renewedParts(
 	identity: Identity,
@@ -183,14 +204,17 @@ async function renewedParts(
 ): Promise<Partial<Identity>> {
 	const { node, nodeId, tokens } = identity;
 	const applicant = { node, nodeId, privateKey: createPrivateKey(identity.privateKey) };
+
 	try {
 		const admission = await askToRenew(identity, servers, applicant, tokens.agent);
-		// Its gossip key and addresses would separate this agent from its own servers.
+
+		// The gossip key and addresses of an older incarnation would cut this agent off from its own servers.
 		if ((admission.incarnation ?? 0) < (identity.incarnation ?? 0))
 			throw new DiscoError(
 				"INCARNATION_FORMER",
-				"a server answered that has the data from before this cluster was restored; stop it",
+				"the reply came from a server that still has the data from before this cluster was restored; stop that server",
 			);
+
 		const { authorities, certificate, gossipKey, join, stage, routesKey } = admission;
 		return {
 			authorities,

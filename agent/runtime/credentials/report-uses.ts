@@ -5,18 +5,20 @@ import type { AclEndpoints } from "../../endpoints/index.ts";
 import type { UseLog } from "../../security/policy/index.ts";
 
 const pauseMs = 10_000;
-/** After this many pauses, everything is reported again, because another leader may have been elected. */
+/** After this many intervals, everything is reported again, because a new leader may have been elected. */
 const repeatAfter = 30;
-/** The same while known uses continue, so that the leader knows that they do. */
+/**
+ * The shorter limit that applies while known uses keep occurring, so that the leader knows that they are still active.
+ */
 const renewAfter = 6;
 
 /**
- * Reports to the leader which requests only the default policy allows, so that `disco acl suggest` can suggest rules for all agents of the
- * datacenter. Returns a function that ends the reports.
+ * Reports to the leader which requests are allowed only by the default policy, so that `disco acl suggest` can suggest
+ * rules for all agents in the datacenter. Returns a function that stops the reports.
  */
 export function reportUses(parts: {
 	readonly uses: UseLog;
-	/** Notes what tokens need although no request shows it. Called every minute. */
+	/** Records permissions that tokens need even though no request shows it. Called every minute. */
 	readonly noteOthers: () => Promise<void>;
 	readonly acl: () => AclEndpoints | undefined;
 	readonly token: () => string;
@@ -43,15 +45,21 @@ export function reportUses(parts: {
 				({ minute } = uses);
 				await noteOthers();
 			}
+
 			const { version, noted } = uses;
-			if (version === 0 || (version === reported && ++quiet < (noted === notedBefore ? repeatAfter : renewAfter)))
-				return;
+			if (version === 0) return;
+
+			const quietMax = noted === notedBefore ? repeatAfter : renewAfter;
+			if (version === reported && ++quiet < quietMax) return;
+
 			await acl()?.reportUses(uses.list(), { datacenter: "", token: token() });
 			reported = version;
 			notedBefore = noted;
 			quiet = 0;
 		} catch (error) {
-			logger.debug("failed to report what tokens do without a rule; trying again", { error: errorMessage(error) });
+			logger.debug("failed to report token uses that have no matching rule; trying again", {
+				error: errorMessage(error),
+			});
 		}
 	}
 

@@ -43,7 +43,7 @@ it("limits the requests of an address, and logs the same refusal once in ten min
 	const { clock, lines, ask, askedCount } = refusingServer();
 	const refused = { error: "the join token is unknown or was revoked", mayChange: false };
 	for (let count = 0; count < 10; count++) expect(await ask()).toEqual(refused);
-	expect(await ask()).toEqual({ error: expect.stringContaining("too many agents ask to join"), mayChange: true });
+	expect(await ask()).toEqual({ error: expect.stringContaining("too many join requests"), mayChange: true });
 	expect(askedCount()).toBe(10);
 	expect(await ask("{}\n", "10.0.0.10")).toEqual(refused);
 	expect(lines.filter((line) => line.includes("unknown or was revoked"))).toHaveLength(2);

@@ -12,15 +12,16 @@ import {
 import { ClientRates } from "../../util/client-rates.ts";
 import { refusalLog } from "./refusal-log.ts";
 
-/** A new agent sends its request within this time. */
+/** A new agent must send its request within this time. */
 const requestMsMax = 5_000;
-/** Limits the requests of one address, because admitting an agent takes several writes. */
+/** The rate limit per address, because admitting an agent takes several writes. */
 const requestsPerSecondMax = 10;
 const newline = 0x0a;
 
 /**
- * Returns a function that answers one request of a new agent. `binding` is a value that only the two sides of the connection know. The agent
- * has signed it with its key, and the leader checks the signature, so a request that was recorded elsewhere is refused.
+ * Returns a function that handles one join request from a new agent. `binding` is a value that only the two ends of the
+ * connection know. The agent signs it with its key and the leader verifies the signature, so a request replayed from
+ * another connection is rejected.
  */
 export function serveJoin(parts: {
 	readonly enrollment: () => EnrollmentEndpoints | undefined;
@@ -38,6 +39,7 @@ export function serveJoin(parts: {
 		const key = sealKey();
 		if (endpoints === undefined || key === undefined)
 			return { error: "this server does not admit new agents", mayChange: true };
+
 		const seen = { binding: Buffer.from(value).toString("base64"), from: from.replace(/^::ffff:/i, "") };
 		const applicant = { ...request, ...seen, fromProof: addressProof(seen, key) };
 		return { error: "", admission: await endpoints.admit(applicant, { datacenter: "", token: "" }) };
@@ -45,28 +47,29 @@ export function serveJoin(parts: {
 
 	return async (connection, binding) => {
 		const timer = clock.after(requestMsMax, () => void connection.close());
+
 		let reply: JoinResponse;
 		try {
 			const line = await firstLine(connection);
 			timer.cancel();
-			// The agent has only looked at the certificates.
+			// The agent connected only to inspect the certificates.
 			if (line === "") return;
+
 			if (!rates.allows(connection.remote.host, requestsPerSecondMax))
-				throw new DiscoError(
-					"JOIN_LIMITED",
-					"too many agents ask to join from this address; try again in some seconds",
-				);
+				throw new DiscoError("JOIN_LIMITED", "too many join requests from this address; try again in a few seconds");
 			reply = await response(decodeJoinRequest(line), binding, connection.remote.host);
 		} catch (error) {
 			timer.cancel();
 			const why = errorMessage(error);
 			logRefusal(connection.remote.host, why);
-			// Other errors than ours may say more than a stranger should know.
+
+			// Errors other than our own may reveal more than an unauthenticated caller should know.
 			reply = {
-				error: error instanceof DiscoError ? why : "the server failed; its log says why",
+				error: error instanceof DiscoError ? why : "the server failed; see its log for the reason",
 				mayChange: errorCode(error) !== "JOIN_REFUSED",
 			};
 		}
+
 		await connection.write(Buffer.from(JSON.stringify(reply)));
 	};
 }

@@ -13,8 +13,8 @@ const replicationMsMax = 10_000;
 const pollMs = 50;
 
 /**
- * Returns this server's own management token, and creates it at the first call. Access to the data directory is enough, because a server stores
- * the secrets of all tokens there. Error: `PERMISSION_DENIED`.
+ * Returns this server's own management token, creating it on the first call. Access to the data directory is sufficient
+ * proof, because a server stores the secrets of all tokens there. Fails with `PERMISSION_DENIED`.
  */
 export async function serverLogin(
 	proof: string,
@@ -24,23 +24,25 @@ export async function serverLogin(
 	const acl = server?.endpoints.acl;
 	if (server === undefined || acl === undefined || config.dataDir === "")
 		throw denied("this agent is not a server of a secure cluster");
+
 	await unlink(loginProofPath(config.dataDir, proof)).catch((error: unknown) => {
 		throw errorCode(error) === "ENOENT" ? denied("the proof is not in this server's data directory") : error;
 	});
 
-	// With an existing token, the leader checks the next requests like any other, so it may run an older release.
+	// Act with an existing token, so that the leader can check the following requests like any others, even if it runs an
+	// older release.
 	const localTokens = () => server.engine.store.acl.tokens;
 	const sponsor = await replicated(() => localTokens().list().value.find(isLastingManager), clock);
-	if (sponsor === undefined) throw denied("this server knows no management token; see disco acl bootstrap -h");
+	if (sponsor === undefined) throw denied("this server has no management token; see disco acl bootstrap -h");
 
 	const token = await ownToken(acl, loginTokenDescription(config.nodeName), sponsor.secretId);
-	logger.warn("gave a management token to disco login", { accessor: token.accessorId });
+	logger.warn("issued a management token to disco login", { accessor: token.accessorId });
 
 	await replicated(() => localTokens().get(token.accessorId).value, clock);
 	return token.secretId;
 }
 
-/** Finds or creates the token at the leader, because this server's state is incomplete after a restart. */
+/** Finds or creates the token on the leader, because this server's state is incomplete after a restart. */
 async function ownToken(acl: AclEndpoints, description: string, sponsor: string): Promise<AclToken> {
 	const options = { datacenter: "", token: sponsor };
 	const filter = { policy: globalManagement.id, includeGlobal: true };

@@ -6,7 +6,10 @@ import { type AgentTokenName, agentTokenNames } from "../../local/index.ts";
 /** Tokens that were set through the API. A missing or empty one was never set. */
 export type KeptTokens = Readonly<Partial<Record<AgentTokenName, string>>>;
 
-/** Stores the tokens that were set through the API, in the format of Consul, so that an agent can continue with a data folder of Consul. */
+/**
+ * Stores the tokens that were set through the API. It uses Consul's format, so that an agent can take over a Consul
+ * data directory.
+ */
 export interface TokensFile {
 	/** Fails with `TOKENS_FILE_INVALID`. */
 	read(): Promise<KeptTokens>;
@@ -15,7 +18,7 @@ export interface TokensFile {
 
 const fileName = "acl-tokens.json";
 
-/** Name of the recovery token in files of Consul before 1.11. */
+/** The name that Consul used for the recovery token before 1.11. */
 const olderRecoveryName = "agent_master";
 
 export function openTokensFile(dataDir: string, disk: Disk): TokensFile {
@@ -34,13 +37,14 @@ export function openTokensFile(dataDir: string, disk: Disk): TokensFile {
 	};
 }
 
-/** The errors name the file, but never contain its content, which is secret. */
+/** Parses the file. Errors include its path, but never its content, which is secret. */
 function parse(content: Uint8Array, path: string): KeptTokens {
 	const fail = (what: string) =>
 		new DiscoError(
 			"TOKENS_FILE_INVALID",
 			`${path} ${what}; correct it, or delete it and set the agent's tokens again with \`disco acl set-agent-token\``,
 		);
+
 	let value: unknown;
 	try {
 		value = JSON.parse(new TextDecoder().decode(content));
@@ -48,12 +52,14 @@ function parse(content: Uint8Array, path: string): KeptTokens {
 		throw fail("is not JSON");
 	}
 	if (typeof value !== "object" || value === null || Array.isArray(value)) throw fail("is not a JSON object");
+
 	const found = new Map(Object.entries(value));
 	if (!found.has("agent_recovery")) found.set("agent_recovery", found.get(olderRecoveryName) ?? "");
+
 	return Object.fromEntries(
 		agentTokenNames.map((name) => {
 			const token: unknown = found.get(name) ?? "";
-			if (typeof token !== "string") throw fail(`has a value for "${name}" that is not a text`);
+			if (typeof token !== "string") throw fail(`has a value for "${name}" that is not a string`);
 			return [name, token];
 		}),
 	);

@@ -27,14 +27,14 @@ it.each([
 	[
 		"expired yesterday",
 		{ days: 365, ageDays: 366 },
-		["error the agent's certificate has expired, and others refuse it"],
+		["error the agent's certificate has expired, and peers reject it"],
 	],
 	["has a short life, and is renewed in time", { days: 3, ageDays: 2 }, []],
 	["has a short life, and is late", { days: 90, ageDays: 85 }, ["warn the agent's certificate expires soon"]],
 	[
 		"has an authority that expires first",
 		{ days: 365, ageDays: 80, authorityDays: 90 },
-		["warn the authority of the agent's certificate expires soon"],
+		["warn the CA of the agent's certificate expires soon"],
 	],
 ])("a certificate that %s", (_, given, expected) => {
 	const own = certificate(given);
@@ -53,7 +53,7 @@ it("warns once a day, and immediately about another certificate", () => {
 	clock.advance(dayMs);
 	expect(lines).toEqual(["s1.pem", "s1.pem"]);
 	own = { ...certificate({ days: 365, ageDays: 340 }), source: "other.pem" };
-	watch.look();
+	watch.recheck();
 	clock.advance(0);
 	expect(lines).toEqual(["s1.pem", "s1.pem", "other.pem"]);
 	watch.stop();

@@ -4,29 +4,32 @@ import type { Logger } from "../../../lib/log/index.ts";
 
 const dayMs = 86_400_000;
 const checkMs = 3_600_000;
-/** Certificates with a short life are renewed by programs. Warn only if they are late: in the last part of its time. */
+/**
+ * Short-lived certificates are renewed automatically, so warn only if renewal is overdue: in this last fraction of the
+ * lifetime.
+ */
 const latePart = 1 / 8;
 
-/** A certificate that this agent shows to others. */
+/** A certificate that this agent presents to others. */
 export interface OwnCertificate {
-	/** The file, for the log. */
+	/** The file name to show in the log. */
 	readonly source: string;
 	/** PEM text, which begins with the agent's certificate. */
 	readonly pem: string;
-	/** The authorities that the agent trusts, in PEM. */
+	/** The CAs that the agent trusts, in PEM. */
 	readonly authorities: readonly string[];
-	/** The next step if it expires, and if its authority does. */
+	/** The advice to log when the certificate expires, and when its CA does. */
 	readonly renewal: { readonly certificate: string; readonly authority: string };
 }
 
-/** The next steps for certificates in files. */
+/** The advice for certificates that are loaded from files. */
 export const renewalOfFiles = {
 	certificate: "replace the file, and run disco reload",
-	authority: "create a new authority, and trust both until all certificates are replaced (docs/operate/tls.md)",
+	authority: "create a new CA, and trust both until all certificates are replaced (docs/operate/tls.md)",
 };
-/** The next steps for certificates that servers have signed. */
+/** The advice for certificates that the servers have signed. */
 export const renewalByServers = {
-	certificate: "the agent renews it by itself; its log says why that fails",
+	certificate: "the agent renews it automatically; see its log for why renewal is failing",
 	authority: "run disco cluster rotate ca",
 };
 
@@ -36,7 +39,7 @@ export interface CertificateProblem {
 	readonly fields: Readonly<Record<string, string>>;
 }
 
-/** Returns the certificates, and their authorities, that have expired or will expire soon. */
+/** Returns a problem for each certificate or CA that has expired or will expire soon. */
 export function certificateProblems(
 	certificates: readonly OwnCertificate[],
 	{ nowMs, warningDays }: { readonly nowMs: number; readonly warningDays: number },
@@ -45,44 +48,52 @@ export function certificateProblems(
 	for (const { source, pem, authorities, renewal } of certificates) {
 		const own = new X509Certificate(pem);
 		const issuers = authorities.flatMap(blocksOf).filter((each) => own.checkIssued(each) && !sameAs(own, each));
-		// Several authorities can have the same name while one replaces the other: the last one counts.
+		// Several CAs can have the same name while one is replacing another. Use the one that expires last.
 		const [issuer] = issuers.sort((a, b) => Date.parse(b.validTo) - Date.parse(a.validTo));
+
 		const shown = [{ what: "the agent's certificate", certificate: own, next: renewal.certificate }];
 		if (issuer !== undefined)
-			shown.push({ what: "the authority of the agent's certificate", certificate: issuer, next: renewal.authority });
+			shown.push({ what: "the CA of the agent's certificate", certificate: issuer, next: renewal.authority });
+
 		for (const { what, certificate, next } of shown) {
 			const { validFrom, validTo, fingerprint256 } = certificate;
 			const endMs = Date.parse(validTo);
 			const lifeMs = endMs - Date.parse(validFrom);
 			if (endMs - nowMs > Math.min(warningDays * dayMs, lifeMs * latePart) || problems.has(fingerprint256)) continue;
+
 			const hasExpired = endMs <= nowMs;
 			problems.set(fingerprint256, {
 				level: hasExpired ? "error" : "warn",
-				text: `${what} ${hasExpired ? "has expired, and others refuse it" : "expires soon"}`,
+				text: `${what} ${hasExpired ? "has expired, and peers reject it" : "expires soon"}`,
 				fields: { file: source, expires: new Date(endMs).toISOString(), next },
 			});
 		}
 	}
+
 	return [...problems.values()];
 }
 
-/** Logs problems with the agent's certificates at the start, after each reload, and once a day. Returns functions that look again, and that stop. */
+/**
+ * Logs problems with the agent's certificates at startup, after each reload, and once a day. Call `recheck` after a
+ * reload.
+ */
 export function watchCertificates(parts: {
 	readonly certificates: () => readonly OwnCertificate[];
 	readonly warningDays: () => number;
-	/** Time until the first look, in which the agent may renew its certificate. */
+	/** The delay before the first check, which gives the agent time to renew its certificate. */
 	readonly firstMs: number;
 	readonly clock: Clock;
 	readonly logger: Logger;
-}): { readonly look: () => void; readonly stop: () => void } {
+}): { readonly recheck: () => void; readonly stop: () => void } {
 	const { certificates, warningDays, firstMs, clock, logger } = parts;
-	/** The lines of the log, and when they were written. */
+	/** Maps each logged line to the time it was logged. */
 	let logged = new Map<string, number>();
 	let timer = clock.after(firstMs, check);
 
 	function check(): void {
 		const nowMs = clock.monotonicMs();
 		const problems = certificateProblems(certificates(), { nowMs: clock.nowMs(), warningDays: warningDays() });
+
 		const present = new Map<string, number>();
 		for (const { level, text, fields } of problems) {
 			const line = `${text} ${fields["expires"]}`;
@@ -91,12 +102,13 @@ export function watchCertificates(parts: {
 			if (isDue) logger[level](text, fields);
 			present.set(line, isDue ? nowMs : sinceMs);
 		}
+
 		logged = present;
 		timer = clock.after(checkMs, check);
 	}
 
 	return {
-		look() {
+		recheck() {
 			timer.cancel();
 			timer = clock.after(0, check);
 		},

@@ -19,7 +19,7 @@ interface GaugeSources {
 /** Sampling interval for the event loop's delay, in milliseconds. */
 const delayResolutionMs = 100;
 
-/** Registers gauges of the process, of local registrations and of gossip. They cost nothing until they are read. */
+/** Registers gauges for the process, local registrations and gossip. They cost nothing until they are read. */
 export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool, clock }: GaugeSources): void {
 	metrics.gauge("runtime.alloc_bytes", () => process.memoryUsage().heapUsed);
 	metrics.gauge("runtime.sys_bytes", () => process.memoryUsage.rss());
@@ -29,19 +29,23 @@ export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool,
 	});
 	metrics.gauge("runtime.uptime_seconds", () => process.uptime());
 	observeEventLoop(metrics, clock);
+
 	metrics.gauge("agent.services", () => local.services().size);
 	metrics.gauge("agent.checks", () => local.checks().size);
 	for (const status of ["warning", "critical"]) {
 		const failing = () => [...local.checks().values()].filter(({ current }) => current.status === status);
 		metrics.gauge("agent.checks_failing", () => failing().length, { status });
 	}
+
 	metrics.gauge("version", () => 1, { version });
 	metrics.gauge("members", () => local.members().length);
+
 	const alive = (isServer: boolean) =>
 		local.members().filter(({ status, tags }) => status === "alive" && (tags["role"] === "consul") === isServer).length;
 	metrics.gauge("members.servers", () => alive(true));
 	metrics.gauge("members.clients", () => alive(false));
 	metrics.gauge("members.failed", () => local.members().filter(({ status }) => status === "failed").length);
+
 	if (pool !== undefined) {
 		metrics.gauge("memberlist.health.score", () => pool.figures().healthScore);
 		metrics.gauge("memberlist.probes", () => pool.figures().probes);
@@ -57,13 +61,15 @@ export function registerGauges(metrics: Metrics<AgentMetricName>, { local, pool,
 /** Registers metrics for the event loop's delay since the last reading and for garbage collection pauses. */
 function observeEventLoop(metrics: Metrics<AgentMetricName>, clock: Clock): void {
 	const delay = monitorEventLoopDelay({ resolution: delayResolutionMs });
-	// The histogram contains the time from one sample to the next, so the sampling interval is subtracted.
+	// The histogram records the time between samples, so subtract the sampling interval.
 	const delayMs = (ns: number) => {
-		// Sampling is the largest cost of an idle agent, so it begins with the first reading.
+		// Sampling is an idle agent's largest cost, so it does not start until the first reading.
 		delay.enable();
 		return Math.max(0, ns / 1e6 - delayResolutionMs);
 	};
-	// Register this gauge before the maximum: gauges are read in this order, and reading the maximum resets the histogram.
+
+	// Register this gauge before the maximum: gauges are read in this order, and reading the maximum resets the
+	// histogram.
 	metrics.gauge("runtime.event_loop_delay_p99_ms", () => delayMs(delay.percentile(99)));
 	const takeMaxMs = () => {
 		const maxMs = delayMs(delay.max);
@@ -71,11 +77,13 @@ function observeEventLoop(metrics: Metrics<AgentMetricName>, clock: Clock): void
 		return maxMs;
 	};
 	metrics.gauge("runtime.event_loop_delay_max_ms", recentPeak(takeMaxMs, clock));
+
 	const pause = metrics.sampler("runtime.gc_pause_ms");
 	const pauseNs = metrics.sampler("runtime.gc_pause_ns");
 	const total = { runs: 0, ns: 0 };
 	metrics.gauge("runtime.total_gc_runs", () => total.runs);
 	metrics.gauge("runtime.total_gc_pause_ns", () => total.ns);
+
 	new PerformanceObserver((list) => {
 		for (const { duration } of list.getEntries()) {
 			const ns = Math.round(duration * 1e6);

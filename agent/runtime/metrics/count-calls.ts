@@ -4,7 +4,7 @@ import { type Endpoints, wrapMethods } from "../../endpoints/index.ts";
 import type { ServedMethod } from "../../rpc/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
-/** Returns the endpoints of a client agent, which count their calls to the servers and those that fail. */
+/** Wraps a client agent's endpoints to count its calls to the servers, and how many of them fail. */
 export function countClientCalls<Given extends Endpoints>(endpoints: Given, metrics: Metrics<AgentMetricName>): Given {
 	const failed = (error: unknown) => {
 		const code = errorCode(error);
@@ -12,6 +12,7 @@ export function countClientCalls<Given extends Endpoints>(endpoints: Given, metr
 			metrics.count(code === "SERVER_OVERLOADED" ? "client.rpc.exceeded" : "client.rpc.failed");
 		throw error;
 	};
+
 	return wrapMethods(endpoints, (method) => (...parameters) => {
 		metrics.count("client.rpc");
 		const result = method(...parameters);
@@ -19,7 +20,7 @@ export function countClientCalls<Given extends Endpoints>(endpoints: Given, metr
 	});
 }
 
-/** Returns the methods of the server port, which count their calls. */
+/** Wraps the server port's methods to count their calls. */
 export function countServedCalls(
 	methods: ReadonlyMap<string, ServedMethod>,
 	metrics: Metrics<AgentMetricName>,
@@ -31,5 +32,6 @@ export function countServedCalls(
 			return method.answer(argument, call);
 		},
 	});
+
 	return new Map([...methods].map(([name, method]) => [name, counted(method)]));
 }

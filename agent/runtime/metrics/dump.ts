@@ -3,7 +3,7 @@ import type { Aggregate, Gauge, Metrics, MetricsReport } from "../../../lib/metr
 import type { TelemetryConfig } from "../../config/index.ts";
 import { metricFilter } from "./agent-gauges.ts";
 
-/** Writes the metrics on every SIGUSR1, as Consul does. Returns a function that stops it. */
+/** Writes the metrics on every SIGUSR1, as Consul does. Returns a function that removes the signal handler. */
 export function dumpOnSignal(
 	metrics: Pick<Metrics, "report">,
 	telemetry: TelemetryConfig,
@@ -14,6 +14,7 @@ export function dumpOnSignal(
 		gaugeHost: telemetry.disableHostname ? "" : hostname(),
 		isShown: metricFilter(telemetry.filter),
 	};
+
 	const dump = () => write(dumpText(metrics.report(), names));
 	process.on("SIGUSR1", dump);
 	return () => void process.off("SIGUSR1", dump);
@@ -26,11 +27,13 @@ export function dumpText(
 ): string {
 	const { prefix, gaugeHost, isShown } = names;
 	const time = `${new Date(intervalStartMs).toISOString().slice(0, 19).replace("T", " ")} +0000 UTC`;
+
 	const line = (kind: string, host: string, { name, labels }: Gauge | Aggregate, value: string) => {
 		if (!isShown(`${prefix}.${name}`)) return "";
 		const values = Object.values(labels).map((each) => each.replaceAll(/[\s:]/g, "_"));
 		return `[${time}][${kind}] '${[prefix, host, name, ...values].filter((each) => each !== "").join(".")}': ${value}\n`;
 	};
+
 	return [
 		...gauges.map((each) => line("G", gaugeHost, each, each.value.toFixed(3))),
 		...counters.map((each) => line("C", "", each, aggregateText(each))),

@@ -8,19 +8,22 @@ const counters = { alive: "serf.member.join", failed: "serf.member.failed", left
 /** A member flaps if it returns within this time after its failure, as in Serf. */
 const flapMs = 60_000;
 
-/** Returns a function that counts members that join, fail or leave. Call it with each change of a member. */
+/** Returns a function that counts members that join, fail or leave. Call it whenever a member changes. */
 export function countMemberEvents(
 	metrics: Metrics<AgentMetricName>,
 	clock: Clock,
 ): (member: Pick<AgentMemberRecord, "name" | "status">) => void {
 	const known = new Map<string, keyof typeof counters>();
 	const failedAtMs = new Map<string, number>();
+
 	return ({ name, status }) => {
-		// A leaving member is counted when it has left.
+		// A leaving member is not counted until it has left.
 		if (status === "leaving" || (known.get(name) ?? "left") === status) return;
+
 		if (status === "left") known.delete(name);
 		else known.set(name, status);
 		metrics.count(counters[status]);
+
 		const nowMs = clock.monotonicMs();
 		if (status === "alive" && nowMs - (failedAtMs.get(name) ?? Number.NEGATIVE_INFINITY) < flapMs)
 			metrics.count("serf.member.flap");

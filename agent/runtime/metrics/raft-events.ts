@@ -4,18 +4,18 @@ import type { LogState } from "../../raft/index.ts";
 import type { AgentMetricName } from "./table.ts";
 
 const lookMs = 500;
-/** A leader without followers has no elections to miss. */
+/** A leader without followers has no elections to miss, so it polls less often. */
 const aloneLookMs = 2_000;
 
 export interface RaftSources {
 	readonly state: () => Pick<LogState, "role" | "term">;
-	/** Returns for each follower how long its answer to the leader is overdue, in milliseconds. Called only on the leader. */
+	/** Returns how long each follower's reply to the leader is overdue, in milliseconds. Called only on the leader. */
 	readonly overdueMs: () => readonly number[];
-	/** Returns the part of the time since the last call in which the main thread was busy, from 0 to 1. */
+	/** Returns the fraction of time since the last call that the main thread was busy, from 0 to 1. */
 	readonly busyPart: () => number;
 }
 
-/** Records the metrics that Consul's alerts use for elections and for the load of a server. Returns a function that stops it. */
+/** Records the election and server load metrics that Consul's alerts use. Returns a function that stops recording. */
 export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSources, clock: Clock): () => void {
 	let last: ReturnType<RaftSources["state"]> = { role: "stopped", term: 0 };
 	let timer = clock.after(0, look);
@@ -28,10 +28,11 @@ export function watchRaft(metrics: Metrics<AgentMetricName>, sources: RaftSource
 
 		// A follower that learns of a new term stays a follower.
 		const isNew = role !== last.role || (role === "leader" && term !== last.term);
-		// Most elections end between two looks.
+		// Most elections finish between two polls, so count the candidacy that was missed.
 		if (isNew && role === "leader" && last.role !== "candidate") metrics.count("raft.state.candidate");
 		if (isNew && role !== "stopped" && role !== "failed") metrics.count(`raft.state.${role}`);
 		last = { role, term };
+
 		for (const ms of overdueMs ?? []) metrics.sample("raft.leader.lastContact", ms);
 		const busy = sources.busyPart();
 		metrics.sample("raft.thread.main.saturation", busy);

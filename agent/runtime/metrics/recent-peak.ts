@@ -3,8 +3,9 @@ import type { Clock } from "../../../lib/env/index.ts";
 const windowMs = 60_000;
 
 /**
- * Returns a function that reads the greatest value of the last minute. `take` returns the greatest value since its last call, so several readers
- * (Prometheus, OTLP, a person) would otherwise miss what another one has read.
+ * Returns a function that reads the highest value of the last minute. `take` returns the highest value since its
+ * previous call, so without this, each of several readers (Prometheus, OTLP, a person) would miss the peaks that
+ * another had already taken.
  */
 export function recentPeak(take: () => number, clock: Pick<Clock, "monotonicMs">): () => number {
 	let peaks: { readonly atMs: number; readonly value: number }[] = [];

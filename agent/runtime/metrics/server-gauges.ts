@@ -18,10 +18,11 @@ interface ServerSources {
 	readonly clock: Clock;
 }
 
-/** Registers gauges of a server: Raft, the health of the servers, the catalog and what expires. */
+/** Registers a server's gauges: Raft, server health, the catalog, and expiry times. */
 export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources: ServerSources): void {
 	const { engine, cluster } = sources;
 	const { log } = engine;
+
 	metrics.gauge("raft.applied_index", () => log.state().appliedIndex);
 	metrics.gauge("raft.last_index", () => log.state().lastIndex);
 	metrics.gauge("raft.pending", () => log.state().pendingCount);
@@ -29,9 +30,10 @@ export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources:
 	metrics.gauge("raft.leader_contact_ms", () => log.state().lastContactMs);
 	metrics.gauge("raft.leader_changes", cluster.leaderChangeCount);
 	metrics.gauge("raft.peers", () => cluster.serverPool.servers().length);
+
 	const leads = () => log.state().role === "leader";
 	metrics.gauge("server.isLeader", () => Number(leads()));
-	// Only the leader knows the health of the others. Values that are not a number are left out.
+	// Only the leader knows the other servers' health. A gauge that returns NaN is omitted.
 	const health = () => (leads() ? cluster.serverPool.health() : undefined);
 	metrics.gauge("autopilot.healthy", () => Number(health()?.every(({ healthy }) => healthy)));
 	metrics.gauge("autopilot.failure_tolerance", () => {
@@ -41,19 +43,22 @@ export function registerServerGauges(metrics: Metrics<AgentMetricName>, sources:
 		return Math.max(0, healthyCount - Math.floor(voters.length / 2) - 1);
 	});
 	metrics.gauge("autopilot.lost_servers", () => engine.store.autopilot().value?.lostServers?.length ?? 0);
+
 	registerCatalogGauges(metrics, sources);
+
 	const { etcd } = engine;
 	if (etcd !== undefined) {
 		metrics.gauge("etcd.reachable", () => Number(etcd.log.figures().isReachable));
-		// A gauge without a number is left out, so that an unknown size does not look like an empty database.
+		// Omit the gauge while the size is unknown, so that it does not look like an empty database.
 		metrics.gauge("etcd.database_bytes", () => etcd.log.figures().databaseBytes || Number.NaN);
 		metrics.gauge("etcd.snapshot_bytes", () => etcd.log.figures().snapshotBytes);
 		metrics.gauge("etcd.no_space", () => Number(etcd.log.figures().hasNoSpace));
 	}
+
 	registerExpiryGauges(metrics, sources);
 }
 
-/** Records the elections and the load of a server. Returns a function that stops it. */
+/** Records a server's elections and load. Returns a function that stops recording. */
 export function watchServer(
 	metrics: Metrics<AgentMetricName>,
 	{ log, raft }: ServerSources["engine"],
@@ -62,7 +67,8 @@ export function watchServer(
 	let before = performance.eventLoopUtilization();
 	const sources: RaftSources = {
 		state: () => log.state(),
-		// Consul's leader contacts idle followers much more often than ours, and the limits of its alerts assume that.
+		// Consul's leader contacts idle followers much more often than ours, and its alert thresholds assume that, so
+		// subtract our heartbeat interval.
 		overdueMs: () =>
 			raft?.log.cluster().followers.map(({ silentMs }) => Math.max(0, silentMs - raft.heartbeatPauseMs)) ?? [],
 		busyPart() {
@@ -72,6 +78,7 @@ export function watchServer(
 			return utilization;
 		},
 	};
+
 	return watchRaft(metrics, sources, clock);
 }
 
@@ -82,6 +89,7 @@ function registerCatalogGauges(metrics: Metrics<AgentMetricName>, { engine: { st
 		if (counted.at !== store.changes) counted = { at: store.changes, usage: store.catalogUsage().value };
 		return counted.usage;
 	};
+
 	metrics.gauge("state.nodes", () => usage().nodes);
 	metrics.gauge("state.services", () => usage().services);
 	metrics.gauge("state.service_instances", () => usage().instances);
@@ -97,22 +105,27 @@ function registerExpiryGauges(metrics: Metrics<AgentMetricName>, { engine: { sto
 		const soon = store.acl.tokens.expired(nowMs + dayMs, expiringMax);
 		return soon.filter(({ expiresMs = 0 }) => expiresMs > nowMs).length;
 	});
+
 	metrics.gauge("acl.tokens.next_expiry", () => {
 		const [next] = store.acl.tokens.expired(Number.MAX_SAFE_INTEGER, 1);
 		return next?.expiresMs === undefined ? Number.NaN : Math.max(0, next.expiresMs - clock.nowMs()) / 1000;
 	});
+
 	metrics.gauge(
 		"mesh.active-root-ca.expiry",
 		secondsLeft(() => store.authority().value?.certificate, clock),
 	);
 }
 
-/** Returns a function that returns how long a certificate (PEM) is still valid, in seconds; NaN if there is none. */
+/**
+ * Returns a function that computes how many seconds a PEM certificate remains valid, or NaN if there is no certificate.
+ */
 export function secondsLeft(certificate: () => string | undefined, clock: Clock): () => number {
 	let read: { readonly pem: string; readonly endMs: number } | undefined;
 	return () => {
 		const pem = certificate();
 		if (pem === undefined) return Number.NaN;
+
 		if (read?.pem !== pem) read = { pem, endMs: Date.parse(new X509Certificate(pem).validTo) };
 		return Math.round((read.endMs - clock.nowMs()) / 1000);
 	};

@@ -9,11 +9,12 @@ import type { AgentMetricName } from "./table.ts";
 const intervalMs = 10_000;
 /** Tools have this long to finish their work on a change and to report it. */
 const completeMs = 30_000;
-/** Maximum number of changes in an interval. Further ones are not measured. */
+/** The maximum number of changes per interval. Any more are not measured. */
 const changesMax = 1_000;
 
 /**
- * Measures the way of each change on the leader, half a minute after the change, and passes it to `send`. Returns a function that ends it.
+ * Measures on the leader how each change propagated, half a minute after the change, and passes the traces to `send`.
+ * Returns a function that stops measuring.
  */
 export function traceChanges(parts: {
 	readonly consumers: Pick<ConsumerEndpoints, "traces">;
@@ -41,6 +42,7 @@ export function traceChanges(parts: {
 		const sinceMs = Math.max(measuredMs, untilMs - completeMs);
 		if (untilMs <= sinceMs) return;
 		measuredMs = untilMs;
+
 		const read = { datacenter: "", token: "", consistency: "default", minIndex: 0, maxWaitMs: 0 } as const;
 		const { value } = await consumers.traces({ sinceMs, untilMs, limit: changesMax }, read);
 		for (const trace of value) observe(trace);

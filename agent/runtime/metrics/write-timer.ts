@@ -2,7 +2,7 @@ import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { WriteTimer } from "../server-endpoints.ts";
 import type { AgentMetricName } from "./table.ts";
 
-/** Maps kinds of commands to Consul's metrics. All other kinds are only in `raft.commitTime`. */
+/** Maps command kinds to Consul's metrics. All other kinds are recorded only in `raft.commitTime`. */
 const names: Readonly<Partial<Record<Parameters<WriteTimer>[0], AgentMetricName>>> = {
 	register: "catalog.register",
 	deregister: "catalog.deregister",

@@ -7,7 +7,7 @@ import type { OwnDatacenter } from "../own-datacenter.ts";
 import { type OwnKeys, ownKeys } from "../own-keys.ts";
 import { changeOf } from "./rules.ts";
 
-/** Finds the deployments that were rolled back or have failed. They are events, so the status does not list them. */
+/** Finds deployments that failed or were rolled back. They are events, so the status does not list them. */
 export class FailedDeployments {
 	readonly #readKeys: OwnKeys;
 	readonly #startedMs: number;
@@ -19,9 +19,10 @@ export class FailedDeployments {
 		this.#startedMs = context.clock.nowMs();
 	}
 
-	/** Returns those since the last call, or since the agent's start. */
+	/** Returns the deployments that have failed since the last call or, on the first call, since the agent started. */
 	async readNew(verdict: Verdict, signal: AbortSignal): Promise<readonly Change[]> {
 		if (!hasLeader(verdict)) return [];
+
 		const records = (await this.#readKeys(deploymentPrefix, signal)).value.slice(0, deploymentKeysMax);
 		const seen = this.#seen;
 		this.#seen = new Map(records.map(({ key, modifyIndex }) => [key, modifyIndex]));

@@ -1,4 +1,4 @@
-/** Sends the messages of `DISCO_NOTIFY`. This folder is loaded only if the variable is set. */
+/** Sends notifications to the receivers in `DISCO_NOTIFY`. This directory is loaded only if the variable is set. */
 
 import { setMaxListeners } from "node:events";
 import type { NotifyResult } from "../../../lib/api/index.ts";
@@ -19,8 +19,8 @@ import { Tracker } from "./tracker.ts";
 const intervalMs = 5_000;
 
 /**
- * Follows the verdict until the agent stops. Returns a function that sends a sample. `failures` gets a text for each receiver
- * whose last message was not delivered.
+ * Watches the verdict and sends notifications until the agent stops. Returns a function that sends a test message.
+ * `failures` is kept up to date with an error message for each receiver whose last notification was not delivered.
  */
 export async function startNotifying(
 	context: AgentContext,
@@ -31,10 +31,12 @@ export async function startNotifying(
 	const { config, clock, opened } = context;
 	const { notify: receivers, nodeName: node } = config;
 	const logger = context.logger.named("agent.notify");
+
 	const stopped = new AbortController();
 	const { signal } = stopped;
 	setMaxListeners(0, signal);
 	const surroundings = { variables: process.env, signal };
+
 	const outboxes = receivers.map((receiver) =>
 		createOutbox({
 			name: receiver.name,
@@ -49,17 +51,22 @@ export async function startNotifying(
 			signal,
 		}),
 	);
+
 	const group = markOf(
 		receivers
 			.map(({ url }) => url)
 			.sort()
 			.join(),
 	);
+
 	const file = await openReportedFile(config.dataDir, logger);
 	const tracker = new Tracker(node, file.stored);
 	const deployments = new FailedDeployments(context, datacenter);
 	let saved = Promise.resolve();
-	/** While no receiver has the last changes, the file stays as it was, so that the next agent finds them again. */
+	/**
+	 * Until a receiver has the latest changes, the file is not updated, so that a restarted agent finds those changes
+	 * again.
+	 */
 	let hasUnsent = false;
 
 	function recordDelivery({ Receiver, Error: reason }: NotifyResult): void {
@@ -67,7 +74,10 @@ export async function startNotifying(
 		else failures.set(Receiver, `a notification did not reach ${Receiver} of DISCO_NOTIFY: ${reason}`);
 	}
 
-	/** The other agents learn only of delivered messages. While all receivers are out of reach, they report as if this agent were gone. */
+	/**
+	 * Tells the other agents which problems this agent has reported, counting only delivered messages. While all
+	 * receivers are unreachable, the others report as if this agent were gone.
+	 */
 	function announce(): void {
 		if (failures.size === receivers.length) datacenter.pool?.setTag(notifyTag, "failing");
 		else if (!hasUnsent) datacenter.pool?.setTag(notifyTag, tagOf(group, tracker.claims()));
@@ -88,12 +98,15 @@ export async function startNotifying(
 			datacenter: "",
 			withRoutes: true,
 		});
+
 		if (signal.aborted) return;
+
 		const members = datacenter.members();
 		const leader = members.find(
 			({ address, tags }) => hostPort(address, Number(tags["port"])) === verdict.Overview?.Leader,
 		);
 		const peers = peersOf(members, node, group, leader?.name);
+
 		const changes = tracker.update(verdict, peers, clock.monotonicMs(), clock.nowMs());
 		for (const post of outboxes) post(changes);
 		hasUnsent ||= changes.length > 0;
@@ -107,16 +120,18 @@ export async function startNotifying(
 
 	async function follow(): Promise<void> {
 		for (await pause(intervalMs, clock, signal); !signal.aborted; await pause(intervalMs, clock, signal)) {
-			await look().catch((error: unknown) => logger.error(`failed to look for problems: ${errorMessage(error)}`));
+			await look().catch((error: unknown) => logger.error(`failed to check for problems: ${errorMessage(error)}`));
 		}
 	}
 
 	announce();
 	void follow();
+
 	opened.push(() => {
 		stopped.abort();
 		return saved;
 	});
+
 	return async () => {
 		const results = await sendSample(receivers, node, surroundings);
 		for (const result of results) recordDelivery(result);
@@ -124,7 +139,10 @@ export async function startNotifying(
 	};
 }
 
-/** The leader reads its own state. Other agents use the token with which `disco status` works on their machine, or the agent's token. */
+/**
+ * Chooses the endpoints and token for reading the status. The leader reads its own state. Other agents use the token
+ * that `disco status` uses on their machine, or else the agent token.
+ */
 function readerOf({ active, tokens }: AgentContext, { server, endpoints, permissions }: OwnDatacenter) {
 	if (server !== undefined && (server.engine.leadership?.leads() !== false || server.cluster.leaderAddress() === ""))
 		return { endpoints: server.unguarded(), token: "" };

@@ -5,23 +5,23 @@ import type { Change, Message } from "../../../lib/notify/message.ts";
 import type { SendFailure } from "../../../lib/notify/send.ts";
 
 const changesMax = 200;
-/** These allow 226 messages a day, and ntfy.sh accepts 250. */
+/** These two limits allow 226 messages a day; ntfy.sh accepts 250. */
 const burstMax = 20;
 const refillMs = 420_000;
-/** ntfy sends no `Retry-After`, and allows another request after this time. Slack allows one a second. */
+/** ntfy sends no `Retry-After`, and allows another request after `firstMs`. Slack allows one per second. */
 const retryDelay = { firstMs: 5_000, maxMs: 300_000 };
 
 interface Dependencies {
 	readonly name: string;
 	readonly send: (content: Omit<Message, "Node">) => Promise<SendFailure | undefined>;
-	/** Called when the receiver has accepted or refused all changes. */
+	/** Called once the receiver has accepted or rejected all changes. */
 	readonly onEmpty: () => void;
 	readonly clock: Clock;
 	readonly logger: Pick<Logger, "info" | "warn" | "error">;
 	readonly signal: AbortSignal;
 }
 
-/** Returns a function that queues changes for one receiver. Changes that have to wait become one message. */
+/** Returns a function that queues changes for one receiver. Changes that have to wait are combined into one message. */
 export function createOutbox({
 	name,
 	send,
@@ -33,7 +33,7 @@ export function createOutbox({
 	let waiting: readonly Change[] = [];
 	let leftOut = 0;
 	let isSending = false;
-	/** The time at which a whole burst is allowed again. */
+	/** The time at which a full burst is allowed again. */
 	let refilledAtMs = 0;
 
 	function keep(older: readonly Change[], newer: readonly Change[]): void {
@@ -44,11 +44,14 @@ export function createOutbox({
 	async function sendAll(): Promise<void> {
 		isSending = true;
 		for (let failures = 0; waiting.length > 0; ) {
-			await pause(Math.max(0, refilledAtMs - (burstMax - 1) * refillMs - clock.monotonicMs()), clock, signal);
+			const nextAllowedMs = refilledAtMs - (burstMax - 1) * refillMs;
+			await pause(Math.max(0, nextAllowedMs - clock.monotonicMs()), clock, signal);
 			if (signal.aborted) return;
+
 			const content = { Changes: waiting, LeftOut: leftOut };
 			[waiting, leftOut] = [[], 0];
 			const failure = await send(content);
+
 			if (failure?.waitMs === undefined) {
 				if (failure === undefined) logger.info(`sent a message to ${name} of DISCO_NOTIFY`);
 				else logger.error(`dropped a message for ${name} of DISCO_NOTIFY: ${failure.reason}`);
@@ -61,6 +64,7 @@ export function createOutbox({
 				leftOut += content.LeftOut;
 				keep(content.Changes, waiting);
 			}
+
 			const delayMs = failures === 0 ? retryDelay.firstMs / 2 : backoffMs(retryDelay, failures);
 			await pause(Math.max(failure?.waitMs ?? 0, delayMs), clock, signal);
 		}

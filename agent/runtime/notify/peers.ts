@@ -2,20 +2,21 @@ import { createHash } from "node:crypto";
 import type { AgentMemberRecord } from "../../local/index.ts";
 
 /**
- * In this gossip tag, an agent lists the problems that it has reported, so that other agents do not repeat them. Gossip needs no token, no
- * leader and no disk. The value is `GROUP.OPEN.CLOSED`, and `+` follows if not all open problems fit.
+ * The gossip tag in which an agent lists the problems that it has reported, so that other agents do not repeat them.
+ * Gossip is used because it needs no token, leader or disk. The value is `GROUP.OPEN.CLOSED`, followed by `+` if not
+ * all open problems fit.
  */
 export const notifyTag = "notify";
 
-/** All tags of an agent have only 512 bytes. */
+/** The lists are short, because all of an agent's tags must fit into 512 bytes. */
 export const listedMax = 12;
 export const closedMax = 4;
 
-/** The problems of an agent, as their marks. */
+/** The problems that an agent is responsible for, each identified by its mark (see `shortMark`). */
 export interface Claims {
 	/** The agent will report the end of these problems. */
 	readonly open: readonly string[];
-	/** The agent has reported the end of these problems in the place of a failed agent. */
+	/** The agent has reported the end of these problems on behalf of a failed agent. */
 	readonly closed: readonly string[];
 	readonly hasMore: boolean;
 }
@@ -23,11 +24,11 @@ export interface Claims {
 /** The other agents that are alive and have the same receivers. */
 export interface Peers {
 	readonly claims: ReadonlyMap<string, Claims>;
-	/** The number of those that may report a problem before this agent does. */
+	/** The number of peers that get the chance to report a problem before this agent does. */
 	readonly rank: number;
 }
 
-/** Returns a hash of four characters, which is too short to reveal a URL. */
+/** Returns a four-character hash, which is too short to reveal a URL. */
 export function markOf(text: string): string {
 	return createHash("sha256").update(text).digest("base64url").slice(0, 4);
 }
@@ -38,15 +39,20 @@ export function tagOf(group: string, { open, closed, hasMore }: Claims): string 
 
 type Member = Pick<AgentMemberRecord, "name" | "status" | "tags">;
 
-/** The leader comes first, because it needs no token to see everything. The others follow by name. */
+/**
+ * Reads the peers' claims from their tags, and ranks this agent among them. The leader comes first, because it needs no
+ * token to see everything. The others follow by name.
+ */
 export function peersOf(members: readonly Member[], node: string, group: string, leader: string | undefined): Peers {
 	const claims = new Map<string, Claims>();
 	for (const { name, status, tags } of members) {
 		const [given, open = "", closed = ""] = tags[notifyTag]?.split(".") ?? [];
 		if (given !== group || name === node || status !== "alive") continue;
+
 		const marks = (text: string) => text.match(/.{4}/g) ?? [];
 		claims.set(name, { open: marks(open), closed: marks(closed), hasMore: closed.endsWith("+") });
 	}
+
 	const before = [...claims.keys()].filter((name) => name === leader || name < node);
 	return { claims, rank: node === leader ? 0 : before.length };
 }

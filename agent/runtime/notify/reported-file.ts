@@ -10,12 +10,17 @@ interface ReportedFile {
 	save(problems: readonly Reported[]): Promise<void>;
 }
 
-/** Keeps the reported problems across restarts. Errors are only logged, because a failed disk must still be reported. */
+/**
+ * Persists the reported problems across restarts. Errors are only logged, because the agent must still be able to
+ * report a failed disk.
+ */
 export async function openReportedFile(dataDir: string, logger: Pick<Logger, "warn">): Promise<ReportedFile> {
 	if (dataDir === "") return { stored: [], save: async () => {} };
+
 	const path = join(dataDir, "notified.json");
 	const warn = (verb: string, error: unknown) =>
 		logger.warn(`failed to ${verb} ${path}, so messages may be repeated: ${errorMessage(error)}`);
+
 	let last: readonly Reported[] = [];
 	try {
 		last = (JSON.parse(await readFile(path, "utf8")) as Reported[]).filter(({ Code, Subject, Text, Advice = "" }) =>
@@ -24,6 +29,7 @@ export async function openReportedFile(dataDir: string, logger: Pick<Logger, "wa
 	} catch (error) {
 		if (errorCode(error) !== "ENOENT") warn("read", error);
 	}
+
 	return {
 		stored: last,
 		async save(problems) {

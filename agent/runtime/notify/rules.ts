@@ -6,11 +6,11 @@ import { hasLeader, mayHideRoutes } from "../../../lib/api/verdict/unknown-facts
 import type { Change } from "../../../lib/notify/message.ts";
 import { isFoundByTraffic, isRoutineOrder } from "../../../lib/routes/incidents.ts";
 
-/** The part of a problem that messages have. */
+/** The fields of a problem that are included in messages. */
 export type Reported = Omit<Change, "Event">;
 
 const textLengthMax = 300;
-/** A balancer needs about this long to be sure that requests fail. */
+/** Roughly how long a balancer needs to be sure that requests are failing. */
 const detectionMs = 20_000;
 const intended: readonly ProblemCode[] = ["maintenance", "service-maintenance"];
 const silentCodes: readonly ProblemCode[] = ["balancer-silent", "registrator-silent"];
@@ -19,7 +19,7 @@ export function subjectOf({ Subject }: Reported): string {
 	return `${Subject.Kind} ${Subject.Name}`;
 }
 
-/** The severity belongs to the key, so that a warning is reported again when it becomes a failure. */
+/** The key includes the severity, so that a warning is reported again when it becomes a failure. */
 export function keyOf(problem: Reported): string {
 	return `${problem.Severity} ${problem.Code} ${subjectOf(problem)}`;
 }
@@ -28,23 +28,23 @@ export function isAboutNode({ Subject }: Reported, node: string): boolean {
 	return Subject.Kind === "node" && Subject.Name === node;
 }
 
-/** Returns whether this agent would report a problem if it lasts. */
+/** Returns whether this agent would report a problem if it persisted. */
 export function isWorthReporting(problem: Problem, verdict: Verdict, node: string, rank: number): boolean {
 	const { Code, IsDetail } = problem;
 	if (IsDetail || intended.includes(Code)) return false;
-	// The rest of the verdict is old, and a majority that this agent cannot reach may report it.
+	// Without a leader, the rest of the verdict is stale, and a quorum that this agent cannot reach may be reporting it.
 	if (!hasLeader(verdict)) return Code === "no-leader" || isAboutNode(problem, node);
-	// It does no harm that the token of a substitute cannot read everything.
+	// A standby agent's token may be unable to read everything. That is harmless, so it is not reported.
 	return rank === 0 || !unknownCodes.some((code) => code === Code);
 }
 
-/** Returns whether a route is down only because its first certificate is on its way. */
+/** Returns whether a route is down only because its first certificate is still being issued. */
 export function isRoutine(problem: Problem, verdict: Verdict, unixMs: number): boolean {
 	const routes = failingRoutesOf(problem, verdict);
 	return routes.length > 0 && routes.every((route) => isRoutineOrder(route, unixMs));
 }
 
-/** Returns for how long requests had already failed when a verdict first showed it. */
+/** Returns how long requests had already been failing when the problem first appeared in a verdict. */
 export function undetectedMs(problem: Problem, verdict: Verdict, unixMs: number): number {
 	if (!failingRoutesOf(problem, verdict).some(({ Cause }) => isFoundByTraffic(Cause))) return 0;
 	return Math.max(0, Math.min(unixMs - Date.parse(problem.Since), detectionMs));
@@ -60,13 +60,17 @@ export function mayBeHidden({ Code, Subject: { Kind, Name } }: Reported, verdict
 	const has = (code: ProblemCode) => verdict.Counts[code] !== undefined;
 	if (!hasLeader(verdict) || (verdict.Counts[Code] ?? 0) > problemsPerCodeMax) return true;
 	if (Code === "no-leader") return false;
+
 	if (Kind === "route") return mayHideRoutes(verdict);
 	if (Kind === "tool" && isOnSilentMachine(Name, Code, verdict)) return true;
 	if (Kind === "tool" || balancerCodes.includes(Code)) return has("starting") || has("routes-unknown");
 	return has(Code.includes("server") ? "servers-unknown" : "services-unknown");
 }
 
-/** The subject of a tool's problem is `NAME on HOST`. A tool that has stopped reporting has not solved its problems. */
+/**
+ * Returns whether a tool's machine has failed or stopped reporting, which does not mean that the tool's problems are
+ * solved. `subject` has the form `NAME on HOST`.
+ */
 function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overview }: Verdict): boolean {
 	const hostOf = (name: string) => name.slice(name.lastIndexOf(" on ") + " on ".length);
 	const host = hostOf(subject);
@@ -76,17 +80,21 @@ function isOnSilentMachine(subject: string, code: ProblemCode, { Problems, Overv
 	return !silentCodes.includes(code) && silent.some(({ Subject }) => hostOf(Subject.Name) === host);
 }
 
-/** A balancer forgets a route ten minutes after its last instance. That ends the problem, but the site is not back. */
+/**
+ * Returns how a problem ended. A balancer forgets a route ten minutes after its last instance is gone. That clears the
+ * problem although the site is not back, so it is reported as `removed`.
+ */
 export function endOf({ Code, Subject }: Reported, { Routes = [], Balancers = [] }: Verdict): Change["Event"] {
 	if (Code !== "route-down" || Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0)) return "ended";
 	return Routes.some(({ Address }) => Address === Subject.Name) ? "ended" : "removed";
 }
 
-/** Returns a change whose texts are short lines without control characters and passwords. */
+/** Builds a change whose texts are short single lines, without control characters or passwords. */
 export function changeOf(Event: Change["Event"], { Code, Severity, Subject, Since, Text, Advice }: Reported): Change {
 	const [step = ""] = Advice?.split("\n", 1) ?? [];
-	// A part of a procedure is useless, and a shortened command may do harm.
+	// Never shorten the advice: part of a procedure is useless, and a truncated command may do harm.
 	const advice = step === Advice && step.length <= textLengthMax ? plain(step) : "disco status";
+
 	return {
 		Event,
 		Code,

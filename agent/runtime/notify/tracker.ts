@@ -16,16 +16,27 @@ import {
 	undetectedMs,
 } from "./rules.ts";
 
+/** A problem must last this long before it is reported. */
 const lastsMs = 30_000;
+/** A problem must be absent this long before its end is reported. */
 const endedMs = 10_000;
-/** A change waits this long for others that are about to be due. */
+/** A change waits up to this long for others that will be due soon, so that they share a message. */
 const togetherMs = 12_000;
-/** Each agent leaves this much time to the one before it. It exceeds `togetherMs` and the pause between two verdicts. */
+/**
+ * The head start that each agent gives to the one ranked before it. It is longer than `batchWindowMs` and the interval
+ * between verdicts.
+ */
 const turnMs = 25_000;
-/** A problem flaps if it is reported for the third time within this time. It then ends only after `quietMs`. */
+/**
+ * A problem is flapping if it is reported for the third time within this period. It then ends only after being absent
+ * for `quietMs`.
+ */
 const flapMs = 3_600_000;
 const quietMs = 1_800_000;
-/** A problem that returns within this time continues, and each return counts as `returnMs`, so that the third occurrence is reported. */
+/**
+ * A problem that returns within this time continues where it left off. Each return adds `returnMs` to its duration, so
+ * that the third occurrence is reported.
+ */
 const lapseMs = 60_000;
 const returnMs = 10_000;
 const problemsMax = 5_000;
@@ -35,14 +46,19 @@ interface Entry {
 	readonly mark: string;
 	readonly firstMs: number;
 	absentSinceMs?: number | undefined;
-	/** The agent that will report the end; undefined until the beginning was reported. */
+	/** The agent that will report the problem's end. Undefined until its start has been reported. */
 	owner?: string | undefined;
-	/** `restored`: no verdict has had it since this agent started. `adopted`: its owner has failed. */
+	/**
+	 * `restored`: it has not appeared in a verdict since this agent started. `adopted`: its previous owner has failed.
+	 */
 	origin?: "restored" | "adopted" | undefined;
 	isFlapping?: boolean;
 }
 
-/** Decides from a series of verdicts which beginnings and ends this agent reports (docs/operate/notifications.md). */
+/**
+ * Decides from a series of verdicts when this agent reports the start or end of a problem
+ * (docs/operate/notifications.md).
+ */
 export class Tracker {
 	readonly #node: string;
 	readonly #entries = new Map<string, Entry>();
@@ -51,7 +67,7 @@ export class Tracker {
 	readonly #lapsed = new BoundedMap<string, { lastedMs: number; atMs: number }>({ entriesMax: problemsMax });
 	#closed: readonly string[] = [];
 
-	/** `reported` has the result of `reported()` from before a restart. */
+	/** `reported` is the result of `reported()` from before a restart. */
 	constructor(node: string, reported: readonly Reported[]) {
 		this.#node = node;
 		for (const problem of reported) {
@@ -70,7 +86,10 @@ export class Tracker {
 		return { open: marks.slice(-listedMax), closed: this.#closed, hasMore: marks.length > listedMax };
 	}
 
-	/** Returns the changes for one message, which are usually none. `nowMs` is monotonic, and `unixMs` is the same moment. */
+	/**
+	 * Returns the changes for one message; usually there are none. `nowMs` is monotonic time, and `unixMs` is the same
+	 * moment in Unix time.
+	 */
 	update(verdict: Verdict, peers: Peers, nowMs: number, unixMs: number): readonly Change[] {
 		this.#observe(verdict, peers.rank, nowMs, unixMs);
 		this.#followPeers(peers, hasLeader(verdict), nowMs);
@@ -87,9 +106,11 @@ export class Tracker {
 		for (const problem of verdict.Problems) {
 			const key = keyOf(problem);
 			const known = this.#entries.get(key);
+
 			if (known?.owner === undefined && !isWorthReporting(problem, verdict, this.#node, rank)) continue;
 			if (known?.owner === undefined && isRoutine(problem, verdict, unixMs)) {
-				// The start of its balancer may have come before, and must not count towards a later problem.
+				// The problem may have been seen while its balancer was starting. That time must not count towards a later
+				// problem.
 				this.#entries.delete(key);
 				this.#lapsed.delete(key);
 				continue;
@@ -102,6 +123,7 @@ export class Tracker {
 			} else if (known.owner === undefined) known.problem = problem;
 			else if (known.origin === "restored" && hasLeader(verdict)) known.origin = undefined;
 		}
+
 		for (const [key, entry] of this.#entries) {
 			if (entry.owner === undefined && !present.has(key)) {
 				this.#entries.delete(key);
@@ -111,23 +133,28 @@ export class Tracker {
 		}
 	}
 
-	/** Returns for how long a new problem counts as having lasted already. */
+	/** Returns how long a new problem counts as having already lasted, and forgets its earlier occurrence. */
 	#takeLastedMs(key: string, nowMs: number): number {
 		const lapsed = this.#lapsed.get(key);
 		this.#lapsed.delete(key);
 		return lapsed !== undefined && nowMs - lapsed.atMs <= lapseMs ? lapsed.lastedMs + returnMs : 0;
 	}
 
+	/** Updates the owner of each problem from the peers' claims, and adopts problems whose owner has failed. */
 	#followPeers({ claims, rank }: Peers, mayAdopt: boolean, nowMs: number): void {
 		const node = this.#node;
 		const owners = new Map([...claims].flatMap(([name, { open }]) => open.map((mark) => [mark, name] as const)));
 		const closed = new Set([...claims.values()].flatMap((each) => each.closed));
-		// An agent that cannot list all its problems reports for all. Two of them must not rely on each other.
+
+		// An agent that cannot list all its problems reports on behalf of all agents. If there are two, the name decides,
+		// so that they do not rely on each other.
 		const isBusy = this.claims().hasMore;
 		const [busy] = [...claims].find(([name, { hasMore }]) => hasMore && (!isBusy || name < node)) ?? [];
+
 		for (const [key, entry] of this.#entries) {
 			const { owner, mark, origin, firstMs, absentSinceMs = nowMs } = entry;
 			const other = owners.get(mark);
+
 			if (owner === node) {
 				if (origin === "restored" && closed.has(mark)) this.#entries.delete(key);
 				else if (other !== undefined && other < node) entry.owner = other;
@@ -149,27 +176,35 @@ export class Tracker {
 			nowMs,
 			togetherMs,
 		);
+
 		const changes = due.map((entry) => {
 			const key = keyOf(entry.problem);
 			const recent = (this.#reportedAtMs.get(key) ?? []).filter((atMs) => nowMs - atMs < flapMs);
 			this.#reportedAtMs.set(key, [...recent, nowMs]);
+
 			this.#closed = this.#closed.filter((mark) => mark !== entry.mark);
 			entry.owner = this.#node;
 			entry.isFlapping = recent.length >= 2;
+
 			// A warning that became a failure has not ended.
 			const milder = keyOf({ ...entry.problem, Severity: "warning" });
 			if (this.#entries.get(milder)?.absentSinceMs !== undefined) this.#entries.delete(milder);
+
 			return changeOf(entry.isFlapping ? "flapping" : "began", entry.problem);
 		});
+
 		return changes.sort((a, b) => Number(b.Severity === "failure") - Number(a.Severity === "failure"));
 	}
 
 	#end(verdict: Verdict, hasMessage: boolean, nowMs: number, unixMs: number): readonly Change[] {
-		// If a problem turns into another one, as when a failed server is removed, its end alone would look like good news.
+		// If a problem turns into another one, as when a failed server is removed, reporting only its end would look like
+		// good news.
 		const unsettled = new Set(this.#ownedBy(undefined).map(({ problem }) => subjectOf(problem)));
 		const own = this.#ownedBy(this.#node).filter(({ problem }) => !unsettled.has(subjectOf(problem)));
+
 		const dueMs = ({ absentSinceMs = Number.POSITIVE_INFINITY, isFlapping }: Entry) =>
 			absentSinceMs + (isFlapping ? quietMs : endedMs);
+
 		return dueTogether(own, dueMs, nowMs, hasMessage ? 0 : togetherMs).map((entry) => {
 			const { problem, mark, origin, absentSinceMs = nowMs } = entry;
 			this.#entries.delete(keyOf(problem));
@@ -181,7 +216,10 @@ export class Tracker {
 	}
 }
 
-/** Returns the entries that are due, but none while another one will be due within `waitMs` after the first. */
+/**
+ * Returns the entries that are due. Returns nothing while another entry will become due within `waitMs` of the first,
+ * so that they are sent together.
+ */
 function dueTogether(
 	entries: readonly Entry[],
 	dueMs: (entry: Entry) => number,

@@ -2,11 +2,14 @@ import type { Clock, Random } from "../../../lib/env/index.ts";
 import type { Endpoints } from "../../endpoints/index.ts";
 import type { Coordinate } from "../../gossip/index.ts";
 
-/** Shortest interval between two updates. Agents of large pools send fewer, so that the whole pool sends about 64 a second. */
+/**
+ * The shortest interval between two updates. Agents in large pools send less often, so that the whole pool sends about
+ * 64 per second.
+ */
 const intervalMsMin = 15_000;
 const updatesPerSecond = 64;
 
-/** Sends this node's network coordinate to the catalog at regular intervals. The returned function stops it. */
+/** Periodically sends this node's network coordinate to the catalog. Returns a function that stops the updates. */
 export function sendCoordinates(parts: {
 	readonly node: string;
 	readonly coordinate: () => Coordinate;
@@ -19,10 +22,12 @@ export function sendCoordinates(parts: {
 	const { node, endpoints, clock, random, token } = parts;
 	const update = endpoints.coordinate?.update;
 	if (update === undefined) return () => undefined;
+
 	const pauseMs = () => {
 		const intervalMs = Math.max(intervalMsMin, (parts.memberCount() / updatesPerSecond) * 1000);
 		return intervalMs * (1 + random.next());
 	};
+
 	const send = () => {
 		const { Vec, Adjustment: adjustment, Height: height, Error: error } = parts.coordinate();
 		const coordinate = { vec: [...Vec], error, adjustment, height };
@@ -30,6 +35,7 @@ export function sendCoordinates(parts: {
 		update({ node, segment: "", coordinate }, { datacenter: "", token: token() }).catch(() => undefined);
 		timer = clock.after(pauseMs(), send);
 	};
+
 	let timer = clock.after(pauseMs(), send);
 	return () => timer.cancel();
 }

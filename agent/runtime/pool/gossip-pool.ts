@@ -26,19 +26,22 @@ import { openKeyring } from "./keyring-file.ts";
 /** Size of a new gossip key. */
 const keyBytes = 32;
 
-/** The parts that every gossip pool needs. */
+/** The dependencies that every gossip pool needs. */
 export interface PoolDependencies {
 	readonly config: RuntimeConfig;
-	/** Folder for keys and known members. Empty if nothing should be stored. */
+	/** The directory for keys and known members. Empty if nothing should be stored. */
 	readonly dataDir: string;
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly network: Network;
 	readonly disk: Disk;
 	readonly logger: Logger;
-	/** Returns the gossip key with a reference (`keyReference`). Servers return it only to agents that belong to the cluster. */
+	/**
+	 * Fetches the gossip key that a reference (`keyReference`) stands for. Servers return it only to agents that belong
+	 * to the cluster.
+	 */
 	readonly fetchKey?: (reference: Uint8Array) => Promise<Uint8Array>;
-	/** Called with the key (base64) that encrypts, when the keys of the datacenter's pool have changed. */
+	/** Called with the primary key (base64) when the keys of the LAN pool have changed. */
 	readonly onKey?: (key: string) => Promise<void>;
 }
 
@@ -51,17 +54,22 @@ export interface PoolKind {
 	readonly settings: SwimSettings;
 	/** Failed members are removed from the pool after this time. */
 	readonly reconnectTimeoutMs: number;
-	/** Whether this agent asks the other members which agent they know if another one has its name. It stops if they know the other one. */
+	/**
+	 * Whether to resolve a name conflict by asking the other members which agent they know. This agent stops if they know
+	 * the other one.
+	 */
 	readonly resolvesNameConflicts: boolean;
-	/** Returns why a node may not be in this pool, or undefined. The text is sent to nodes that try to join. */
+	/**
+	 * Returns the reason why a node may not be in this pool, or undefined. The reason is sent to nodes that try to join.
+	 */
 	readonly refuse: (node: RemoteNode) => string | undefined;
 	readonly onEvent: (event: SerfEvent) => void;
 	readonly onNameConflict?: () => void;
 }
 
-/** Measurements of gossip's condition. */
+/** Measurements of gossip's health. */
 export interface GossipFigures {
-	/** Lifeguard's awareness score. 0 is healthy; with each point, this member waits one more probe interval. */
+	/** Lifeguard's awareness score. 0 is healthy; each point makes this member wait one more probe interval. */
 	readonly healthScore: number;
 	readonly probes: number;
 	readonly failedProbes: number;
@@ -76,24 +84,27 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 	members(): readonly AgentMemberRecord[];
 	/** Joins several addresses, like `MemberPool.join`. Resolves if at least one of them was joined. */
 	joinAny(addresses: readonly string[]): Promise<void>;
-	/** Makes a key (base64) the only one of this agent, and stores it. The other members keep theirs. */
+	/** Replaces all of this agent's keys with one key (base64), and stores it. The other members keep their keys. */
 	replaceKeys(key: string): Promise<void>;
 	/**
-	 * Applies the encryption of a new configuration. A pool without keys gets its first one, which other members need not have yet: what they may
-	 * send and what they get depends on `verifyIncoming` and `verifyOutgoing`.
+	 * Applies the encryption settings of a new configuration. A pool without keys gets its first key, which other members
+	 * may not have yet. Whether unencrypted messages are still accepted and sent depends on `verifyIncoming` and
+	 * `verifyOutgoing`.
 	 */
 	encrypt(config: GossipConfig): Promise<void>;
-	/** Adds a new key to this agent's keyring, and returns its reference. Other members can only get it with `fetchKey`. */
+	/**
+	 * Adds a new key to this agent's keyring, and returns its reference. Other members can only get it with `fetchKey`.
+	 */
 	createKey(): Promise<Uint8Array>;
-	/** Returns the key of this agent with a reference. */
+	/** Returns the key in this agent's keyring that the reference stands for. */
 	keyWithReference(reference: Uint8Array): Uint8Array | undefined;
 	/** Removes a failed member, like `MemberPool.forceLeave`. */
 	forceLeave: MemberPool["forceLeave"];
 	/** Returns the values for the metrics. */
 	figures(): GossipFigures;
-	/** Returns the names that two agents used recently, as `NAME ADDRESS ADDRESS`. */
+	/** Returns recent name conflicts between two agents, each as `NAME ADDRESS ADDRESS`. */
 	nameConflicts(): readonly string[];
-	/** Announces to the other members that this agent leaves. The pool must be closed afterwards. */
+	/** Announces to the other members that this agent is leaving. The pool must be closed afterwards. */
 	leave(): Promise<void>;
 	close(): Promise<void>;
 }
@@ -102,6 +113,7 @@ export interface GossipPool extends Pick<MemberPool, "keyring" | "reachability" 
 export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Promise<GossipPool> {
 	const { config, dataDir, clock, random, network, disk, logger } = deps;
 	const { self, fileName: name } = kind;
+
 	const keysOf = (gossip: GossipConfig, isKeyOfUser: boolean) =>
 		openKeyring(gossip, { dataDir, name, isKeyOfUser }, disk, logger);
 	let { keyring, save } = await keysOf(config.gossip, config.gossip.key !== config.identity?.gossipKey);
@@ -109,6 +121,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 		await save();
 		if (keyring !== undefined && name === "local") await deps.onKey?.(Buffer.from(keyring.primary).toString("base64"));
 	};
+
 	let { verifyIncoming, verifyOutgoing } = config.gossip;
 	const framing: Framing = {
 		random,
@@ -124,6 +137,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 		},
 		compress: true,
 	};
+
 	let snapshot: PoolSnapshot | undefined;
 	if (dataDir !== "") {
 		await disk.makeDir(join(dataDir, "serf"));
@@ -136,6 +150,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 			logger,
 		});
 	}
+
 	const serf = new Serf({
 		swim: {
 			name: self.name,
@@ -171,6 +186,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 		onNameConflict: kind.onNameConflict,
 		refuse: kind.refuse,
 	});
+
 	try {
 		await serf.start();
 	} catch (error) {
@@ -179,6 +195,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 		throw namingPort(error, kind.fileName);
 	}
 	void rejoin(serf, snapshot, random, logger);
+
 	return {
 		serf,
 		get isEncrypted() {
@@ -193,6 +210,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 		replaceKeys: async (text) => {
 			const key = new Uint8Array(Buffer.from(text, "base64"));
 			if (keyring === undefined || (keyring.keys.length === 1 && keyring.has(key))) return;
+
 			keyring.install(key);
 			keyring.use(key);
 			for (const other of keyring.keys.slice(1)) keyring.remove(other);
@@ -204,6 +222,7 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 		},
 		createKey: async () => {
 			if (keyring === undefined) throw new DiscoError("GOSSIP_NOT_ENCRYPTED", "gossip is not encrypted");
+
 			const key = new Uint8Array(randomBytes(keyBytes));
 			keyring.installSecret(key);
 			await save();
@@ -238,21 +257,24 @@ export async function openGossipPool(deps: PoolDependencies, kind: PoolKind): Pr
 	};
 }
 
-/** Adds the options that set the port to an error. The text already has the address. */
+/**
+ * Adds the name of the port's setting and flag to an `ADDRESS_IN_USE` error. The message already contains the address.
+ */
 function namingPort(error: unknown, pool: PoolKind["fileName"]): unknown {
 	if (!(error instanceof DiscoError) || errorCode(error) !== "ADDRESS_IN_USE") return error;
+
 	const name = pool === "local" ? "serf_lan" : "serf_wan";
 	const option = `-${name.replace("_", "-")}-port`;
 	const text = `gossip: ${error.message}; stop the other program or choose another port (ports.${name}, ${option})`;
 	return new DiscoError(error.code, text, { cause: error });
 }
 
-/** After this time, a node with another address may take the name of a failed node. */
+/** After this time, a node with a different address may take over the name of a failed node. */
 const deadNodeReclaimMs = 30_000;
 
 /**
- * Returns the settings for failure detection. Those of dev mode are Consul's: short intervals, because all agents are close to each
- * other.
+ * Returns the failure detection settings. Dev mode uses the same short intervals as Consul's, because all agents are
+ * close to each other.
  */
 export function swimSettings(pool: "lan" | "wan", { dev, gossip }: RuntimeConfig): SwimSettings {
 	const quick = { probeIntervalMs: 100, probeTimeoutMs: 100, gossipIntervalMs: 100, suspicionMult: 3 };
@@ -267,8 +289,9 @@ export function swimSettings(pool: "lan" | "wan", { dev, gossip }: RuntimeConfig
 const memberEventNames = { join: "Join", leave: "Leave", failed: "Failed", update: "Update", reap: "Reap" } as const;
 
 /**
- * Joins all addresses, not only the first that answers, as Consul does. Otherwise, agents that start at the same time with each other's
- * addresses could form several pools. Joining the agent's own address counts as success only if no other address fails.
+ * Joins all addresses, as Consul does, and not only the first that responds. Otherwise agents that start at the same
+ * time with each other's addresses could form separate pools. Joining the agent's own address counts as a success only
+ * if no other address fails.
  */
 async function joinAny(serf: Serf, addresses: readonly string[], defaultPort: number): Promise<void> {
 	const own = serf.swim.address;
@@ -279,9 +302,11 @@ async function joinAny(serf: Serf, addresses: readonly string[], defaultPort: nu
 			return resolved.every(({ host, port }) => host === own.host && port === own.port);
 		}),
 	);
+
 	const joined = outcomes.filter((outcome) => outcome.status === "fulfilled");
 	const failed = outcomes.filter((outcome) => outcome.status === "rejected");
 	if (joined.some(({ value: isOwn }) => !isOwn) || (joined.length > 0 && failed.length === 0)) return;
+
 	const count = `${failed.length} error${failed.length === 1 ? "" : "s"} occurred:`;
 	const texts = failed.map(({ reason }) => errorMessage(reason));
 	throw new DiscoError("JOIN_FAILED", [count, ...texts].join("\n\t* "), { retryable: true });
@@ -298,12 +323,13 @@ export function memberRecord(member: Member): AgentMemberRecord {
 	};
 }
 
-/** Tries the members that were known before the restart, one after another, until one answers. */
+/** Tries the members that were known before the restart, one after another, until one responds. */
 async function rejoin(serf: Serf, snapshot: PoolSnapshot | undefined, random: Random, logger: Logger): Promise<void> {
 	const own: Address = serf.swim.address;
 	const known = (snapshot?.members ?? []).filter(
 		({ address }) => address.host !== own.host || address.port !== own.port,
 	);
+
 	for (const { name, address } of shuffle(known, random)) {
 		try {
 			await serf.join([address], { ignoreOld: true });
@@ -313,6 +339,7 @@ async function rejoin(serf: Serf, snapshot: PoolSnapshot | undefined, random: Ra
 			// Try the next member.
 		}
 	}
+
 	if (known.length > 0) logger.warn("serf: Failed to re-join any previously known node");
 }
 
@@ -325,13 +352,13 @@ function matchesRe2(expression: string, text: string): boolean {
 }
 
 /**
- * Returns a function that refuses members outside of the networks. `key` is the option that the text names. Without networks, all members
- * are accepted.
+ * Returns a function that rejects members outside the allowed networks. `key` is the name of the setting, for the error
+ * message. If the list is empty, all members are accepted.
  */
 export function outsideOf(networks: readonly string[], key: string): (node: RemoteNode) => string | undefined {
 	const allowed = ipNetworks(networks);
 	return ({ name, address }) =>
 		allowed.isEmpty || allowed.has(address.host)
 			? undefined
-			: `Member '${name}' has address ${address.host}, which is in no network of ${key}`;
+			: `Member '${name}' has address ${address.host}, which is not allowed by ${key}`;
 }

@@ -4,12 +4,13 @@ import type { Address } from "../../../lib/env/index.ts";
 import { DiscoError, errorMessage } from "../../../lib/errors.ts";
 
 /**
- * Returns the addresses for `HOST`, `HOST:PORT`, `IPv6` or `[IPv6]:PORT`. A host name may have several. Errors: `JOIN_ADDRESS_INVALID`,
- * and `JOIN_ADDRESS_UNKNOWN` if the name has no address (yet).
+ * Resolves `HOST`, `HOST:PORT`, `IPv6` or `[IPv6]:PORT`. A host name may resolve to several addresses. Fails with
+ * `JOIN_ADDRESS_INVALID`, or with `JOIN_ADDRESS_UNKNOWN` if the name does not resolve (yet).
  */
 export async function resolveJoinAddress(text: string, defaultPort: number): Promise<readonly Address[]> {
 	const { host, port } = splitAddress(text, defaultPort);
 	if (isIP(host) !== 0) return [{ host, port }];
+
 	try {
 		const found = await lookup(host, { all: true });
 		return found.map(({ address }) => ({ host: address, port }));
@@ -22,11 +23,12 @@ export function splitAddress(text: string, defaultPort: number): Address {
 	const bracketed = /^\[([0-9a-fA-F:.]+)\](?::(\d{1,5}))?$/.exec(text);
 	const plain = /^([^:\s[\]]+)(?::(\d{1,5}))?$/.exec(text);
 	const [, host = "", port = String(defaultPort)] = bracketed ?? plain ?? (isIP(text) === 6 ? ["", text] : []);
+
 	const portNumber = Number(port);
 	if (host === "" || portNumber < 1 || portNumber > 65_535)
 		throw new DiscoError(
 			"JOIN_ADDRESS_INVALID",
-			`"${text}" is not the address of an agent; write HOST, HOST:PORT or [IPv6]:PORT`,
+			`"${text}" is not the address of an agent; expected HOST, HOST:PORT or [IPv6]:PORT`,
 		);
 	return { host, port: portNumber };
 }

@@ -3,7 +3,7 @@ import { joinFailure } from "./join-failure.ts";
 
 it.each([
 	["Member 's1' part of wrong datacenter 'dc1'", "DATACENTER_DIFFERS", "-datacenter) to dc1"],
-	["Member 'c1' has conflicting node ID '85' with this agent's ID", "NODE_ID_DOUBLE", "a copy of that of c1"],
+	["Member 'c1' has conflicting node ID '85' with this agent's ID", "NODE_ID_DOUBLE", "was copied from c1"],
 	["malformed gossip: none of our keys opens the stream", "GOSSIP_KEY_DIFFERS", "-encrypt"],
 	["malformed gossip: Remote state is encrypted and encryption is not configured", "GOSSIP_KEY_DIFFERS", "-encrypt"],
 	["Encryption is configured but remote state is not encrypted", "GOSSIP_KEY_DIFFERS", "remove encrypt"],

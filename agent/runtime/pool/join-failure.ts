@@ -2,7 +2,7 @@ import { errorMessage } from "../../../lib/errors.ts";
 
 /** Why an agent cannot join others. `disco doctor` prints it. */
 export interface JoinFailure {
-	/** A stable name of the cause. */
+	/** A stable identifier for the cause. */
 	readonly code: string;
 	readonly text: string;
 	readonly advice: string;
@@ -13,7 +13,7 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 		/^failed to discover agents/,
 		"DISCOVERY_FAILED",
 		() =>
-			"check the provider's settings in retry_join, and for AWS that the credentials allow ec2:DescribeInstances (docs/operate/cluster.md)",
+			"check the provider's settings in retry_join, and on AWS check that the credentials allow ec2:DescribeInstances (docs/operate/cluster.md)",
 	],
 	[
 		/part of wrong datacenter '([^']*)'/,
@@ -25,13 +25,13 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 		/Member '([^']*)' has conflicting node ID/,
 		"NODE_ID_DOUBLE",
 		([, member]) =>
-			`the data directory of this agent is a copy of that of ${member}. Stop this agent, move its data directory away, and start it with an empty one. Do not recover a cluster from the copy`,
+			`this agent's data directory was copied from ${member}. Stop this agent, move its data directory away, and start it with an empty one. Do not recover a cluster from the copy`,
 	],
 	[
 		/none of our keys opens|Remote state is encrypted/,
 		"GOSSIP_KEY_DIFFERS",
 		() =>
-			"start this agent with the gossip key of the others (-encrypt). If its data directory has an old key, stop the agent and remove serf/local.keyring there first",
+			"start this agent with the same gossip key as the other agents (-encrypt). If its data directory has an old key, stop the agent and remove serf/local.keyring there first",
 	],
 	[
 		/remote state is not encrypted/,
@@ -43,16 +43,16 @@ const causes: readonly (readonly [RegExp, string, (match: RegExpExecArray) => st
 		/refused|timed out|ETIMEDOUT|EHOSTUNREACH|ENETUNREACH|ENOTFOUND/i,
 		"JOIN_UNREACHABLE",
 		() =>
-			"see whether the addresses in -retry-join are right, those agents run, and a firewall lets TCP and UDP on port 8301 pass",
+			"check that the addresses in -retry-join are correct, that those agents are running, and that the firewall allows TCP and UDP on port 8301",
 	],
 ];
 
-/** Returns the cause of a failed attempt to join other agents. The first match counts. */
+/** Diagnoses a failed attempt to join other agents. The first matching cause wins. */
 export function joinFailure(error: unknown): JoinFailure {
 	const text = errorMessage(error);
 	for (const [pattern, code, adviceOf] of causes) {
 		const match = pattern.exec(text);
 		if (match !== null) return { code, text, advice: adviceOf(match) };
 	}
-	return { code: "JOIN_FAILED", text, advice: "look at the logs of both agents" };
+	return { code: "JOIN_FAILED", text, advice: "check the logs of both agents" };
 }

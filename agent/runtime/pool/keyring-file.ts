@@ -8,14 +8,15 @@ import { Keyring } from "../../gossip/index.ts";
 /** A pool's keys and the function that stores them. */
 export interface KeptKeyring {
 	readonly keyring: Keyring | undefined;
-	/** Stores the keys. Called after they were changed over the pool. */
+	/** Stores the keys. Called after they have been changed through the pool. */
 	save(): Promise<void>;
 }
 
 /**
- * Reads the gossip keys from the data folder (`serf/NAME.keyring`: a JSON array of base64 keys, primary first, mode 0600). If that file
- * is missing, or blank after a power cut, the configured key is used and stored there. Fails with `KEYRING_FILE_INVALID` if the file is
- * invalid, because an agent that has lost its keys must not send unencrypted messages.
+ * Reads the gossip keys from the data directory (`serf/NAME.keyring`: a JSON array of base64 keys, primary first, mode
+ * 0600). If that file is missing, or blank after a power cut, the configured key is used and stored there. Fails with
+ * `KEYRING_FILE_INVALID` if the file is invalid, because an agent that has lost its keys must not send unencrypted
+ * messages.
  */
 export async function openKeyring(
 	config: GossipConfig,
@@ -26,7 +27,7 @@ export async function openKeyring(
 	}: {
 		readonly dataDir: string;
 		readonly name: string;
-		/** False if the key is that of the identity file, which may be older than those of the pool. */
+		/** False if the key comes from the identity file, where it may be older than the pool's keys. */
 		readonly isKeyOfUser?: boolean;
 	},
 	disk: Disk,
@@ -37,22 +38,25 @@ export async function openKeyring(
 	const kept =
 		file === undefined ? undefined : await readKeyring(file, disk, { isKeyGiven: given !== undefined, logger });
 	const keyring = kept ?? (given === undefined ? undefined : new Keyring(given));
+
 	const save = async () => {
 		if (file === undefined || keyring === undefined) return;
 		const keys = keyring.keys.map((key) => Buffer.from(key).toString("base64"));
 		await disk.makeDir(join(dataDir, "serf"));
 		await disk.writeAtomic(file, new TextEncoder().encode(JSON.stringify(keys)), 0o600);
 	};
+
 	if (isKeyOfUser && kept !== undefined && given !== undefined && !kept.has(given))
 		logger.warn(
 			"the configured gossip key is ignored, because the data directory has other keys; change keys with `disco keyring`",
 			{ file },
 		);
+
 	if (kept === undefined) await save();
 	return { keyring, save };
 }
 
-/** Reads the file with the keys. Errors and log lines must not contain its content, which is secret. */
+/** Reads the keyring file. Errors and log lines must not include its content, which is secret. */
 async function readKeyring(
 	file: string,
 	disk: Disk,
@@ -60,10 +64,11 @@ async function readKeyring(
 ): Promise<Keyring | undefined> {
 	const content = await disk.read(file);
 	if (content === undefined) return undefined;
+
 	if (content.every((byte) => byte === 0)) {
 		if (isKeyGiven) {
 			logger.error(
-				"the file with the gossip keys is empty; the agent uses the configured key. Install other keys again with `disco keyring`",
+				"the gossip keyring file is empty; using the configured key. Reinstall any other keys with `disco keyring`",
 				{ file },
 			);
 			return undefined;
@@ -73,6 +78,7 @@ async function readKeyring(
 			`${file} is empty, and the gossip keys are lost; start once with -encrypt=KEY, the key that the other agents use`,
 		);
 	}
+
 	const fail = (what: string) =>
 		new DiscoError("KEYRING_FILE_INVALID", `${file} ${what}; it must be a JSON array of base64 keys, primary first`);
 	let keys: unknown;
@@ -83,10 +89,11 @@ async function readKeyring(
 	}
 	if (!Array.isArray(keys) || keys.length === 0 || !keys.every((key) => typeof key === "string"))
 		throw fail("has no keys");
+
 	const [primary = new Uint8Array(), ...others] = keys.map((key: string) => new Uint8Array(Buffer.from(key, "base64")));
 	try {
 		return new Keyring(primary, others);
 	} catch {
-		throw fail("has a key that is not of 16, 24 or 32 bytes");
+		throw fail("has a key that is not 16, 24 or 32 bytes long");
 	}
 }

@@ -19,12 +19,14 @@ import { ownTags } from "./own-tags.ts";
 import { decodeUserEvent, encodeUserEvent, userEventPrefix } from "./user-event.ts";
 import { openWanPool, type RunningWanPool } from "./wan-pool.ts";
 
-/** Name of the query that says that a server has actions for an agent. */
+/** The name of the query that tells an agent that a server has actions for it. */
 const actionsQuery = "disco:actions";
-/** Nobody responds to this query, so it does not stay open for long. */
+/** No member replies to this query, so its timeout is short. */
 const actionsQueryMs = 500;
 
-/** Limits how many of this agent's own user events are remembered, so that they are ignored when gossip delivers them here. */
+/**
+ * The number of this agent's own user events to remember, so that they can be ignored when gossip delivers them back.
+ */
 const ownEventsMax = 256;
 
 export interface LanPoolDependencies extends PoolDependencies {
@@ -35,13 +37,22 @@ export interface LanPoolDependencies extends PoolDependencies {
 	readonly joinsWan: boolean;
 	/** Called when a member of the WAN pool has changed. */
 	readonly onWanChange: () => void;
-	/** Called for each user event of another member. */
+	/** Called for each user event from another member. */
 	readonly onUserEvent: (event: UserEvent) => void;
-	/** Called when the leader has actions for this agent. Any member can send this, so the agent must ask a server for them. */
+	/**
+	 * Called when the leader has actions for this agent. Any member can send this, so the agent must ask a server for
+	 * them.
+	 */
 	readonly onActions: () => void;
-	/** Called when a member has joined, changed, failed or left. A member that is removed after a failure is reported as left. */
+	/**
+	 * Called when a member has joined, changed, failed or left. A member that is removed after a failure is reported as
+	 * left.
+	 */
 	readonly onMember: (member: AgentMemberRecord, hasExpired?: boolean) => void;
-	/** Called when another member has this agent's name and the other members know that one. This agent has to stop. */
+	/**
+	 * Called when another member has this agent's name and the rest of the pool recognizes that member. This agent must
+	 * then stop.
+	 */
 	readonly onNameConflict: () => void;
 }
 
@@ -53,17 +64,17 @@ export interface LanPool extends MemberPool {
 	/** Joins several addresses, like `MemberPool.join`. Resolves if at least one of them was joined. */
 	joinAny(addresses: readonly string[]): Promise<void>;
 	/**
-	 * Replaces this agent's gossip keys (base64) and joins addresses. For an agent that no other one understands, because the key was replaced
-	 * while it was off. Fails like `joinAny`.
+	 * Replaces this agent's gossip keys with one key (base64), and joins the addresses. This is for an agent that can no
+	 * longer talk to the others, because the key was replaced while it was down. Fails like `joinAny`.
 	 */
 	rejoin(key: string, addresses: readonly string[]): Promise<void>;
 	/** Replaces this agent's tags in both pools, except those from `setTag`. */
 	setTags(tags: AgentMemberRecord["tags"]): void;
-	/** Sets one further tag in both pools; undefined removes it. */
+	/** Sets one additional tag in both pools; undefined removes it. */
 	setTag(name: string, value: string | undefined): void;
-	/** Calls `listener` when a server of either pool has changed. */
+	/** Calls `listener` when a server in either pool has changed. */
 	onServers(listener: () => void): void;
-	/** Applies the encryption of a new configuration to this agent's part of both pools (see `GossipPool.encrypt`). */
+	/** Applies the encryption settings of a new configuration in both pools (see `GossipPool.encrypt`). */
 	encrypt(config: GossipConfig): Promise<void>;
 	/** See `GossipPool`. */
 	createKey(): Promise<Uint8Array>;
@@ -71,21 +82,24 @@ export interface LanPool extends MemberPool {
 	/** Sends a user event that was created here to the other members. */
 	send(event: UserEvent): void;
 	/**
-	 * Sends a user event that another agent created, given by its name and encoded payload. Unlike with `send`, this agent receives it,
-	 * too.
+	 * Broadcasts a user event that another agent created, given its name and encoded payload. Unlike with `send`, this
+	 * agent also receives it.
 	 */
 	spread(name: string, payload: Uint8Array): void;
 	/** Tells an agent, which may be this one, that the leader has actions for it. The message may get lost. */
 	notifyOfActions(name: string): void;
 	readonly coordinate: Coordinate;
 	figures(): GossipFigures;
-	/** Returns the names that two agents used recently, as `NAME ADDRESS ADDRESS`. */
+	/** Returns recent name conflicts between two agents, each as `NAME ADDRESS ADDRESS`. */
 	nameConflicts(): readonly string[];
-	/** Returns why the last attempt to join the agents in the configuration failed, or undefined if this agent has joined others since. */
+	/**
+	 * Returns why the last attempt to join the agents in the configuration failed, or undefined if this agent has joined
+	 * others since.
+	 */
 	joinFailure(): JoinFailure | undefined;
 	/** Returns the longest delay of gossip's timers since the last call. */
 	takeLatenessMaxMs(): number;
-	/** Announces to the other members that this agent leaves. The pool must be closed afterwards. */
+	/** Announces to the other members that this agent is leaving. The pool must be closed afterwards. */
 	leave(): Promise<void>;
 	close(): Promise<void>;
 }
@@ -96,10 +110,12 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 	const isOutside = outsideOf(config.gossip.allowedNetworks, "serf_lan_allowed_cidrs");
 	const ownEvents = new BoundedMap<string, true>({ entriesMax: ownEventsMax });
 	let wan: RunningWanPool | undefined;
+
 	const serverListeners: (() => void)[] = [];
 	const serversChanged = () => {
 		for (const listener of serverListeners) listener();
 	};
+
 	const pool = await openGossipPool(deps, {
 		self,
 		bindHost: config.gossip.bindAddress,
@@ -113,6 +129,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		onNameConflict: deps.onNameConflict,
 	});
 	const { serf } = pool;
+
 	try {
 		const onWanChange = () => {
 			deps.onWanChange();
@@ -121,12 +138,12 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		const wanParts = { ...deps, onWanChange, logger: deps.wanLogger, lanMembers: () => pool.members() };
 		if (deps.joinsWan) wan = await openWanPool(wanParts);
 	} catch (error) {
-		// With `-dev` this is not an error, because users try out several agents on one address.
+		// With `-dev`, a port that is in use is not an error, because users try out several agents on one address.
 		if (!config.dev || errorCode(error) !== "ADDRESS_IN_USE") {
 			await pool.close();
 			throw error;
 		}
-		deps.wanLogger.debug(`this agent joins no other datacenters: ${errorMessage(error)}`);
+		deps.wanLogger.debug(`this agent will not join other datacenters: ${errorMessage(error)}`);
 	}
 
 	function onEvent(event: SerfEvent): void {
@@ -138,7 +155,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 			if (record.tags["role"] === "consul") serversChanged();
 		} else if (event.kind === "user") {
 			const decoded = decodeUserEvent(event.name, event.payload, event.lamportTime);
-			if (decoded === undefined) logger.debug("ignored a user event of another program", { name: event.name });
+			if (decoded === undefined) logger.debug("ignored a user event from another program", { name: event.name });
 			else if (!ownEvents.delete(decoded.id)) deps.onUserEvent(decoded);
 		} else if (event.name === actionsQuery) deps.onActions();
 	}
@@ -147,6 +164,7 @@ export async function openLanPool(deps: LanPoolDependencies): Promise<LanPool> {
 		serf.setTags(new Map(Object.entries(all)));
 		wan?.setTags(all);
 	});
+
 	let failure: JoinFailure | undefined;
 	async function joinAny(addresses: readonly string[]): Promise<void> {
 		try {
@@ -225,8 +243,10 @@ function refusal(node: RemoteNode, config: RuntimeConfig, self: AgentMemberRecor
 	const tags = decodeTags(node.meta);
 	const role = tags.get("role");
 	if (role !== "consul" && role !== "node") return undefined;
+
 	const datacenter = tags.get("dc") ?? "";
 	if (datacenter !== config.datacenter) return `Member '${node.name}' part of wrong datacenter '${datacenter}'`;
+
 	const id = tags.get("id");
 	const isGone = node.status === "left" || node.status === "dead";
 	if (id !== undefined && id === self.tags["id"] && node.name !== self.name && !isGone)

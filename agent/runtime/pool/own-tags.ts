@@ -2,11 +2,11 @@ import type { AgentMemberRecord } from "../../local/index.ts";
 
 type Tags = AgentMemberRecord["tags"];
 
-/** The gossip tags of this agent, which several of its parts change. */
+/** This agent's gossip tags, which several of its components change. */
 export interface OwnTags {
-	/** Replaces the tags that follow from the configuration. */
+	/** Replaces the tags that are derived from the configuration. */
 	configure(tags: Tags): void;
-	/** Sets one further tag; undefined removes it. */
+	/** Sets one additional tag; undefined removes it. */
 	set(name: string, value: string | undefined): void;
 }
 
@@ -15,6 +15,7 @@ export function ownTags(first: Tags, announce: (tags: Tags) => void): OwnTags {
 	let configured = first;
 	const further = new Map<string, string>();
 	const current = () => ({ ...configured, ...Object.fromEntries(further) });
+
 	return {
 		configure(tags) {
 			configured = tags;

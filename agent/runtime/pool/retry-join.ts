@@ -4,14 +4,20 @@ import { errorMessage } from "../../../lib/errors.ts";
 import type { Logger } from "../../../lib/log/index.ts";
 import { joinFailure } from "./join-failure.ts";
 
-/** Pause after the first attempt. It doubles each time, up to the interval, so that agents that start together find each other soon. */
+/**
+ * The delay after the first attempt. It doubles each time, up to the interval, so that agents that start together find
+ * each other quickly.
+ */
 const firstPauseMs = 1_000;
 
-/** Implements `-retry-join`, and also `-join`, as Consul does since version 1.15: it tries until one of the addresses can be joined. */
+/**
+ * Retries until one of the addresses can be joined. This implements `-retry-join`, and also `-join`, as in Consul 1.15
+ * and later.
+ */
 export interface RetryJoin {
 	/**
-	 * Resolves when an address was joined. Fails with the last error when `attemptsMax` repeated attempts have failed. After `close` it
-	 * stays pending.
+	 * Resolves once an address has been joined. Fails with the last error after `attemptsMax` failed retries. Stays
+	 * pending after `close`.
 	 */
 	readonly done: Promise<void>;
 	/** Resolves after the first attempt, even if it failed. */
@@ -21,11 +27,11 @@ export interface RetryJoin {
 
 export function retryJoin(parts: {
 	readonly addresses: readonly string[];
-	/** Pause between two attempts. */
+	/** The delay between attempts. */
 	readonly intervalMs: number;
-	/** Whether the first pauses are shorter. This applies only if the number of attempts is unlimited. */
+	/** Whether the first delays are shorter. This applies only if the number of attempts is unlimited. */
 	readonly beginsSoon: boolean;
-	/** Number of attempts after the first one (0: unlimited). */
+	/** The number of retries after the first attempt, or 0 for no limit. */
 	readonly attemptsMax: number;
 	readonly join: (addresses: readonly string[]) => Promise<void>;
 	readonly clock: Clock;
@@ -35,10 +41,12 @@ export function retryJoin(parts: {
 	let timer: Timer | undefined;
 	let closed = false;
 	let lastCode = "";
+
 	let markTried: () => void = () => {};
 	const tried = new Promise<void>((resolve) => {
 		markTried = resolve;
 	});
+
 	const done = new Promise<void>((resolve, reject) => {
 		let attempts = 0;
 		const attempt = () => {
@@ -56,20 +64,25 @@ export function retryJoin(parts: {
 						reject(error);
 						return;
 					}
+
 					const isShort = beginsSoon && attemptsMax === 0;
 					const pauseMs = isShort ? backoffMs({ firstMs: firstPauseMs, maxMs: intervalMs }, attempts) : intervalMs;
+
 					const { code, advice } = joinFailure(error);
-					// The advice is logged once, and the error each time, as Consul does.
+					// Log the error every time, as Consul does, but the advice only once.
 					const isNew = code !== lastCode && code !== "JOIN_UNREACHABLE";
 					lastCode = code;
 					logger.warn(`join failed, will retry: ${errorMessage(error)}`, { "retry-ms": pauseMs });
 					if (isNew) logger.error(`this agent cannot join the others: ${advice}`);
+
 					timer = clock.after(pauseMs, attempt);
 				},
 			);
 		};
+
 		attempt();
 	});
+
 	return {
 		done,
 		tried,

@@ -14,7 +14,7 @@ const payloadFields = struct({
 	v: u64,
 });
 
-/** Encodes a user event for gossip. This is the only place where Consul writes the newer forms of msgpack. */
+/** Encodes a user event for gossip. This is the only place where Consul uses the newer msgpack formats. */
 export function encodeUserEvent(event: UserEvent): { readonly name: string; readonly payload: Uint8Array } {
 	const writer = new Writer();
 	const texts = [
@@ -26,6 +26,7 @@ export function encodeUserEvent(event: UserEvent): { readonly name: string; read
 	] as const;
 	const present = texts.filter(([, text]) => text !== "");
 	const hasPayload = event.payload.length > 0;
+
 	writer.map(present.length + (hasPayload ? 2 : 1));
 	for (const key of ["ID", "n", "nf", "p", "sf", "tf", "v"] as const) {
 		if (key === "v") {
@@ -42,16 +43,19 @@ export function encodeUserEvent(event: UserEvent): { readonly name: string; read
 			writeModernText(writer, text);
 		}
 	}
+
 	return { name: `${userEventPrefix}${event.name}`, payload: writer.finish() };
 }
 
 /** Decodes a user event. Returns undefined for other events and for those that cannot be decoded. */
 export function decodeUserEvent(name: string, payload: Uint8Array, lamportTime: number): UserEvent | undefined {
 	if (!name.startsWith(userEventPrefix)) return undefined;
+
 	try {
 		const { ID, n, p, nf, sf, tf, v } = decode(payloadFields, payload);
 		// The ID must be a UUID, because the index of the event list is computed from it.
 		if (!/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(ID)) return undefined;
+
 		return {
 			id: ID,
 			name: n,
@@ -67,7 +71,7 @@ export function decodeUserEvent(name: string, payload: Uint8Array, lamportTime: 
 	}
 }
 
-/** Writes a text. One of 32 to 255 bytes has its own form in the newer msgpack. */
+/** Writes a string. The newer msgpack has a dedicated format (str 8) for strings of 32 to 255 bytes. */
 function writeModernText(writer: Writer, text: string): void {
 	const encoded = new TextEncoder().encode(text);
 	if (encoded.length < 32 || encoded.length > 255) writer.raw(encoded);

@@ -7,31 +7,31 @@ import { withoutOtherIncarnations } from "../../security/identity/index.ts";
 import { serverMember } from "../cluster/index.ts";
 import { openGossipPool, outsideOf, type PoolDependencies, swimSettings } from "./gossip-pool.ts";
 
-/** How often to look for servers of this datacenter that are missing in the WAN pool, and to add them. */
+/** How often to look for servers of this datacenter that are missing from the WAN pool, and add them. */
 const floodMs = 60_000;
 
 export interface RunningWanPool extends WanPool {
 	/** Joins several addresses, like `join`. Resolves if at least one of them was joined. */
 	joinAny(addresses: readonly string[]): Promise<void>;
-	/** Removes a member, like `forceLeave`, by its name in the datacenter's pool. Does nothing if it is not in the WAN pool. */
+	/** Removes a member, like `forceLeave`, given its name in the LAN pool. Does nothing if it is not in the WAN pool. */
 	forceLeaveOwn: WanPool["forceLeave"];
-	/** Returns the coordinate of this server, or of a member that has answered a probe. */
+	/** Returns the coordinate of this server, or of a member that has replied to a probe. */
 	coordinateOf(name: string): Coordinate | undefined;
-	/** Like `replaceKeys` of a gossip pool. */
+	/** See `GossipPool.replaceKeys`. */
 	replaceKeys(key: string): Promise<void>;
-	/** Replaces this server's tags, which are those of its datacenter's own pool. */
+	/** Replaces this server's tags, given its tags in the LAN pool. */
 	setTags(tags: AgentMemberRecord["tags"]): void;
-	/** Like `encrypt` of a gossip pool. */
+	/** See `GossipPool.encrypt`. */
 	encrypt(config: GossipConfig): Promise<void>;
-	/** Called when a member of the datacenter's pool has joined or changed. */
+	/** Called when a member of the LAN pool has joined or changed. */
 	lanChanged(): void;
 	leave(): Promise<void>;
 	close(): Promise<void>;
 }
 
 /**
- * Opens the WAN pool of all datacenters' servers. Their names there end with their datacenter. All servers in the datacenter's own pool
- * are added. Fails like `openGossipPool`.
+ * Opens the WAN pool, which contains the servers of all datacenters. Member names in it end with the datacenter. All
+ * servers in the LAN pool are added to it. Fails like `openGossipPool`.
  */
 export async function openWanPool(
 	deps: PoolDependencies & {
@@ -44,7 +44,8 @@ export async function openWanPool(
 	const { config, self, lanMembers, clock, logger } = deps;
 	const nameOf = (member: string) => `${member}.${config.datacenter}`;
 	const isOutside = outsideOf(config.gossip.wanAllowedNetworks, "serf_wan_allowed_cidrs");
-	// This tag is only used in the datacenter's own pool.
+
+	// This tag is used only in the LAN pool.
 	const { wan_join_port: _, ...tags } = self.tags;
 	const pool = await openGossipPool(deps, {
 		self: {
@@ -64,6 +65,7 @@ export async function openWanPool(
 			if ("member" in event) deps.onWanChange();
 		},
 	});
+
 	let timer: Timer | undefined;
 	let flooding = false;
 	let closed = false;
@@ -71,10 +73,12 @@ export async function openWanPool(
 	async function flood(): Promise<void> {
 		if (flooding || closed) return;
 		flooding = true;
+
 		for (const member of withoutOtherIncarnations(lanMembers())) {
 			const port = Number(member.tags["wan_join_port"] ?? 0);
 			if (member.tags["role"] !== "consul" || member.status !== "alive" || port === 0) continue;
 			if (pool.serf.member(nameOf(member.name))?.status === "alive") continue;
+
 			try {
 				await pool.serf.join([{ host: member.address, port }], { ignoreOld: true });
 			} catch (error) {
@@ -84,12 +88,14 @@ export async function openWanPool(
 				});
 			}
 		}
+
 		flooding = false;
 		timer?.cancel();
 		if (!closed) timer = clock.after(floodMs, () => void flood());
 	}
 
 	void flood();
+
 	return {
 		get isEncrypted() {
 			return pool.isEncrypted;
@@ -119,7 +125,7 @@ export async function openWanPool(
 
 /** Returns why a node may not join, in Consul's words, or undefined if it may: only servers may join. */
 function refusal({ name, meta, address, status }: RemoteNode): string | undefined {
-	// Accept members that are gone, even if they would be refused today.
+	// Accept members that are gone, even if they would be rejected now.
 	if (status === "left" || status === "dead") return undefined;
 	const tags = Object.fromEntries(decodeTags(meta));
 	const isServer = serverMember({ name, address: address.host, status: "alive", tags }) !== undefined;

@@ -6,23 +6,30 @@ import type { Metrics } from "../../../lib/metrics/index.ts";
 import type { AgentMetricName } from "../metrics/index.ts";
 
 const intervalMs = 5_000;
-/** A verdict that takes long is made less often, so that it costs a large datacenter at most one part in this many of the time. */
+/**
+ * The delay between verdicts is this many times as long as the last one took, which bounds their cost in a large
+ * datacenter.
+ */
 const pauseFactor = 20;
 const intervalMsMax = 30_000;
 
 interface Dependencies {
-	/** Returns the verdict with all rights, or undefined if another server leads, which then has the metric. */
+	/**
+	 * Computes the verdict with full permissions. Returns undefined if another server is the leader, because that server
+	 * then exports the metrics.
+	 */
 	readonly verdict: () => Promise<Verdict | undefined>;
 	readonly metrics: Metrics<AgentMetricName>;
 	readonly clock: Clock;
 	readonly logger: Logger;
 }
 
-/** Keeps the metrics of the verdict current. Returns a function that ends this. */
+/** Keeps the verdict's metrics up to date. Returns a function that stops the updates. */
 export function countProblems({ verdict, metrics, clock, logger }: Dependencies): () => void {
 	let latest: Verdict | undefined;
 	let hasEnded = false;
-	// Codes without a problem are left out, so that each scrape is not a hundred series longer.
+
+	// Omit codes that have no problems, because they would add a hundred series to each scrape.
 	for (const code of problemCodes) metrics.gauge("problems", () => latest?.Counts[code] ?? Number.NaN, { code });
 	metrics.gauge("verdict.ok", () => (latest === undefined ? Number.NaN : Number(latest.Status === "ok")));
 
@@ -32,8 +39,9 @@ export function countProblems({ verdict, metrics, clock, logger }: Dependencies)
 			latest = await verdict();
 		} catch (error) {
 			latest = undefined;
-			logger.error("failed to make the verdict, so its metrics are missing", { error: errorMessage(error) });
+			logger.error("failed to compute the status, so its metrics are missing", { error: errorMessage(error) });
 		}
+
 		const pauseMs = Math.min(Math.max(intervalMs, pauseFactor * (clock.monotonicMs() - startMs)), intervalMsMax);
 		if (!hasEnded) timer = afterAbout(pauseMs, clock, () => void refresh());
 	}

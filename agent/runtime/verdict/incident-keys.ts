@@ -10,7 +10,7 @@ import type { OwnKeys } from "../own-keys.ts";
 import { IncidentLog, type IncidentWrite } from "./incident-log.ts";
 import { findRecovered } from "./incident-probes.ts";
 
-/** A full disk or quota fails every round, so the failure is logged only this often. */
+/** With a full disk or quota, every round fails, so the failure is logged only this often. */
 const warningPauseMs = 300_000;
 
 interface Dependencies {
@@ -74,7 +74,7 @@ export function incidentRecorder({
 		} catch (error) {
 			if (clock.monotonicMs() - warnedMs < warningPauseMs) return;
 			warnedMs = clock.monotonicMs();
-			logger.warn(`failed to update the incidents of routes: ${errorMessage(error)}; retrying`);
+			logger.warn(`failed to update route incidents: ${errorMessage(error)}; retrying`);
 		} finally {
 			isBusy = false;
 		}

@@ -15,11 +15,14 @@ import {
 } from "../../../lib/routes/incidents.ts";
 import { hasGotCertificate, isIncident } from "./open-incidents.ts";
 
-/** Other causes than failed requests must last this long, which a restart or the default hold does not. */
+/**
+ * A cause other than failed requests must last this long to become an incident. A restart or the default hold is
+ * shorter.
+ */
 const lastsMs = 30_000;
-/** An incident has ended when it was absent for this long. The time doubles with each return of the incident. */
+/** An incident ends once it has been absent for this long. The time doubles each time the incident returns. */
 const endLimits = { firstMs: 10_000, maxMs: 1_800_000 };
-/** The pause between two writes about an open incident, which doubles with each one. */
+/** The delay between two writes for an open incident. It doubles with each write. */
 const updateLimits = { firstMs: 5_000, maxMs: 1_800_000 };
 /** A route is treated as new after this long without a write. */
 const memoryMs = 3_600_000;
@@ -30,17 +33,19 @@ const writesMax = 50;
 const namesMax = 10;
 const textLengthMax = 1_000;
 
-/** A change of an incident's key. */
+/** A write to an incident's key. */
 export interface IncidentWrite {
 	readonly key: string;
 	/** Undefined deletes the key. */
 	readonly incident: Incident | undefined;
-	/** Empty if people need not see the change. */
+	/** Empty if the change does not need to be shown to users. */
 	readonly note: string;
 }
 
 interface Track {
-	/** The first verdict that had an unrecorded incident, or that lacked a recorded one. */
+	/**
+	 * When the verdicts first differed from the record, by showing an unrecorded incident or by lacking a recorded one.
+	 */
 	differsSinceMs?: number | undefined;
 	writtenMs: number;
 	updates: number;
@@ -48,7 +53,7 @@ interface Track {
 	ended?: { readonly incident: Incident; readonly atMs: number };
 }
 
-/** Decides from a series of verdicts when the incidents of routes begin, change and end. */
+/** Decides from a series of verdicts when route incidents begin, change and end. */
 export class IncidentLog {
 	readonly #tracks = new BoundedMap<string, Track>({ entriesMax: 4 * incidentsMax });
 	#pending: readonly Track[] = [];
@@ -62,6 +67,7 @@ export class IncidentLog {
 		for (const key of new Set([...recorded.keys(), ...current.keys()])) {
 			const track = this.#trackOf(key, nowMs);
 			const [before, route] = [recorded.get(key), current.get(key)];
+
 			const isOver =
 				before !== undefined && (route === undefined || isMilder(route, before) || hasGotCertificate(route, before));
 			const differs = before === undefined || (isOver && !mayHideRoutes(verdict));
@@ -102,7 +108,10 @@ export class IncidentLog {
 	}
 }
 
-/** Returns the routes that have an incident, by key, as far as they are recorded or there is room for them. */
+/**
+ * Returns the routes that have an incident, by key. A route whose incident is not recorded yet is included only while
+ * there is room.
+ */
 function currentIncidents({ Routes = [] }: Verdict, recorded: ReadonlyMap<string, Incident>, nowMs: number) {
 	const current = new Map<string, MergedRoute>();
 	let room = incidentsMax - recorded.size;
@@ -120,7 +129,7 @@ function isMilder(route: MergedRoute, before: Incident): boolean {
 	return before.State === "down" && route.State !== "down";
 }
 
-/** A balancer with very many routes leaves out those that work. */
+/** Returns whether a route may still exist. A balancer with very many routes omits the healthy ones from its report. */
 function isListed(key: string, { Routes = [], Balancers = [] }: Verdict): boolean {
 	return (
 		Balancers.some(({ RoutesLeftOut }) => RoutesLeftOut > 0) ||
@@ -167,7 +176,10 @@ function isRelapse(found: Incident, ended: Incident, endedMs: number): boolean {
 	);
 }
 
-/** The text alone causes no write, because its figures may change all the time. */
+/**
+ * Returns the write that updates a recorded incident, if one is due. A change to the text alone causes no write,
+ * because its figures may change constantly.
+ */
 function revise(before: Incident, found: Incident, track: Track, nowMs: number) {
 	if (before.EndedAt !== undefined) {
 		const endedMs = Date.parse(before.EndedAt);
@@ -188,7 +200,10 @@ function revise(before: Incident, found: Incident, track: Track, nowMs: number) 
 	return { incident, note: incidentNote(incident) };
 }
 
-/** The end is stored immediately, so that a restart cannot undo it. People see it when no relapse has followed. */
+/**
+ * Stores the end immediately, so that a restart cannot undo it. Users see it only after some time has passed without a
+ * relapse.
+ */
 function end(incident: Incident, track: Track, exists: () => boolean, nowMs: number) {
 	if (track.differsSinceMs === undefined) return undefined;
 	if (incident.EndedAt === undefined)

@@ -13,8 +13,8 @@ import { failedProbesText, incidentKey } from "../../../lib/routes/incidents.ts"
 const roundMs = 30_000;
 
 /**
- * Asks the balancers to probe the routes whose failures they no longer know, because the one that found them has
- * restarted or is silent. Returns the keys of the incidents whose instances all work.
+ * Asks the balancers to probe routes whose failure is unconfirmed, because the balancer that found it has restarted or
+ * stopped reporting. Returns the keys of the incidents whose instances all work.
  */
 export async function findRecovered(
 	{ Routes = [] }: Verdict,
@@ -24,7 +24,7 @@ export async function findRecovered(
 	const doubtful = Routes.filter((route) => route.IsUnconfirmed && wasShownByProbes(route));
 	if (doubtful.length === 0) return [];
 
-	// More routes than one question can name take turns.
+	// If there are more routes than fit in one request, they take turns.
 	const round = Math.floor(nowMs / roundMs);
 	const first = trafficSubjectsMax * (round % Math.ceil(doubtful.length / trafficSubjectsMax));
 	const asked = doubtful.slice(first, first + trafficSubjectsMax);
@@ -36,7 +36,10 @@ export async function findRecovered(
 	return asked.map(incidentKey).filter((key) => allWork(byKey.get(key) ?? []));
 }
 
-/** A probe cannot end a problem that it could not see, such as a failed forward auth or a dead API behind a front page. */
+/**
+ * Returns whether probes detected the problem. A probe cannot end a problem that it is unable to see, such as failing
+ * forward auth or a dead API behind a working front page.
+ */
 function wasShownByProbes({ Cause, Problems: [text = ""] }: MergedRoute): boolean {
 	if (Cause !== "ejected") return Cause === "probes-failing";
 

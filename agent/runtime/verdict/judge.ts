@@ -29,7 +29,7 @@ interface JudgeDependencies {
 	/** Undefined with `-compat`, where tools do not announce themselves. */
 	readonly consumers: ConsumerLog | undefined;
 	readonly certificates: Parameters<typeof certificateReader>[0]["own"];
-	/** Only servers with a replicated log have it. */
+	/** Present only on servers with a replicated log. */
 	readonly leadership: Leadership | undefined;
 	readonly readKeys: OwnKeys;
 	readonly notifyFailures: () => readonly string[];
@@ -39,7 +39,10 @@ interface JudgeDependencies {
 /** The balancers report to a new agent or leader within this time. */
 const reportMsMax = 30_000;
 
-/** Stands for the agent if the token may not read it, and in other datacenters. */
+/**
+ * The placeholder for the agent's facts when the token may not read them, or when the verdict is for another
+ * datacenter.
+ */
 const hiddenAgent = {
 	...selfFacts({
 		Config: { Datacenter: "", NodeName: "", NodeID: "", Version: "", Revision: "", Server: false },
@@ -52,19 +55,24 @@ const hiddenAgent = {
 	unchecked: [],
 };
 
-/** Returns the function that reads what this agent knows and a token may see, and makes the verdict. */
+/**
+ * Returns a function that gathers the facts that this agent knows and a token may see, and computes the verdict from
+ * them.
+ */
 export function createJudge(deps: JudgeDependencies): Judge {
 	const { config, local, consumers, clock } = deps;
 	const node = config.nodeName;
 	const readCertificates = certificateReader({ node, isServer: config.server, own: deps.certificates, clock });
 	const dated = firstSeen(clock);
+
 	let startedMs = clock.monotonicMs();
-	// A new leader knows no tools until the agents have reported again.
+	// A new leader does not know about any tools until the agents have reported again.
 	deps.leadership?.observe((leads) => {
 		if (leads) startedMs = clock.monotonicMs();
 	});
 
-	// The leader makes a verdict every few seconds, and the reports of idle balancers stay the same objects.
+	// Cache the merged routes, because the leader computes a verdict every few seconds, and idle balancers keep the same
+	// report objects.
 	let merged: { readonly balancers: readonly Tool[]; readonly routes: ReturnType<typeof mergeRoutes> } | undefined;
 	function mergedRoutes(balancers: readonly Tool[]) {
 		const known = isDeepStrictEqual(balancers, merged?.balancers) ? merged?.routes : undefined;
@@ -80,6 +88,7 @@ export function createJudge(deps: JudgeDependencies): Judge {
 			dir === "" ? undefined : processOf(dir),
 			readCertificates(members),
 		]);
+
 		const machineAddresses = [own.advertiseAddress, ...(running === undefined ? [] : ownAddresses())];
 		return { ...own, ...certificates, machineAddresses, disk, process: running };
 	}
@@ -96,6 +105,7 @@ export function createJudge(deps: JudgeDependencies): Judge {
 		const datacenter = given || config.datacenter;
 		const isRemote = datacenter !== config.datacenter;
 		const isAgentShown = mayReadAgent && !isRemote;
+
 		const pool = (isRemote ? [] : local.members()).map(({ name, address, port, tags, status }) => ({
 			Name: name,
 			Addr: address,
@@ -104,7 +114,9 @@ export function createJudge(deps: JudgeDependencies): Judge {
 			Status: memberStatusNumbers[status],
 		}));
 		const members = pool.filter(({ Name }) => mayRead(permissions, "node", Name));
-		// Most tokens that may read routes may read no keys, and an incident only amends a route that the token sees.
+
+		// Read incidents without the caller's token: most tokens that may read routes may not read keys, and an incident
+		// only amends a route that the token can already see.
 		const readIncidents = (options: ReadOptions) =>
 			isRemote ? endpoints.kv.list(incidentPrefix, options) : deps.readKeys(incidentPrefix, options.signal);
 		const [agent, { incidents, ...read }] = await Promise.all([
@@ -118,7 +130,8 @@ export function createJudge(deps: JudgeDependencies): Judge {
 				clock,
 			}),
 		]);
-		// The agent knows its own tools without a delay, and without a leader.
+
+		// The agent knows about its own tools immediately, even without a leader.
 		const own = isAgentShown ? (consumers?.tools() ?? []) : [];
 		const shown = own.map((tool) => withReadableRoutes(tool, (resource, name) => mayRead(permissions, resource, name)));
 		const hidesRoutes = shown.some((tool, at) => tool !== own[at]);
@@ -131,6 +144,7 @@ export function createJudge(deps: JudgeDependencies): Judge {
 			startedAgoMs < reportMsMax ||
 			pool.some(({ Name, Status }) => Name === name && Status === memberStatusNumbers.failed) ||
 			tools.some(({ Node, Problems = [] }) => Node === name && Problems.some(({ Code }) => Code === "balancer-silent"));
+
 		const reported = withCrashLoops(mergedRoutes(balancers), tools);
 
 		const facts: Facts = {
@@ -152,6 +166,7 @@ export function createJudge(deps: JudgeDependencies): Judge {
 			isFiltered: read.isFiltered || hidesRoutes || members.length < pool.length || !mayReadAgent,
 			unchecked: [...agent.unchecked, ...read.unchecked],
 		};
+
 		const verdict = verdictOf(facts, clock.nowMs());
 		const isWhole = !facts.isFiltered && facts.leader !== "" && facts.unanswered.length === 0;
 		return {

@@ -3,7 +3,7 @@ import { shortInstanceName } from "../../../lib/catalog/instance-name.ts";
 import { type Incident, incidentKey, isFoundByTraffic } from "../../../lib/routes/incidents.ts";
 import { compareRoutes } from "../../../lib/routes/index.ts";
 
-/** A restarted balancer gets this long to find a failure again, before the successes of visitors end it. */
+/** A restarted balancer gets this long to rediscover a failure before successful requests can end the incident. */
 const rediscoveryMs = 30_000;
 
 export interface Reporting {
@@ -14,8 +14,8 @@ export interface Reporting {
 }
 
 /**
- * Applies the recorded incidents to the routes. A problem gets the start of its incident, and it stays if it is absent
- * only because the balancers that reported it have restarted or stopped reporting.
+ * Applies the recorded incidents to the routes. A problem takes the start time of its incident. A problem that is
+ * absent only because the balancers that reported it have restarted or stopped reporting is kept.
  */
 export function withIncidents(
 	routes: readonly MergedRoute[],
@@ -60,7 +60,7 @@ export function hasGotCertificate(route: MergedRoute, incident: Incident): boole
 	return incident.Cause === "certificate" && route.Cause !== "certificate";
 }
 
-/** Returns whether visitors suffer from a route's problem, or would without an ejection. */
+/** Returns whether a route's problem affects visitors, or would if no instance had been ejected. */
 export function isIncident({ State, Cause, Balancers, Instances }: MergedRoute): boolean {
 	if (State === "ok" || State === "refused") return false;
 	return (
@@ -70,14 +70,14 @@ export function isIncident({ State, Cause, Balancers, Instances }: MergedRoute):
 	);
 }
 
-/** Returns why an incident may last although no balancer reports it, or undefined if it has ended. */
+/** Returns why an incident may still be ongoing although no balancer reports it, or undefined if it has ended. */
 function findDoubt(route: MergedRoute, incident: Incident, { balancers, isMissed, nowMs }: Reporting) {
 	const { Reporters, Cause, Since } = incident;
 	const nodes = Reporters.map(({ Node }) => Node);
 	const successors = balancers.filter(({ Node, Ready }) => Ready && nodes.includes(Node));
 	const who = `the balancer on ${nodes.join(", ")}`;
 
-	// A process that has seen the problem withdraws it only after a success.
+	// A balancer process that has seen the problem stops reporting it only after a success.
 	const isWithdrawn = successors.some(({ Node, StartedAt }) =>
 		Reporters.some((reporter) => reporter.Node === Node && reporter.StartedAt === StartedAt),
 	);
@@ -86,16 +86,19 @@ function findDoubt(route: MergedRoute, incident: Incident, { balancers, isMissed
 	if (successors.length === 0) {
 		const isAwaited = nodes.some((node) => isMissed(node) || balancers.some(({ Node }) => Node === node));
 		const mayBeDown = isFoundByTraffic(Cause) && !hasRecovered(route, incident, Date.parse(Since));
-		return isAwaited || mayBeDown ? { text: `${who} has stopped reporting since`, mayBeDown } : undefined;
+		return isAwaited || mayBeDown ? { text: `${who} has stopped reporting since then`, mayBeDown } : undefined;
 	}
 
 	if (!isFoundByTraffic(Cause)) return undefined;
 	const restartMs = Math.max(...successors.map(({ StartedAt }) => Date.parse(StartedAt)));
 	if (nowMs - restartMs >= rediscoveryMs && hasRecovered(route, incident, restartMs)) return undefined;
-	return { text: `${who} has restarted since, and no request or probe has ended it yet`, mayBeDown: true };
+	return {
+		text: `${who} has restarted since then, and no request or probe has confirmed recovery yet`,
+		mayBeDown: true,
+	};
 }
 
-/** Returns whether visitors were served after a time, also by the ejected instances that still exist. */
+/** Returns whether visitors have been served since `afterMs`, including by the ejected instances that still exist. */
 function hasRecovered({ ServedAt, Traffic, Instances }: MergedRoute, { Ejected }: Incident, afterMs: number): boolean {
 	const suspects = Instances.filter((instance) => Ejected.includes(shortInstanceName(instance)));
 	if (Ejected.length > 0) return suspects.every((instance) => mostlySucceeds(instance.Traffic));

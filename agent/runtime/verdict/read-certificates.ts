@@ -10,7 +10,7 @@ import { BoundedMap } from "../../../lib/collections/bounded-map.ts";
 import type { Clock } from "../../../lib/env/index.ts";
 import { hostPort } from "../../../lib/net/ip-address.ts";
 
-/** Another server's certificate is read again after this time, or much earlier if it may be about to be replaced. */
+/** How long another server's certificate is cached. The shorter time applies if it may be about to be replaced. */
 const validKeptMs = 5 * 60_000;
 const doubtfulKeptMs = 3_000;
 const serversMax = 64;
@@ -23,7 +23,10 @@ interface Dependencies {
 	readonly clock: Clock;
 }
 
-/** Returns a function that reads the certificates of this agent, and those that the other servers show at their ports. */
+/**
+ * Returns a function that reads this agent's certificates and those that the other servers present on their server
+ * ports.
+ */
 export function certificateReader({ node, isServer, own, clock }: Dependencies) {
 	const seen = new BoundedMap<string, { readonly found: Promise<CertificateFact | undefined>; untilMs: number }>({
 		entriesMax: serversMax,
@@ -32,10 +35,12 @@ export function certificateReader({ node, isServer, own, clock }: Dependencies) 
 	function served(source: string, host: string, port: number): Promise<CertificateFact | undefined> {
 		const known = seen.get(source);
 		if (known !== undefined && clock.monotonicMs() < known.untilMs) return known.found;
+
 		const found = servedCertificate(host, port, { source, isServerPort: true }).then((certificate) => {
 			if ((certificate?.notAfterMs ?? 0) - clock.nowMs() > certificateLeftMsMin) entry.untilMs += validKeptMs;
 			return certificate;
 		});
+
 		const entry = { found, untilMs: clock.monotonicMs() + doubtfulKeptMs };
 		seen.set(source, entry);
 		return found;
@@ -44,21 +49,26 @@ export function certificateReader({ node, isServer, own, clock }: Dependencies) 
 	return async (members: readonly MemberFact[]): Promise<Pick<Facts, "certificates" | "unchecked">> => {
 		const { rpc, https } = own();
 		const unchecked: string[] = [];
+
 		const ofServers = await Promise.all(
 			securedServers(members)
 				.slice(0, serversMax)
 				.map(async ({ name, host, port }) => {
 					const source = `the certificate at ${hostPort(host, port)}`;
 					if (name === node && rpc !== undefined) return [{ ...certificateFact(source, rpc), isOfServer: true }];
+
 					const certificate = await served(source, host, port);
 					if (certificate === undefined) unchecked.push(source);
 					return certificate ?? [];
 				}),
 		);
+
 		const certificates = [
 			...(https === undefined ? [] : [certificateFact(`the HTTPS certificate of ${node}`, https)]),
 			...ofServers.flat(),
-			...(rpc === undefined || isServer ? [] : [certificateFact(`the certificate that ${node} shows to servers`, rpc)]),
+			...(rpc === undefined || isServer
+				? []
+				: [certificateFact(`the certificate that ${node} presents to servers`, rpc)]),
 		];
 		return { certificates, unchecked };
 	};

@@ -4,13 +4,13 @@ import type { FollowReport } from "../../../endpoints/index.ts";
 import { changeIdentity, type Identity } from "../../../security/identity/index.ts";
 import type { RpcTls } from "../../rpc-tls.ts";
 
-/** An agent's way through the stages of a cluster that was open before. */
+/** Moves an agent through the stages of securing a previously open cluster. */
 export interface StageFollower {
 	/** Returns what the agent reports to the leader. */
 	report(): Pick<FollowReport, "stage" | "plainPeers">;
 	/**
-	 * Uses the settings of a stage, and stores it, so that the agent also starts with them. Resolves when no connection has former settings. Does
-	 * nothing if the cluster was secure from the start.
+	 * Applies a stage's settings and stores the stage, so that they also apply after a restart. Resolves once no
+	 * connection uses the previous settings. Does nothing if the cluster was secure from the start.
 	 */
 	enter(stage: ClusterStage | undefined): Promise<void>;
 }
@@ -27,19 +27,22 @@ export function followStage(
 ): StageFollower {
 	const { dataDir, onChanged, connections, logger } = parts;
 	let present = first;
+
 	return {
 		report: () => ({
 			...(present === undefined ? {} : { stage: present }),
-			// The next stage refuses these agents, so the leader has to know them.
+			// The next stage rejects these agents, so the leader must know about them.
 			...(kind === "server" && present === "used" ? { plainPeers: connections.plainPeers() } : {}),
 		}),
 		async enter(stage) {
 			if (stage === undefined || stage === present) return;
+
 			await changeIdentity(dataDir, (identity) => ({ ...identity, stage }));
 			await onChanged();
 			await connections.replaced();
+
 			present = stage;
-			logger.info("this agent has followed the cluster into another stage", { stage });
+			logger.info("this agent has moved to the cluster's new stage", { stage });
 		},
 	};
 }

@@ -6,7 +6,10 @@ import { serverLogin } from "../server-login.ts";
 import { joinCluster } from "./join-cluster.ts";
 import { secureCluster } from "./secure-cluster.ts";
 
-/** Returns how this agent gets an identity in its cluster, which was open before. One request is handled at a time. */
+/**
+ * Returns the actions that secure a previously open cluster, join it, or log in to it. They handle one request at a
+ * time.
+ */
 export function clusterActions(context: AgentContext, { server, endpoints, pool }: OwnDatacenter): ClusterActions {
 	const requests = new InOrder();
 	return {

@@ -31,8 +31,8 @@ it("lets an agent join again only if the cluster did not admit it", async () => 
 		const enrollment = { stage: async () => report } as unknown as EnrollmentEndpoints;
 		return joinCluster(token, { active, nodeId: "1", enrollment, pool: undefined });
 	};
-	await expect(joined("", false)).rejects.toThrow("it has joined already");
-	await expect(joined("it has not reported to the leader yet", true)).rejects.toThrow("it has joined already");
+	await expect(joined("", false)).rejects.toThrow("it has already joined");
+	await expect(joined("it has not reported to the leader yet", true)).rejects.toThrow("it has already joined");
 	await expect(joined("it has not joined", false)).rejects.toMatchObject({ code: "JOIN_FAILED" });
 	rmSync(dataDir, { recursive: true });
 });

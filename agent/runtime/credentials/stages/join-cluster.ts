@@ -14,8 +14,8 @@ import type { LanPool } from "../../pool/index.ts";
 const own = { datacenter: "", token: "" };
 
 /**
- * Gives this agent an identity in its own cluster, which is on its way to becoming secure. The agent uses it immediately. Fails with
- * `JOIN_TOKEN_INVALID`, `JOIN_FAILED` or `JOIN_REFUSED`.
+ * Gives this agent an identity in its own cluster while that cluster is being secured. The agent starts using the
+ * identity immediately. Fails with `JOIN_TOKEN_INVALID`, `JOIN_FAILED` or `JOIN_REFUSED`.
  */
 export async function joinCluster(
 	text: string,
@@ -30,26 +30,32 @@ export async function joinCluster(
 	const { config } = active.current();
 	const { dataDir, nodeName: node, server } = config;
 	if (dataDir === "") throw refused("it has no data directory");
+
 	const token = decodeJoinToken(text);
 	const kind = server ? "server" : "client";
 	if (token.kind !== kind)
 		throw refused(`it is a ${kind}; create a token for it with disco cluster token create ${kind}`);
-	// Otherwise the agent would trust servers that are not its own.
+
+	// The token must belong to this cluster; otherwise the agent would trust foreign servers.
 	const known = await enrollment?.stage(own);
 	if (known?.authorityIds.includes(Buffer.from(token.authorityHash).toString("hex")) !== true)
-		throw refused("the token is for another cluster than the agent's own one");
-	// A server that was killed while it created an authority has an identity of that one, although the cluster may have got another one since.
+		throw refused("the token is for a different cluster");
+
+	// A server that was killed while creating a CA has an identity from that CA, although the cluster may since have
+	// created a different one.
 	const present = known.agents.find((each) => each.node === node);
 	const isAdmitted = present === undefined || present.lacks === "" || present.isMoving;
-	if (config.identity !== undefined && isAdmitted) throw refused("it has joined already");
+	if (config.identity !== undefined && isAdmitted) throw refused("it has already joined");
+
 	const agent = await keptNewAgent(dataDir, nodeId);
 	const identity = joinedIdentity(node, agent, await askToJoin(token, { node, ...agent }));
 	await writeIdentity(dataDir, identity);
 	await forgetNewAgent(dataDir);
+
 	await active.reload();
 	if (config.identity !== undefined) await pool?.rejoin(identity.gossipKey, identity.join);
 }
 
 function refused(why: string): DiscoError {
-	return new DiscoError("JOIN_REFUSED", `the agent that runs here cannot join: ${why}`);
+	return new DiscoError("JOIN_REFUSED", `the local agent cannot join: ${why}`);
 }

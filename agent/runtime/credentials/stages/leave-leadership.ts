@@ -7,8 +7,9 @@ import type { StateStore } from "../../../state/index.ts";
 const pauseMs = 5_000;
 
 /**
- * Hands the leadership to a server with the authority's key, if this server leads without it. This happens only in the first stage of a cluster
- * that was open before, and such a leader could not admit the other agents. Returns a function that stops this.
+ * Transfers leadership to a server that has the CA key if this server is the leader and does not have it, because such
+ * a leader cannot admit other agents. This happens only in the first stage of securing a previously open cluster.
+ * Returns a function that stops the checks.
  */
 export function leaveLeadership(parts: {
 	readonly store: StateStore;
@@ -27,17 +28,19 @@ export function leaveLeadership(parts: {
 		timer?.cancel();
 		const { enrollment } = store;
 		if (!leadership.leads() || hasKey() || enrollment.get().value?.stage === undefined) return;
+
 		const successor = enrollment
 			.admissions()
 			.find(({ kind, isRemoved, nodeId }) => kind === "server" && !isRemoved && isAlive(nodeId));
 		if (successor === undefined)
 			logger.warn(
-				"this server leads, but only a server that is not reachable can admit agents; start that one, or join this server with a token of it",
+				"this server is the leader, but the only server that can admit agents is unreachable; start that server, or join this one with a token that it issued",
 			);
 		else
 			transfer(successor.nodeId).catch((error: unknown) =>
-				logger.warn("failed to hand the leadership to a server that can admit agents", { error: errorMessage(error) }),
+				logger.warn("failed to transfer leadership to a server that can admit agents", { error: errorMessage(error) }),
 			);
+
 		timer = clock.after(pauseMs, look);
 	}
 

@@ -22,8 +22,8 @@ export interface SecureRequest {
 }
 
 /**
- * Begins the way of an open cluster to a secure one: creates its authority, keys and first tokens, without requiring anything from an agent. Fails
- * with `SECURE_REFUSED`, `SERVERS_OUTDATED`, `AUTHORITY_INVALID` or `CLUSTER_INCOMPLETE`.
+ * Starts securing an open cluster: creates its CA, keys and first tokens, without yet enforcing anything on the agents.
+ * Fails with `SECURE_REFUSED`, `SERVERS_OUTDATED`, `AUTHORITY_INVALID` or `CLUSTER_INCOMPLETE`.
  */
 export async function secureCluster(
 	{ managementToken, authority }: SecureRequest,
@@ -38,20 +38,25 @@ export async function secureCluster(
 	const { active, nodeId, server, clock } = parts;
 	const { config } = active.current();
 	const { nodeName: node, datacenter, dns, advertiseAddress, gossip, tls } = config;
+
 	if (server?.engine.leadership === undefined || config.dataDir === "")
 		throw refused("this agent is not a server with a data directory; run the command on a server");
+
 	const { store, leadership } = server.engine;
 	if (store.enrollment.get().value !== undefined)
-		throw refused("the cluster has an authority already; disco cluster secure -next begins the next stage");
-	if (!leadership.leads()) throw refused(`this server does not lead; run the command on ${leaderOf(server)}`);
+		throw refused("the cluster already has a CA; disco cluster secure -next begins the next stage");
+	if (!leadership.leads()) throw refused(`this server is not the leader; run the command on ${leaderOf(server)}`);
 	requireDataFormat(server.cluster.serverPool, 4, "a cluster that becomes secure");
+
 	const others = server.datacenters.names().filter((name) => name !== datacenter);
 	if (others.length > 0)
 		throw refused(`it is connected to other datacenters (${others.join(", ")}), which is not supported`);
+
 	const usesTls = tls.internalRpc.certFile !== "" || tls.internalRpc.caFile !== "" || tls.internalRpc.caFolder !== "";
 	if (usesTls && authority === undefined)
-		throw refused("its agents use TLS; keep their authority with -ca-file and -ca-key-file");
-	// After a call that was interrupted, the identity exists, and the agent continues with it by itself.
+		throw refused("its agents use TLS; keep their CA with -ca-file and -ca-key-file");
+
+	// If an earlier call was interrupted, the identity already exists, and the agent resumes on its own.
 	if (config.identity === undefined) {
 		const nowMs = clock.nowMs();
 		const signer =
@@ -68,18 +73,21 @@ export async function secureCluster(
 			founding: { managementToken },
 			gossipKey: gossip.key || randomBytes(32).toString("base64"),
 		});
+
 		await writeIdentity(config.dataDir, { ...identity, stage: "offered" });
 		await active.reload();
 	}
+
 	const untilMs = clock.monotonicMs() + foundedMsMax;
 	while (store.enrollment.get().value === undefined) {
 		if (clock.monotonicMs() > untilMs)
 			throw new DiscoError(
 				"CLUSTER_INCOMPLETE",
-				"the authority is not stored yet; disco cluster secure shows when it is",
+				"the CA has not been initialized yet; run disco cluster secure to check its progress",
 			);
 		await pause(pollMs, clock);
 	}
+
 	await server.addManagementToken(managementToken);
 }
 
@@ -91,5 +99,5 @@ function leaderOf({ cluster }: RunningServer): string {
 }
 
 function refused(why: string): DiscoError {
-	return new DiscoError("SECURE_REFUSED", `this cluster cannot become secure from here: ${why}`);
+	return new DiscoError("SECURE_REFUSED", `cannot secure the cluster from this agent: ${why}`);
 }
