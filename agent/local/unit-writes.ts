@@ -5,28 +5,37 @@ import type { Logger } from "../../lib/log/index.ts";
 import type { CatalogWriter, PresentUnit } from "./catalog-writer.ts";
 import { nodeUnit } from "./wanted-unit.ts";
 
-/** Writes each unit whenever it has changed, and repeats failed writes. Remembers what the catalog has. */
+/**
+ * Writes each unit (a service with its checks) to the catalog when it changes, and retries failed writes. Tracks what
+ * the catalog currently holds.
+ */
 export interface UnitWrites {
 	/**
-	 * Writes a changed unit. With `checkIds`, only these checks have changed, and the others are not compared, so that a change of one check
-	 * costs the same on a node with ten thousand. Resolves when the catalog has the change or has refused it (the next comparison then tries
-	 * again). While no leader is known, it keeps trying.
+	 * Writes a changed unit. If `checkIds` is given, only those checks are compared, so that updating one check stays
+	 * cheap on a node with ten thousand. Resolves when the catalog has accepted or rejected the change; a rejected change
+	 * is retried at the next comparison. Keeps retrying while no leader is known.
 	 */
 	push(unit: string, checkIds?: Iterable<string>): Promise<void>;
+
 	/**
-	 * Called before the catalog is read. The returned function takes the units that were read, except those that were written in the
-	 * meantime, and pushes each unit that differs from the wanted one. `names` are the names of all wanted units. It resolves with false
-	 * if it had to skip a unit of the catalog that no comparison has seen yet.
+	 * Call this before reading the catalog, then pass the units that were read, and the `names` of all wanted units, to
+	 * the returned function. That function pushes each unit that differs from its wanted state, ignoring what was read
+	 * for units that were written in the meantime. It resolves to false if it had to skip a unit in the catalog that has
+	 * never been compared.
 	 */
 	beginComparison(): (found: ReadonlyMap<string, PresentUnit>, names: Iterable<string>) => Promise<boolean>;
+
 	close(): void;
 }
 
 interface UnitState {
 	present: PresentUnit;
-	/** Whether `present` was ever read from the catalog. Otherwise the catalog may have more, from before the agent's start. */
+	/**
+	 * Whether `present` was ever read from the catalog. If not, the catalog may hold additional entries from before the
+	 * agent started.
+	 */
 	isCompared: boolean;
-	/** The checks that the next write has to compare, or everything. */
+	/** The IDs of the checks that the next write must compare, or "all" for the whole unit. */
 	pending: Set<string> | "all";
 	/** `version` counts the changes. `doneVersion` is the last one that was written to the catalog. */
 	version: number;
@@ -37,11 +46,14 @@ interface UnitState {
 	readonly waiters: { readonly version: number; readonly resolve: () => void }[];
 }
 
-/** First and longest pause before a failed write or comparison is repeated. The pause doubles each time, with jitter. */
+/**
+ * The initial and maximum delay before a failed write or comparison is retried. The delay doubles each time, with
+ * jitter.
+ */
 const retryMsFirst = 100;
 const retryMsMax = 15_000;
 
-/** With `isUrgent`, the pause does not grow. */
+/** Returns the delay before the next retry. With `isUrgent`, the delay stays short. */
 export function retryPauseMs(failures: number, random: Random, isUrgent: boolean): number {
 	const maxMs = isUrgent ? 2 * retryMsFirst : retryMsMax;
 	return backoffMs({ firstMs: retryMsFirst, maxMs }, failures) * (0.5 + random.next());
@@ -54,7 +66,10 @@ export function createUnitWrites(
 ): UnitWrites {
 	const states = new Map<string, UnitState>();
 	let closed = false;
-	/** Whether writes have failed since the last success. Without a leader, thousands of units fail, and only the first one is logged. */
+	/**
+	 * Whether a write has failed since the last success. Without a leader, thousands of writes fail, so only the first
+	 * failure is logged.
+	 */
 	let isFailing = false;
 	let retriedAllAtMs = Number.NEGATIVE_INFINITY;
 
@@ -66,9 +81,11 @@ export function createUnitWrites(
 
 	function push(unit: string, checkIds?: Iterable<string>): Promise<void> {
 		if (closed) return Promise.resolve();
+
 		const state = stateOf(unit);
 		addPending(state, checkIds);
 		const version = ++state.version;
+
 		const done = new Promise<void>((resolve) => state.waiters.push({ version, resolve }));
 		void run(unit, state);
 		return done;
@@ -79,10 +96,12 @@ export function createUnitWrites(
 		state.running = true;
 		state.retry?.cancel();
 		state.retry = undefined;
+
 		while (!closed && state.doneVersion < state.version) {
 			const version = state.version;
 			const checkIds = state.pending === "all" ? undefined : state.pending;
 			state.pending = new Set();
+
 			try {
 				await writer.write(unit, state.present, checkIds);
 				state.failures = 0;
@@ -91,13 +110,14 @@ export function createUnitWrites(
 			} catch (error) {
 				if (closed) break;
 				if (!isRetryable(error)) {
-					logger.warn("the catalog refused a registration of this agent; trying again at the next comparison", {
+					logger.warn("the catalog rejected a registration from this agent; retrying at the next sync", {
 						unit: unit === nodeUnit ? "node" : unit,
 						error: errorMessage(error),
 					});
 					settle(state, version);
 					continue;
 				}
+
 				addPending(state, checkIds);
 				state.failures++;
 				if (!isFailing && state.failures === 1)
@@ -107,14 +127,15 @@ export function createUnitWrites(
 				break;
 			}
 		}
+
 		state.running = false;
 		if (unit !== nodeUnit) forgetIfGone(unit, state);
 	}
 
-	/** Ends the pauses of all failed writes, because the catalog accepts writes again. */
+	/** Retries all failed writes immediately, because the catalog is accepting writes again. */
 	function retryAll(): void {
 		isFailing = false;
-		// Servers that refuse a part of the writes because of their rate need the pauses.
+		// Do this only rarely, because servers that are rate-limiting writes need the backoff.
 		if (clock.monotonicMs() - retriedAllAtMs < retryMsMax) return;
 		retriedAllAtMs = clock.monotonicMs();
 		for (const [unit, state] of states) if (state.retry !== undefined) void run(unit, state);
@@ -139,13 +160,16 @@ export function createUnitWrites(
 					state.present = found.get(unit) ?? { checks: new Map() };
 					state.isCompared = true;
 				}
+
 				const isComplete = [...found.keys()].every((unit) => stateOf(unit).isCompared);
 				const differing = [...states].filter(([unit, { present }]) => writer.differs(unit, present));
 				for (const [unit, state] of states) forgetIfGone(unit, state);
+
 				await Promise.all(differing.map(([unit]) => push(unit)));
 				return isComplete;
 			};
 		},
+
 		close() {
 			closed = true;
 			for (const state of states.values()) {
@@ -170,7 +194,7 @@ function newState(): UnitState {
 	};
 }
 
-/** Marks the changes up to `version` as written, and resolves the calls of `push` that wait for them. */
+/** Marks the changes up to `version` as written, and resolves the `push` calls that are waiting for them. */
 function settle(state: UnitState, version: number): void {
 	state.doneVersion = Math.max(state.doneVersion, version);
 	for (let first = state.waiters[0]; first !== undefined && first.version <= version; first = state.waiters[0]) {
@@ -179,7 +203,7 @@ function settle(state: UnitState, version: number): void {
 	}
 }
 
-/** Adds these checks, or everything, to what the next write compares. */
+/** Adds the given checks (or the whole unit, if undefined) to what the next write compares. */
 function addPending(state: UnitState, checkIds: Iterable<string> | undefined): void {
 	if (checkIds === undefined) state.pending = "all";
 	else if (state.pending !== "all") for (const id of checkIds) state.pending.add(id);

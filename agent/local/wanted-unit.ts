@@ -2,18 +2,24 @@ import type { CheckContent, ServiceContent } from "../endpoints/index.ts";
 import type { CatalogUnit } from "./catalog-diff.ts";
 import type { RegistrationTable } from "./registration-table.ts";
 
-/** The node's entries in the catalog that no client registers: the service `consul` (on servers) and the check `serfHealth`. */
+/**
+ * The catalog entries that the agent registers for its own node: the `consul` service (on servers) and the `serfHealth`
+ * check.
+ */
 export interface OwnRegistrations {
 	readonly service?: ServiceContent;
 	readonly checks: readonly CheckContent[];
 }
 
-/** Name of the unit with the node's own checks and the service `consul`. All other units have the ID of their service as the name. */
+/**
+ * The name of the unit that holds the node's own checks and the `consul` service. Every other unit is named after its
+ * service ID.
+ */
 export const nodeUnit = "";
 
 /**
- * Returns a unit as the catalog should have it, or an empty unit if its service was removed. With `checkIds`, the unit has only these of its
- * checks.
+ * Returns a unit as it should appear in the catalog, or an empty unit if its service was removed. If `checkIds` is
+ * given, only those checks are included.
  */
 export function wantedUnit(
 	table: RegistrationTable,
@@ -24,6 +30,7 @@ export function wantedUnit(
 	const service = unit === nodeUnit ? own?.service : table.services.get(unit)?.content;
 	const checks = new Map<string, CheckContent>();
 	if (unit !== nodeUnit && service === undefined) return { checks };
+
 	const ownChecks = unit === nodeUnit ? (own?.checks ?? []) : [];
 	if (checkIds === undefined) {
 		for (const check of ownChecks) checks.set(check.checkId, check);
@@ -35,5 +42,6 @@ export function wantedUnit(
 			if (check !== undefined) checks.set(id, check);
 		}
 	}
+
 	return service === undefined ? { checks } : { service, checks };
 }

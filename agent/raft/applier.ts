@@ -12,13 +12,13 @@ import { SnapshotSchedule, type SnapshotScheduleOptions } from "./snapshot-sched
 /** Number of entries that are applied before other tasks get a turn. */
 const sliceEntriesMax = 512;
 const trailingEntriesDefault = 10_240;
-/** Limits the size of the entries that are kept after a snapshot, whatever their number. */
+/** No entries are kept after a snapshot if the log in memory is larger than this. */
 const trailingBytesDefault = 64 * 1024 * 1024;
 
-/** Pause after a failed snapshot before the next attempt, if a follower needs one. */
+/** The delay before a failed snapshot is retried when a follower needs one. */
 const snapshotRetryMs = 5_000;
 
-/** A caller that waits until the log has done something. */
+/** A caller that is waiting for a log operation to finish. */
 export interface Waiting {
 	readonly resolve: () => void;
 	readonly reject: (error: DiscoError) => void;
@@ -33,7 +33,7 @@ interface ApplierOptions<Result> extends SnapshotScheduleOptions {
 	readonly head: SnapshotHead | undefined;
 	readonly trailingBytes?: number;
 	readonly trailingEntries?: number | undefined;
-	/** Called when more entries can be applied, after other tasks had a turn. */
+	/** Called when more entries can be applied, after other tasks have had a turn. */
 	readonly onMore: () => void;
 	readonly onFailed: (error: unknown) => void;
 	readonly onSnapshotFailed?: (error: unknown) => void;
@@ -51,7 +51,7 @@ export class Applier<Result> {
 	#waits: { readonly index: number; readonly waiting: Waiting }[] = [];
 	#snapshotting: Promise<void> | undefined;
 	#retryAtMs = Number.NEGATIVE_INFINITY;
-	/** Set while a snapshot is restored or a large command is completed. */
+	/** Set while a snapshot is being restored or a large command is still being applied. */
 	#busy: Promise<void> | undefined;
 
 	constructor(options: ApplierOptions<Result>) {
@@ -62,7 +62,7 @@ export class Applier<Result> {
 		this.#indexOffset = options.head?.indexOffset ?? 0;
 	}
 
-	/** Index in the log. */
+	/** The log index of the last applied entry. */
 	get appliedIndex(): number {
 		return this.#appliedIndex;
 	}
@@ -72,22 +72,27 @@ export class Applier<Result> {
 		return this.#indexOffset;
 	}
 
-	/** Applies the committed entries. Throws the errors of the state machine, because the log cannot continue after them. */
+	/**
+	 * Applies the committed entries. Errors from the state machine propagate, because the log cannot continue after them.
+	 */
 	applyCommitted(): void {
 		const { raft, clock, onMore } = this.#options;
 		if (this.#busy !== undefined) return;
+
 		for (let count = 0; this.#appliedIndex < raft.commitIndex; count++) {
 			if (count === sliceEntriesMax) {
 				clock.after(0, onMore);
 				break;
 			}
+
 			const entry = raft.entryAt(this.#appliedIndex + 1);
-			assert(entry !== undefined, "committed entries are there until they are applied");
+			assert(entry !== undefined, "committed entries stay in memory until they are applied");
 			if (!this.#apply(entry)) {
 				this.#settleWaits();
 				return;
 			}
 		}
+
 		if (this.#appliedIndex === raft.commitIndex) this.#progress.done();
 		else this.#progress.at({ stage: "applied", entryCount: this.#appliedIndex, ofCount: raft.commitIndex });
 		this.#settleWaits();
@@ -104,7 +109,10 @@ export class Applier<Result> {
 		for (const { waiting } of this.#waits.splice(0)) waiting.reject(error);
 	}
 
-	/** Resolves when no snapshot is being written or restored, so that the state machine and the snapshots can be replaced. */
+	/**
+	 * Resolves when no snapshot is being written or restored, so that the state machine and the snapshots can be
+	 * replaced.
+	 */
 	async idle(): Promise<void> {
 		await this.#busy;
 		await this.#snapshotting;
@@ -124,6 +132,7 @@ export class Applier<Result> {
 		this.#schedule.applied(entry.data.length);
 		if (entry.type === "restore") return this.#applyRestore(entry);
 		if (entry.type === "no-op") this.#gathering.abandon();
+
 		const index = entry.index + this.#indexOffset;
 		const isCommand = entry.type === "command";
 		// Only command entries have a caller that uses the result.
@@ -131,12 +140,13 @@ export class Applier<Result> {
 		const result = isCommand ? machine.apply(index, entry.data) : (undefined as Result);
 		this.#appliedIndex = entry.index;
 		proposals.applied(entry.index, entry.term, { index, result });
+
 		const completed = isCommand ? machine.complete?.() : undefined;
 		if (completed !== undefined) this.#continueAfter(completed);
 		return completed === undefined;
 	}
 
-	/** Applies no more entries until a promise is resolved. */
+	/** Suspends applying entries until `promise` resolves. */
 	#continueAfter(promise: Promise<void>): void {
 		this.#busy = promise.then(() => {
 			this.#busy = undefined;
@@ -151,24 +161,28 @@ export class Applier<Result> {
 			const committed = { index: entry.index + this.#indexOffset, result: undefined as Result };
 			this.#options.proposals.applied(entry.index, entry.term, error ?? committed);
 		};
+
 		if (whole === undefined || whole === "discarded") {
-			// The caller must not believe that the snapshot was restored.
+			// If the snapshot was discarded, fail the proposal so that the caller does not assume that it was restored.
 			done(whole === undefined ? undefined : leadershipLost());
 			return true;
 		}
+
 		const restored = this.#replaceState(whole).then(
 			() => {
-				// The indexes of later writes must be higher than every index in the restored state.
+				// Later writes must get higher indexes than anything in the restored state.
 				this.#indexOffset = Math.max(this.#indexOffset, whole.newestIndex + 1 - entry.index);
 				done();
 			},
 			(error: unknown) => {
-				// No server can read this snapshot, so the state is unchanged on all of them. Newer servers may have read it in the other case, and
-				// this one must not continue with another state than theirs.
+				// An invalid snapshot fails on every server, so the state stays the same everywhere and only the proposal
+				// fails. After any other error (such as data from a newer version), other servers may have restored it, so this
+				// server must stop rather than diverge.
 				if (error instanceof DiscoError && !isNewerData(error)) done(error);
 				else this.#options.onFailed(error);
 			},
 		);
+
 		this.#continueAfter(restored);
 		return false;
 	}
@@ -176,7 +190,7 @@ export class Applier<Result> {
 	async #replaceState({ pieces, options }: GatheredSnapshot): Promise<void> {
 		await this.#snapshotting;
 		const { machine, clock } = this.#options;
-		// Without pauses, a large state would block the heartbeats for so long that the leader loses its leadership.
+		// Without pauses, restoring a large state would block heartbeats long enough for the leader to lose leadership.
 		await machine.restore(paced(pieces, givingWay(clock)), options);
 	}
 
@@ -191,24 +205,27 @@ export class Applier<Result> {
 		const { raft, clock } = this.#options;
 		const isWanted = raft.snapshotWanted && clock.monotonicMs() >= this.#retryAtMs;
 		if (!(isWanted || this.#schedule.isDue) || this.#snapshotting !== undefined) return;
-		const present = this.present();
-		if (present === undefined) return;
+
+		const current = this.currentSnapshot();
+		if (current === undefined) return;
+
 		this.#schedule.began();
-		this.#snapshotting = this.#takeSnapshot(present.head, present.pieces).finally(() => {
+		this.#snapshotting = this.#takeSnapshot(current.head, current.pieces).finally(() => {
 			this.#schedule.ended();
 			this.#snapshotting = undefined;
 		});
 	}
 
-	/** Returns a snapshot of the present state, or undefined while committed entries are not applied completely. */
-	present(): { readonly head: SnapshotHead; readonly pieces: Iterable<Uint8Array> } | undefined {
+	/** Returns a snapshot of the current state, or undefined until all committed entries are fully applied. */
+	currentSnapshot(): { readonly head: SnapshotHead; readonly pieces: Iterable<Uint8Array> } | undefined {
 		const { raft, machine } = this.#options;
 		const index = this.#appliedIndex;
-		// A snapshot includes the configuration at its index. The committed configuration is the right one only if everything committed is
-		// applied.
+		// A snapshot includes the configuration as of its index. The committed configuration matches only once everything
+		// committed has been applied.
 		if (this.#busy !== undefined || index !== raft.commitIndex || index === 0 || this.#gathering.active)
 			return undefined;
 		if (machine.settled?.() !== undefined) return undefined;
+
 		const term = raft.termAt(index);
 		assert(term !== undefined, "the term of the last applied entry is known");
 		const { configuration, index: configurationIndex } = raft.committedConfiguration;
@@ -216,9 +233,10 @@ export class Applier<Result> {
 		return { head: { index, term, configuration, configurationIndex, indexOffset }, pieces: machine.snapshot() };
 	}
 
-	/** Writes a snapshot while the log continues. Never throws. */
+	/** Writes a snapshot in the background. Never throws. */
 	async #takeSnapshot(head: SnapshotHead, pieces: Iterable<Uint8Array>): Promise<void> {
 		const { raft, store, clock, trailingEntries = trailingEntriesDefault } = this.#options;
+
 		try {
 			await store.takeSnapshot(head, pieces, () => {
 				const trailing =

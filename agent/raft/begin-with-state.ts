@@ -2,12 +2,12 @@ import type { Disk, Random } from "../../lib/env/index.ts";
 import type { Server } from "./core/index.ts";
 import { RaftStore } from "./raft-store.ts";
 
-/** The snapshot stands for the first entry of the new log, which had the first term. */
+/** The snapshot takes the place of the new log's first entry, in the first term. */
 const first = { index: 1, term: 1 };
 
 /**
- * Writes the log of a new cluster that begins with a state instead of an empty one. `dir` must not exist. `newestIndex` is the highest index in
- * the state; later ones are above it.
+ * Creates the log of a new cluster that starts from an existing state. `dir` must not exist. `newestIndex` is the
+ * highest index in that state; later writes get higher indexes.
  */
 export async function beginWithState(
 	options: { readonly disk: Disk; readonly dir: string; readonly random: Random },

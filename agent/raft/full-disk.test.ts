@@ -73,7 +73,7 @@ it("a single server with a full disk refuses writes with the reason, and accepts
 	expect(changes).toEqual(["a full"]);
 	await expect(log.propose(command("refused"))).rejects.toMatchObject({
 		code: "LOG_UNAVAILABLE",
-		message: expect.stringMatching(/no space left on the disk of raft/),
+		message: expect.stringMatching(/no space left on the disk for raft/),
 	});
 	await clock.advanceAsync(1_500);
 	await expect(waiting).rejects.toMatchObject({ code: "LOG_FULL" });

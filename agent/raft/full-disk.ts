@@ -2,20 +2,20 @@ import type { Clock } from "../../lib/env/index.ts";
 import { type DiscoError, errorCode } from "../../lib/errors.ts";
 import { diskFull, logClosed } from "./log-errors.ts";
 
-/** Pause before a write is tried again. */
+/** The delay before a write is retried. */
 const retryMs = 1_000;
 
-/** The codes of a full disk and of a used-up quota. */
+/** The error codes for a full disk and an exceeded quota. */
 const fullCodes: ReadonlySet<string> = new Set(["ENOSPC", "EDQUOT"]);
 
 interface FullDiskOptions {
 	readonly clock: Clock;
 	readonly dir: string;
-	/** Called with the number of failed attempts after each one, and with 0 when writing works again. */
+	/** Called after each failed attempt with the number of failures so far, and with 0 when writes succeed again. */
 	readonly onAttempt: (failedCount: number) => void;
 }
 
-/** Repeats writes that fail because the disk is full, until there is space. */
+/** Retries writes that fail because the disk is full, until there is space. */
 export class FullDisk {
 	readonly #options: FullDiskOptions;
 	#problem: DiscoError | undefined;
@@ -26,14 +26,18 @@ export class FullDisk {
 		this.#options = options;
 	}
 
-	/** The error for new proposals while the disk is full. */
+	/** The error that new proposals fail with while the disk is full. */
 	get problem(): DiscoError | undefined {
 		return this.#problem;
 	}
 
-	/** Runs `write`, which must be repeatable, until it succeeds. Fails with its other errors, and with `LOG_CLOSED` after `stop`. */
+	/**
+	 * Runs `write`, which must be safe to retry, until it succeeds. Rethrows errors other than a full disk, and fails
+	 * with `LOG_CLOSED` after `stop`.
+	 */
 	async write(write: () => Promise<void>): Promise<void> {
 		const { dir, onAttempt } = this.#options;
+
 		for (let failedCount = 1; ; failedCount++) {
 			try {
 				await write();
@@ -43,15 +47,17 @@ export class FullDisk {
 				this.#problem = diskFull(dir, error);
 				onAttempt(failedCount);
 			}
+
 			await this.#pause();
 			if (this.#stopped) throw logClosed();
 		}
+
 		if (this.#problem === undefined) return;
 		this.#problem = undefined;
 		onAttempt(0);
 	}
 
-	/** Ends the waiting for space. */
+	/** Stops waiting for disk space. */
 	stop(): void {
 		this.#stopped = true;
 		this.#endPause();

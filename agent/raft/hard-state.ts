@@ -4,15 +4,16 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { HardState, Server } from "./core/index.ts";
 
 /**
- * The file with the term and the vote (Raft figure 2). It has two lines, JSON and its CRC-32, and is replaced as a whole. A server that
- * lost the file could vote twice in a term, so it must not start without it in a cluster of several servers (`hardStateWithoutFile`).
+ * The file that stores the term and the vote (Raft figure 2). It has two lines, JSON and its CRC-32, and is replaced
+ * atomically. A server that has lost the file could vote twice in one term, so in a multi-server cluster it must not
+ * start without it (see `hardStateWithoutFile`).
  */
 const fileName = "vote";
 
 export interface StoredHardState extends HardState {
 	/**
-	 * Index of the first entry of the newest segment, or 0 if there was none. If that segment is missing, entries are lost. Undefined if an older version wrote
-	 * the file.
+	 * The first index of the newest segment, or 0 if there were no segments. If that segment is missing, entries have
+	 * been lost. Undefined if an older version wrote the file.
 	 */
 	readonly newestSegment?: number | undefined;
 }
@@ -31,29 +32,32 @@ export async function writeHardState(
 export async function readHardState(disk: Disk, dir: string): Promise<StoredHardState | undefined> {
 	const bytes = await disk.read(`${dir}/${fileName}`);
 	if (bytes === undefined) return undefined;
+
 	const [json = "", found] = new TextDecoder().decode(bytes).split("\n");
 	if (found !== checksum(json)) return undefined;
+
 	const stored = JSON.parse(json) as StoredHardState & { readonly votedFor: string };
 	return { ...stored, votedFor: stored.votedFor === "" ? undefined : stored.votedFor };
 }
 
-/** More terms than a server can have started since its last entry was stored. */
+/** More terms than a server could have started since its last entry was stored. */
 const termsSkipped = 1_000;
 
 /**
- * Returns the term and the vote for a log whose file is lost. The only server of a cluster cannot have voted for another one, so it
- * continues with a term that it has never used. Any other server could vote a second time in the same term, which could lead to two
- * leaders. Then this fails with `LOG_CORRUPT`.
+ * Returns the term and the vote to use when their file is lost. The only server in a cluster cannot have voted for
+ * anyone else, so it continues with a term that it has never used. With several servers, this throws `LOG_CORRUPT`,
+ * because voting twice in one term could produce two leaders.
  */
 export function hardStateWithoutFile(
 	dir: string,
 	{ servers, lastTerm }: { readonly servers: readonly Server[]; readonly lastTerm: number },
 ): HardState {
 	if (servers.length === 1) return { term: lastTerm + termsSkipped, votedFor: undefined };
+
 	throw new DiscoError(
 		"LOG_CORRUPT",
 		`${dir}/${fileName} is missing or damaged, and without it this server could vote twice. If the other servers have a leader, remove ` +
-			"this server there (disco operator raft remove-peer -id=ID), move its data directory away and start it again; it gets the state from the others",
+			"this server from the cluster (disco operator raft remove-peer -id=ID), move its data directory aside and restart it; it will then copy the state from the others",
 	);
 }
 

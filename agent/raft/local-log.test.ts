@@ -203,7 +203,7 @@ describe("the local log", () => {
 			await expect(started(disk)).rejects.toMatchObject({
 				code: "LOG_FORMAT_UNKNOWN",
 				message:
-					'raft/raft.db has format version "disco-log 2", this disco knows "disco-log 1"; run the version that wrote it',
+					'raft/raft.db has format version "disco-log 2", but this version of disco supports "disco-log 1"; run the version that wrote it',
 			});
 		});
 

@@ -3,33 +3,35 @@ import { DiscoError } from "../../lib/errors.ts";
 import { unknownFormat } from "./segment-scan.ts";
 
 /**
- * Files in the log's folder:
+ * Files in the log directory:
  *
- * - `raft.db`: one line with the name and version of the layout. Consul keeps its log in a database of this name. If Consul is started on
- *   our folder, it therefore refuses the file instead of starting with an empty state next to ours, and disco refuses Consul's database
+ * - `raft.db`: one line with the name and version of the layout. Consul keeps its log in a database with this name. If
+ *   Consul is started on our directory, it therefore rejects the file instead of starting with an empty state next to
+ *   ours. Likewise, disco rejects Consul's database
  * - `peers.info`: instructions for operators whose cluster has lost servers
  * - `log-NUMBER`: a segment; the number (20 digits, so that names sort) is the index of its first entry
  * - `snapshot-NUMBER`: the state after entry NUMBER
- * - `upgraded-NUMBER`: a snapshot that replaces everything else when Raft takes over the log of a single server (`upgrade-local.ts`)
+ * - `upgraded-NUMBER`: a snapshot that replaces everything else when Raft takes over the log of a single server
+ *   (`upgrade-local.ts`)
  * - `*.tmp`: left behind by a crash, removed at the next start
  */
 export const localFormat = "disco-log 1";
 export const raftFormat = "disco-raft 1";
 const layoutFile = "raft.db";
 export const stagedPrefix = "upgraded-";
-/** The name of the layout file until November 2026. */
+/** The name that older versions gave the layout file. */
 const previousLayoutFile = "format";
 /** Longer than the name of any layout. */
 const layoutBytesMax = 64;
 
-const peersInfo = `If so many servers of this datacenter are lost that no leader can be elected, stop the remaining servers, write the same file
+const peersInfo = `If so many servers in this datacenter are lost that no leader can be elected, stop the remaining servers, write the same file
 peers.json next to this file on each of them, and start them again:
 
 [
   { "id": "the server's node id", "address": "10.0.0.1:8300", "non_voter": false }
 ]
 
-The file lists every remaining server. A server reads it once at its start and removes it. Writes that no remaining server had received
+The file must list every remaining server. A server reads it once at startup and removes it. Writes that no remaining server had received
 are lost.
 `;
 
@@ -52,12 +54,12 @@ export function stagedSnapshotPath(dir: string, index: number): string {
 	return `${dir}/${stagedPrefix}${digits(index)}`;
 }
 
-/** Marks the folder as one of Raft. */
+/** Marks the directory as having the Raft layout. */
 export async function markRaft(disk: Disk, dir: string): Promise<void> {
 	await disk.writeAtomic(`${dir}/${layoutFile}`, new TextEncoder().encode(`${raftFormat}\n`));
 }
 
-/** Returns the names that are missing in a folder whose log has these files. */
+/** Returns the names of the log files that should be in the directory but are missing. */
 export async function missingFiles(disk: Disk, dir: string, { segments, snapshots }: LogFiles): Promise<string[]> {
 	const found = await disk.list(dir);
 	const expected = [
@@ -70,8 +72,9 @@ export async function missingFiles(disk: Disk, dir: string, { segments, snapshot
 }
 
 /**
- * Creates the folder if it does not exist, removes what a crash left behind, and returns the log's files. `upgrade` converts a folder with
- * the former layout. Fails with `LOG_FORMAT_UNKNOWN` if the folder has another version or layout.
+ * Creates the directory if needed, removes leftovers from a crash, and returns the log's files. `upgrade` converts a
+ * directory that has the previous layout. Fails with `LOG_FORMAT_UNKNOWN` if the directory has any other version or
+ * layout.
  */
 export async function openLogDir(
 	disk: Disk,
@@ -82,46 +85,53 @@ export async function openLogDir(
 	await disk.makeDir(dir);
 	const layout = await layoutOf(disk, dir);
 	const names = await disk.list(dir);
+
 	const isPrevious = layout === localFormat || names.some((name) => numberOf(name, stagedPrefix) !== undefined);
 	if (upgrade !== undefined && isPrevious) {
 		await upgrade();
 		return openLogDir(disk, dir, knownFormat);
 	}
+
 	for (const name of names) if (name.endsWith(".tmp")) await disk.remove(`${dir}/${name}`);
 	const files = { segments: numbersOf(names, "log-"), snapshots: numbersOf(names, "snapshot-") };
+
 	const path = `${dir}/${layoutFile}`;
 	if (layout === undefined && files.segments.length + files.snapshots.length > 0)
 		throw unknownFormat(path, "(missing)", JSON.stringify(knownFormat));
 	if (layout !== undefined && layout !== knownFormat)
 		throw unknownFormat(path, JSON.stringify(layout), JSON.stringify(knownFormat));
+
 	if (layout === undefined || !names.includes(layoutFile) || isBlank((await disk.read(path)) ?? new Uint8Array())) {
 		await disk.writeAtomic(path, new TextEncoder().encode(`${knownFormat}\n`));
 		if (names.includes(previousLayoutFile)) await disk.remove(`${dir}/${previousLayoutFile}`);
 	}
 	if (!names.includes("peers.info")) await disk.writeAtomic(`${dir}/peers.info`, new TextEncoder().encode(peersInfo));
+
 	return files;
 }
 
 /**
- * Returns the layout of a log's folder ("disco-log 1", "disco-raft 1"), or undefined for a new folder. Fails with `LOG_FORMAT_UNKNOWN` if
- * the folder has the state of another program.
+ * Returns the layout of a log directory ("disco-log 1", "disco-raft 1"), or undefined for a new directory. Fails with
+ * `LOG_FORMAT_UNKNOWN` if the directory holds another program's state.
  */
 export async function layoutOf(disk: Disk, dir: string): Promise<string | undefined> {
 	const path = `${dir}/${layoutFile}`;
 	const found = (await disk.read(path)) ?? (await disk.read(`${dir}/${previousLayoutFile}`));
 	if (found === undefined || isBlank(found)) return layoutByFiles(await disk.list(dir));
+
 	const line = new TextDecoder().decode(found.subarray(0, layoutBytesMax));
 	if (found.length <= layoutBytesMax && /^disco-[a-z]+ \d+\n$/.test(line)) return line.trim();
+
 	throw new DiscoError(
 		"LOG_FORMAT_UNKNOWN",
-		`${path} is not a disco log: it is Consul's database, or it is damaged. Start with an empty data directory; to take over Consul's data, use ` +
-			"`disco migrate` while its servers run, or `disco snapshot restore` with a snapshot of Consul",
+		`${path} is not a disco log: it is Consul's database, or it is damaged. Start with an empty data directory; to import Consul's data, use ` +
+			"`disco migrate` while its servers are running, or `disco snapshot restore` with a Consul snapshot",
 	);
 }
 
 /**
- * Returns true if a power failure damaged our layout file: it is then empty or full of zero bytes. The length must be one of ours, because
- * the databases of other programs begin with zeros, too.
+ * Returns true if the bytes look like our layout file after a power failure: empty or all zeros. The length must match
+ * one of our layout names, because other programs' databases also begin with zeros.
  */
 function isBlank(bytes: Uint8Array): boolean {
 	const isOurs = [0, localFormat.length + 1, raftFormat.length + 1].includes(bytes.length);
@@ -129,8 +139,7 @@ function isBlank(bytes: Uint8Array): boolean {
 }
 
 /**
- * Finds out the layout from the other files. The former layout had no file for the vote, and the upgrade writes it only after everything
- * else.
+ * Infers the layout from the other files. The previous layout had no vote file, and the upgrade writes that file last.
  */
 function layoutByFiles(names: readonly string[]): string | undefined {
 	if (names.includes("vote")) return raftFormat;

@@ -12,47 +12,51 @@ export function logNotStarted(): DiscoError {
 }
 
 export function logBusy(pendingCount: number): DiscoError {
-	return new DiscoError("LOG_BUSY", `${pendingCount} writes wait for the disk; try again in a moment`, {
+	return new DiscoError("LOG_BUSY", `${pendingCount} writes are waiting for the disk; try again in a moment`, {
 		retryable: true,
 	});
 }
 
 export function noLeader(): DiscoError {
-	return new DiscoError("NO_LEADER", "this server is not the leader; ask the leader, or try again in a moment", {
-		retryable: true,
-	});
+	return new DiscoError(
+		"NO_LEADER",
+		"this server is not the leader; send the request to the leader, or try again in a moment",
+		{
+			retryable: true,
+		},
+	);
 }
 
 /** The proposal may still be committed, so the caller has to check. */
 export function leadershipLost(): DiscoError {
 	return new DiscoError(
 		"LEADERSHIP_LOST",
-		"this server lost the leadership before the write was committed; read again to see whether it was applied",
+		"this server lost leadership before the write was committed; read again to see whether it was applied",
 		{ retryable: true },
 	);
 }
 
-/** The write was not executed. Unlike after `LOG_FAILED`, the log accepts writes again when the cause is gone. */
+/** The write was not executed. Unlike with `LOG_FAILED`, the log accepts writes again once the cause is resolved. */
 export function logUnavailable(message: string, cause?: unknown): DiscoError {
 	return new DiscoError("LOG_UNAVAILABLE", message, { retryable: true, ...(cause === undefined ? {} : { cause }) });
 }
 
-/** Like `logUnavailable`, for a write that is refused because the server's disk is full. */
+/** Like `logUnavailable`, for a write that is rejected because the server's disk is full. */
 export function diskFull(dir: string, cause: unknown): DiscoError {
-	const message = `no space left on the disk of ${dir}; this server accepts writes again as soon as there is space`;
+	const message = `no space left on the disk for ${dir}; this server accepts writes again as soon as there is space`;
 	return logUnavailable(message, cause);
 }
 
-/** The write waited for space on the disk, and may still be committed later. */
+/** The write was waiting for disk space, and may still be committed later. */
 export function waitedForSpace(dir: string): DiscoError {
 	return new DiscoError(
 		"LOG_FULL",
-		`no space left on the disk of ${dir}; the write may be applied when there is space, so read again to see whether it was`,
+		`no space left on the disk for ${dir}; the write may be applied once there is space, so read again to check`,
 	);
 }
 
 export function transferFailed(): DiscoError {
-	return new DiscoError("TRANSFER_FAILED", "the other server did not take over the leadership in time; try again", {
+	return new DiscoError("TRANSFER_FAILED", "the other server did not take over leadership in time; try again", {
 		retryable: true,
 	});
 }
@@ -69,9 +73,10 @@ export function logFailed(dir: string, cause: unknown): DiscoError {
 			`${dir}: ${errorMessage(cause)}. Install the newer version again, and start it with the same data directory`,
 			{ cause },
 		);
+
 	return new DiscoError(
 		"LOG_FAILED",
-		`failed to write the log in ${dir}: ${errorMessage(cause)}; this server accepts no writes until the cause is removed and disco is restarted`,
+		`failed to write the log in ${dir}: ${errorMessage(cause)}; this server accepts no writes until the problem is fixed and disco is restarted`,
 		{ cause },
 	);
 }
@@ -81,6 +86,6 @@ export function assertEntrySize(command: Uint8Array, sizeBytesMax = entrySizeByt
 	if (command.length <= sizeBytesMax) return;
 	throw new DiscoError(
 		"ENTRY_TOO_LARGE",
-		`a command of ${command.length} bytes is above the limit of ${sizeBytesMax}; split it`,
+		`a command of ${command.length} bytes exceeds the limit of ${sizeBytesMax} bytes; split it`,
 	);
 }

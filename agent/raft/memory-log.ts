@@ -4,15 +4,15 @@ import { paced } from "./paced.ts";
 import type { Committed, ForeignSnapshot, LogState, ReplicatedLog, StateMachine } from "./replicated-log.ts";
 
 /**
- * The log of a single server without a disk (`disco agent -dev`). Applies each command immediately and loses everything when the process
- * ends.
+ * An in-memory log for a single server (`disco agent -dev`). Applies each command immediately and loses everything when
+ * the process exits.
  */
 export class MemoryLog<Result> implements ReplicatedLog<Result> {
 	readonly #machine: StateMachine<Result>;
 	#role: "stopped" | "leader" | "failed" = "stopped";
 	#failure: DiscoError | undefined;
 	#index = 0;
-	/** Set while a large command is completed. */
+	/** Set while a large command is still being applied. */
 	#completing: Promise<void> | undefined;
 
 	constructor(options: { readonly machine: StateMachine<Result> }) {
@@ -21,7 +21,7 @@ export class MemoryLog<Result> implements ReplicatedLog<Result> {
 
 	async start(): Promise<void> {
 		this.#role = "leader";
-		// Index 1 is taken, because the durable log also begins with an entry of its own.
+		// Index 1 is reserved, because the durable log also begins with an internal entry.
 		this.#index = 1;
 	}
 
@@ -29,6 +29,7 @@ export class MemoryLog<Result> implements ReplicatedLog<Result> {
 		this.#assertRunning();
 		assertEntrySize(command);
 		while (this.#completing !== undefined) await this.#completing;
+
 		const index = this.#index + 1;
 		try {
 			const result = this.#machine.apply(index, command);
@@ -58,7 +59,8 @@ export class MemoryLog<Result> implements ReplicatedLog<Result> {
 	async restore({ pieces, newestIndex, options, giveWay }: ForeignSnapshot): Promise<number> {
 		this.#assertRunning();
 		await this.#completing;
-		// Commands that are proposed while the pieces are read change the old state and are lost with it.
+
+		// Commands that are proposed while the pieces are being read apply to the old state and are discarded with it.
 		await this.#machine.restore(paced(pieces, giveWay), options);
 		this.#index = Math.max(this.#index, newestIndex) + 1;
 		return this.#index;

@@ -1,6 +1,6 @@
 import type { Clock } from "../../lib/env/index.ts";
 
-/** Size of the pieces between two pauses. Reading them takes some milliseconds. */
+/** The number of bytes to yield between two pauses. Processing that much takes a few milliseconds. */
 const sliceBytes = 512 * 1024;
 
 /** Yields the pieces, with pauses between them, so that a large snapshot does not block the event loop. */
@@ -11,6 +11,7 @@ export async function* paced(
 	let sincePauseBytes = 0;
 	for (const piece of pieces) {
 		yield piece;
+
 		sincePauseBytes += piece.length;
 		if (sincePauseBytes < sliceBytes) continue;
 		sincePauseBytes = 0;

@@ -2,11 +2,11 @@ import type { Clock } from "../../lib/env/index.ts";
 
 const reportEveryMs = 2_000;
 
-/** Progress of the recovery of a long log. */
+/** Progress while recovering a long log. */
 export interface RecoveryProgress {
 	readonly stage: "read" | "applied";
 	readonly entryCount: number;
-	/** Undefined if the total is not known. */
+	/** The total number of entries, or undefined if it is not known. */
 	readonly ofCount?: number;
 }
 
@@ -22,6 +22,7 @@ export class ProgressReports {
 		this.#report = report ?? (() => undefined);
 	}
 
+	/** Records the current progress, and reports it if a report is due. */
 	at(progress: RecoveryProgress): void {
 		const nowMs = this.#clock.monotonicMs();
 		this.#reportAtMs ??= nowMs + reportEveryMs;
@@ -30,7 +31,7 @@ export class ProgressReports {
 		this.#report(progress);
 	}
 
-	/** Ends the current task. The next call of `at` begins a new one. */
+	/** Ends the current task. The next call to `at` begins a new one. */
 	done(): void {
 		this.#reportAtMs = undefined;
 	}

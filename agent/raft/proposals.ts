@@ -4,19 +4,22 @@ import { type Committed, pendingBytesMax, pendingProposalsMax } from "./replicat
 
 interface Proposal<Result> {
 	readonly index: number;
-	/** The term of the proposal. If its index has an entry of another term, the proposal was replaced. */
+	/**
+	 * The term in which the proposal was made. If the entry at its index has a different term, the proposal was
+	 * overwritten.
+	 */
 	readonly term: number;
 	readonly sizeBytes: number;
 	readonly resolve: (committed: Committed<Result>) => void;
 	readonly reject: (error: DiscoError) => void;
 }
 
-/** Number of settled proposals after which the list is shortened. */
+/** The number of settled proposals that may accumulate before the list is trimmed. */
 const settledMax = 1_024;
 
-/** The proposals of this leader that are not decided yet. */
+/** This leader's pending proposals. */
 export class Proposals<Result> {
-	/** In the order of their indexes, in which they are also settled. A map would take several times as long. */
+	/** Sorted by index, which is also the order in which they settle. A map would be several times slower. */
 	#list: Proposal<Result>[] = [];
 	/** Number of proposals at the beginning of the list that are settled. */
 	#settled = 0;
@@ -31,26 +34,29 @@ export class Proposals<Result> {
 	}
 
 	add(proposal: Proposal<Result>): void {
-		// A new leader may have replaced the end of the log before this server was elected again.
+		// Another leader may have overwritten the end of the log before this server was re-elected.
 		while (this.count > 0 && (this.#list.at(-1) as Proposal<Result>).index >= proposal.index) {
 			const replaced = this.#list.pop() as Proposal<Result>;
 			this.#sizeBytes -= replaced.sizeBytes;
 			replaced.reject(leadershipLost());
 		}
+
 		this.#list.push(proposal);
 		this.#sizeBytes += proposal.sizeBytes;
 	}
 
 	/**
-	 * Settles the proposal at `index`, if any. `term` is the term of the applied entry. `outcome` is its result, or an error that is the same
-	 * on all servers.
+	 * Settles the proposal at `index`, if any. `term` is the term of the applied entry. `outcome` is its result, or an
+	 * error that is the same on all servers.
 	 */
 	applied(index: number, term: number, outcome: Committed<Result> | DiscoError): void {
 		for (;;) {
 			const proposal = this.#list[this.#settled];
 			if (proposal === undefined || proposal.index > index) return;
+
 			this.#settled++;
 			this.#sizeBytes -= proposal.sizeBytes;
+
 			// A snapshot may have replaced the entries of earlier proposals.
 			if (proposal.index < index || proposal.term !== term) proposal.reject(leadershipLost());
 			else if (outcome instanceof DiscoError) proposal.reject(outcome);

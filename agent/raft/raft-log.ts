@@ -16,40 +16,40 @@ import { RaftLoop, type RaftLoopOptions } from "./raft-loop.ts";
 import type { Committed, ForeignSnapshot, LogState, ReplicatedLog } from "./replicated-log.ts";
 import { restoreCommands } from "./restore-entries.ts";
 
-/** Limits the log's size in memory while it cannot be compacted. Above it, proposals fail with `LOG_BUSY`. */
+/** Limits the log's size in memory while it cannot be compacted. Above this size, proposals fail with `LOG_BUSY`. */
 const logBytesMax = 512 * 1024 * 1024;
 
 export interface RaftLogOptions<Result> extends RaftLoopOptions<Result> {
 	/**
-	 * Called with true when this server leads and has applied everything that was committed before, and with false when that ends. Only in
-	 * between may other code read the state to decide what to propose.
+	 * Called with true once this server is the leader and has applied everything committed earlier, and with false when
+	 * it steps down. Other code may read the state to decide what to propose only between these two calls.
 	 */
 	readonly onLeading?: (leading: boolean) => void;
-	/** Called when this server was elected. Its state may still be behind. */
+	/** Called when this server wins an election. Its state may still be behind. */
 	readonly onElected?: (term: number) => void;
 }
 
-/** Number of entries of a restored snapshot that wait for the disk and the other servers at the same time. */
+/** The number of entries that may be in flight at the same time while a snapshot is being restored. */
 const restoredTogether = 16;
 
-/** The cluster as this server sees it. Indexes are those of the log, not of the state machine. */
+/** The cluster as this server sees it. The indexes are log indexes, not state machine indexes. */
 export interface ClusterView {
 	readonly leader: Peer | undefined;
 	readonly configuration: Configuration;
 	readonly configurationIndex: number;
 	readonly commitIndex: number;
-	/** On the leader: how much of the log each follower has, and how long ago it answered. */
+	/** On the leader: how much of the log each follower has, and how long ago it last replied. */
 	readonly followers: readonly { readonly id: string; readonly matchIndex: number; readonly silentMs: number }[];
 }
 
-/** The log of a cluster (Raft). Every confirmed write is durable on a majority of the voters. */
+/** A log that is replicated with Raft. Every confirmed write is durable on a quorum of voters. */
 export class RaftLog<Result> implements ReplicatedLog<Result> {
 	readonly #options: RaftLogOptions<Result>;
 	readonly #proposals = new Proposals<Result>();
 	#loop: RaftLoop<Result> | undefined;
 	#failure: DiscoError | undefined;
 	#closing: Promise<void> | undefined;
-	/** The term in which this server leads, or 0. */
+	/** The term in which this server is the leader, or 0. */
 	#leadingTerm = 0;
 	/** The last value that `onLeading` was called with. */
 	#established = false;
@@ -61,12 +61,13 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	/**
-	 * Starts with the state of the newest snapshot. Later entries are applied when a leader is known, because only then is it certain that
-	 * they are committed.
+	 * Starts with the state of the newest snapshot. Later entries are applied when a leader is known, because only then
+	 * is it certain that they are committed.
 	 */
 	async start(): Promise<void> {
 		const { clock, dir } = this.#options;
 		this.#startedMs = clock.monotonicMs();
+
 		try {
 			this.#loop = await RaftLoop.start(this.#options, {
 				proposals: this.#proposals,
@@ -78,14 +79,14 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	/**
-	 * Starts a new cluster. Must be called with the same configuration on each of its servers. Returns false and does nothing on a server
-	 * that has a log or has seen a term. Fails with `CONFIGURATION_INVALID`.
+	 * Starts a new cluster. Must be called with the same configuration on each of its servers. Returns false and does
+	 * nothing on a server that has a log or has seen a term. Fails with `CONFIGURATION_INVALID`.
 	 */
 	bootstrap(configuration: Configuration): boolean {
 		return this.#running().with((raft) => raft.bootstrap(configuration));
 	}
 
-	/** Handles a request from another server. `state` has the bytes that follow a snapshot request. */
+	/** Handles a request from another server. `state` holds the bytes that follow a snapshot request. */
 	async handle(request: Request, state?: AsyncIterable<Uint8Array>): Promise<Response> {
 		const loop = this.#running();
 		return new Promise((reply) => loop.handle(request, state, reply));
@@ -115,21 +116,23 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			for (const { index } of await Promise.all(waiting)) last = index;
 			waiting = [];
 		};
+
 		for (const data of restoreCommands(snapshot)) {
 			const proposed = this.#propose("restore", data);
-			// `settle` reports the error. Until then, it must not count as unhandled.
+			// `settle` reports the error later. This keeps it from counting as an unhandled rejection in the meantime.
 			proposed.catch(() => undefined);
 			waiting.push(proposed);
 			if (waiting.length === restoredTogether) await settle();
 			await giveWay();
 		}
+
 		await settle();
 		return last;
 	}
 
 	/**
-	 * Changes the members of the cluster. Resolves with the index of the change when it is committed. Fails with the errors of
-	 * `core/change-configuration.ts` and with `LEADERSHIP_LOST`.
+	 * Changes the members of the cluster. Resolves with the index of the change when it is committed. Fails with the
+	 * errors of `core/change-configuration.ts` and with `LEADERSHIP_LOST`.
 	 */
 	async changeConfiguration(change: ConfigurationChange, previousIndex = 0): Promise<number> {
 		const loop = this.#running();
@@ -141,8 +144,8 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 	}
 
 	/**
-	 * Transfers the leadership to `target`, or to the follower with the longest log. Resolves when it has taken over. Fails with
-	 * `TRANSFER_FAILED` or `TRANSFER_REFUSED`.
+	 * Transfers leadership to `target`, or to the follower with the longest log. Resolves when that server has taken
+	 * over. Fails with `TRANSFER_FAILED` or `TRANSFER_REFUSED`.
 	 */
 	async transferLeadership(target?: string): Promise<void> {
 		const loop = this.#running();
@@ -151,7 +154,10 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		);
 	}
 
-	/** Writes the log's folder again if files in it were deleted, and returns their names. Does nothing while the log is not running. */
+	/**
+	 * Rewrites the log directory if files were deleted from it, and returns their names. Does nothing unless the log is
+	 * running.
+	 */
 	async restoreFiles(): Promise<readonly string[]> {
 		return this.#loop?.isRunning === true ? this.#loop.restoreFiles() : [];
 	}
@@ -164,6 +170,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			const role = this.#failure === undefined ? "stopped" : "failed";
 			return { ...nothing, role, lastContactMs: clock.monotonicMs() - this.#startedMs };
 		}
+
 		const { raft, applier } = loop;
 		const { indexOffset } = applier;
 		const leading = raft.role === "leader";
@@ -180,7 +187,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		};
 	}
 
-	/** Whether writes wait for space on the disk. */
+	/** Whether writes are waiting for disk space. */
 	get isDiskFull(): boolean {
 		return this.#loop?.fullDisk.problem !== undefined;
 	}
@@ -200,7 +207,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		return { leader, configuration, configurationIndex, commitIndex, followers };
 	}
 
-	/** Returns the term of an entry in memory. For simulations. */
+	/** Returns the term of an entry that is still in memory. Used by simulations. */
 	termAt(index: number): number | undefined {
 		return this.#loop?.raft.termAt(index);
 	}
@@ -222,6 +229,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 		if (problem !== undefined) throw problem;
 		if (!this.#proposals.hasRoom(data.length) || loop.raft.logSizeBytes > logBytesMax)
 			throw logBusy(this.#proposals.count);
+
 		const index = loop.propose(type, data);
 		const { term } = loop.raft;
 		// Without `await`, the result would take three turns of the microtask queue instead of one.
@@ -238,9 +246,11 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			this.#tellLeading(false);
 			return;
 		}
+
 		const raft = this.#loop?.raft;
 		if (raft === undefined) return;
 		this.#settleChanges(raft.commitIndex);
+
 		const leadingTerm = raft.role === "leader" ? raft.term : 0;
 		if (leadingTerm !== this.#leadingTerm) {
 			const led = this.#leadingTerm !== 0;
@@ -252,6 +262,7 @@ export class RaftLog<Result> implements ReplicatedLog<Result> {
 			}
 			if (leadingTerm !== 0) this.#options.onElected?.(leadingTerm);
 		}
+
 		const { leadingSinceIndex } = raft;
 		const applied = this.#loop?.applier.appliedIndex ?? 0;
 		if (leadingSinceIndex !== undefined && applied >= leadingSinceIndex) this.#tellLeading(true);

@@ -29,13 +29,16 @@ export interface RaftLoopOptions<Result> {
 	readonly self: Peer;
 	readonly clock: Clock;
 	readonly disk: Disk;
-	/** The log's own folder, usually `DATA_DIR/raft`. */
+	/** The log directory, usually `DATA_DIR/raft`. */
 	readonly dir: string;
 	readonly random: Random;
 	readonly machine: StateMachine<Result>;
 	readonly transport: RaftTransport;
 	readonly timings: Timings;
-	/** Takes a snapshot after this many entries (default 16,384) or bytes of entries (default 64 MiB), whichever comes first. */
+	/**
+	 * Takes a snapshot after this many entries (default 16,384) or bytes of entries (default 64 MiB), whichever comes
+	 * first.
+	 */
 	readonly snapshotAfterEntries?: number | undefined;
 	readonly snapshotAfterBytes?: number;
 	/** No entries are kept after a snapshot if the log in memory is larger than this (default 64 MiB). */
@@ -43,14 +46,15 @@ export interface RaftLoopOptions<Result> {
 	/** Number of entries that are kept after a snapshot, for followers that are slightly behind (default 10,240). */
 	readonly trailingEntries?: number | undefined;
 	/**
-	 * Limits the entries in one call (default: 256). With few, followers lag behind for longer, so that simulations find more.
+	 * Limits the entries in one call (default: 256). A low limit keeps followers behind for longer, which helps
+	 * simulations find more bugs.
 	 */
 	readonly appendEntriesMax?: number | undefined;
-	/** Only tests replace the rules of the Raft paper. */
+	/** Lets tests override the rules from the Raft paper. */
 	readonly rules?: Rules;
 	/** Called once, when the log stops permanently because the disk or the state machine failed. */
 	readonly onFailed?: (error: DiscoError) => void;
-	/** Called with true when writes wait because the disk is full, and with false when there is space again. */
+	/** Called with true when writes start waiting because the disk is full, and with false when there is space again. */
 	readonly onDiskFull?: (isFull: boolean) => void;
 	/** Called when a snapshot could not be written. The log continues, but it cannot be compacted. */
 	readonly onSnapshotFailed?: (error: unknown) => void;
@@ -65,34 +69,35 @@ const appendEntriesMaxDefault = 256;
 /** Limits the size of a call that has more than one entry. */
 const appendBytesMax = 512 * 1024;
 /**
- * Limits the calls in flight to one follower. Commands that are proposed in the meantime are sent together with the next call, so under
- * load one call carries the commands of many clients. This takes half the processor time of one call per command (measured with 64
- * clients).
+ * Limits the calls in flight to one follower. Commands that are proposed in the meantime are batched into the next
+ * call, so under load one call carries the commands of many clients. This uses half as much CPU time as one call per
+ * command (measured with 64 clients).
  */
 const inFlightMax = 2;
 
-/** A timer that is later than this shows that the process was stalled. */
+/** If a timer fires more than this late, the process is assumed to have stalled. */
 const stallMs = 50;
 
 const nobodyWaits: Waiting = { resolve: () => undefined, reject: () => undefined };
 
-/** A request of another server that waits for its answer. */
+/** A request from another server that is waiting for our reply. */
 interface Asked {
-	readonly answer: (response: Response) => void;
+	readonly reply: (response: Response) => void;
 	/** The bytes that follow a snapshot request. */
 	readonly state: AsyncIterable<Uint8Array> | undefined;
 }
 
 interface ArrivedSnapshot {
-	readonly asked: Asked;
+	readonly incoming: Asked;
 	readonly request: SnapshotRequest;
 	readonly head: SnapshotHead;
 	readonly pieces: readonly Uint8Array[];
 }
 
 /**
- * Runs the core: stores its batches and then acts on their outputs, applies committed entries, and calls `tick` in time. After a failure it
- * stops permanently and answers no requests, so that the server never confirms an entry that is not on its disk.
+ * Drives the Raft core: stores its batches and then acts on their outputs, applies committed entries, and calls `tick`
+ * on schedule. After a failure, it stops permanently and replies to no more requests, so that the server never confirms
+ * an entry that is not on its disk.
  */
 export class RaftLoop<Result> {
 	readonly raft: Raft;
@@ -103,16 +108,17 @@ export class RaftLoop<Result> {
 	readonly fullDisk: FullDisk;
 	/** Called after every step, and once with the error when the loop stops permanently. */
 	readonly #onStep: (failure: DiscoError | undefined) => void;
+
 	#running = true;
 	#poked = false;
 	#storing: Promise<void> | undefined;
-	/** Whether entries are being written. When that ends, the next batch is written and a step follows. */
+	/** Whether entries are being written. When the write finishes, the next batch is written and a step follows. */
 	#isWriting = false;
 	#arrived: ArrivedSnapshot | undefined;
 	#receiving = false;
 	#installing = false;
 	#rewriteDue = false;
-	/** When the last timer was due, and when the core last got the time. */
+	/** When the last timer was due, and when the core's clock was last updated. */
 	#dueMs = Number.POSITIVE_INFINITY;
 	#tickedMs = 0;
 	#timer: { readonly timer: Timer; readonly dueMs: number } | undefined;
@@ -132,6 +138,7 @@ export class RaftLoop<Result> {
 		this.#proposals = parts.proposals;
 		this.fullDisk = new FullDisk({ ...options, onAttempt: (failedCount) => this.#spaceTried(failedCount) });
 		this.#onStep = parts.onStep;
+
 		this.raft = parts.raft;
 		const onMore = () => this.poke();
 		const onFailed = (error: unknown) => this.#fail(error);
@@ -154,10 +161,13 @@ export class RaftLoop<Result> {
 			giveWay: givingWay(clock),
 			onRead: (entryCount: number) => reading.at({ stage: "read", entryCount }),
 		};
+
 		const open = () => RaftStore.open(storeOptions);
 		const { store, restored, snapshot } = await recoverPeers(options, await open(), open);
+
 		try {
 			if (snapshot !== undefined) await options.machine.restore(snapshot.pieces);
+
 			const { appendEntriesMax = appendEntriesMaxDefault } = options;
 			const limits = { appendEntriesMax, appendBytesMax, inFlightMax };
 			const raft = new Raft({ self, timings, limits, random, rules }, restored, clock.monotonicMs());
@@ -174,7 +184,7 @@ export class RaftLoop<Result> {
 		return this.#running;
 	}
 
-	/** Updates the core's time, calls `act`, and schedules a step for its outputs. Throws what `act` throws. */
+	/** Updates the core's time, calls `act`, and schedules a step for its outputs. Errors from `act` propagate. */
 	with<Value>(act: (raft: Raft) => Value): Value {
 		this.#tick();
 		this.poke();
@@ -185,19 +195,20 @@ export class RaftLoop<Result> {
 	propose(type: "command" | "barrier" | "restore", data: Uint8Array): number {
 		const { raft } = this;
 		this.#tick();
-		// Under load, this saves a step for each entry.
+		// The only server of a cluster runs a step after the current write anyway. Under load, this saves one step per
+		// entry.
 		if (!this.#isWriting || !raft.leadsAlone) this.poke();
 		return raft.propose(type, data);
 	}
 
-	handle(request: Request, state: AsyncIterable<Uint8Array> | undefined, answer: (response: Response) => void): void {
+	handle(request: Request, state: AsyncIterable<Uint8Array> | undefined, reply: (response: Response) => void): void {
 		this.#guarded(() => {
 			this.#tick();
 			const { term, lastIndex } = this.raft;
-			// The log must not change while a snapshot replaces the state. The leader tries again.
+			// The log must not change while a snapshot is replacing the state. The leader will retry.
 			if (this.#installing && request.kind === "append" && request.entries.length > 0)
-				answer({ term, success: false, lastIndex, noRetryBackoff: false });
-			else this.raft.receive(request, { answer, state } satisfies Asked);
+				reply({ term, success: false, lastIndex, noRetryBackoff: false });
+			else this.raft.receive(request, { reply, state } satisfies Asked);
 		});
 		this.poke();
 	}
@@ -213,16 +224,18 @@ export class RaftLoop<Result> {
 	}
 
 	/**
-	 * Writes the folder again if files in it were deleted, and returns their names. The deleted files still get what this server writes, but only until it
-	 * ends.
+	 * Rewrites the log directory if files were deleted from it, and returns their names. Writes to a deleted file that is
+	 * still open succeed, but are lost when the process exits.
 	 */
 	async restoreFiles(): Promise<readonly string[]> {
-		// A server that waits for a cluster has nothing to write again.
+		// A server that has not joined a cluster yet has nothing to rewrite.
 		if (this.raft.lastIndex === 0) return [];
+
 		const first = await this.#store.missingFiles();
-		// The log may have removed an old file itself, or created one, while the folder was listed.
+		// Check twice, because the log itself may have removed or created a file while the directory was being listed.
 		const missing = first.length === 0 ? [] : (await this.#store.missingFiles()).filter((name) => first.includes(name));
 		if (missing.length === 0 || !this.#running) return [];
+
 		this.#rewriteDue = true;
 		this.poke();
 		return missing;
@@ -237,7 +250,7 @@ export class RaftLoop<Result> {
 		await this.#store.close();
 	}
 
-	/** Passes the time to the core, and whether its timer is overdue. */
+	/** Passes the current time to the core, and reports a stall if the timer is overdue. */
 	#tick(): void {
 		const nowMs = this.#options.clock.monotonicMs();
 		const dueMs = Math.max(this.#dueMs, this.#tickedMs);
@@ -256,7 +269,7 @@ export class RaftLoop<Result> {
 		this.#schedule(this.raft.nextDueMs());
 	}
 
-	/** Stores batch after batch, and then a received snapshot, until nothing is left. Never throws. */
+	/** Stores all pending batches, and then any received snapshot. Never throws. */
 	async #keepStoring(): Promise<void> {
 		try {
 			while (this.#running && (await this.#storeNext())) this.poke();
@@ -268,6 +281,7 @@ export class RaftLoop<Result> {
 
 	async #storeNext(): Promise<boolean> {
 		if (this.#rewriteDue) await this.#rewrite();
+
 		const batch = this.raft.takeBatch();
 		if (batch !== undefined) {
 			const { hardState, entries, hardStateAfter } = batch;
@@ -279,6 +293,7 @@ export class RaftLoop<Result> {
 			this.#act(batch.outputs);
 			return true;
 		}
+
 		const arrived = this.#arrived;
 		if (arrived === undefined) return false;
 		this.#arrived = undefined;
@@ -297,40 +312,49 @@ export class RaftLoop<Result> {
 	}
 
 	/**
-	 * Handles a full disk, and its end (0). A leader asks another server to take over, because the majority may have space. Writes that still wait after
-	 * the second attempt get an error.
+	 * Handles a write that failed because the disk is full; a `failedCount` of 0 means that there is space again. A
+	 * leader asks another server to take over, because a quorum may still have space. Proposals that are still waiting
+	 * after the second attempt are rejected.
 	 */
 	#spaceTried(failedCount: number): void {
 		if (failedCount <= 1) this.#options.onDiskFull?.(failedCount === 1);
 		if (failedCount === 0) return;
 		if (failedCount > 1) this.#proposals.rejectAll(waitedForSpace(this.#options.dir));
+
 		if (this.raft.role !== "leader") return;
 		try {
 			this.with((raft) => raft.transferLeadership(undefined, nobodyWaits));
 		} catch (error) {
-			// There is no other voter, or the last attempt still runs, or the leadership has just ended.
+			// Expected if there is no other voter, the previous transfer is still running, or this server has just stepped
+			// down.
 			if (!["TRANSFER_REFUSED", "NO_LEADER"].includes(errorCode(error) ?? "")) throw error;
 		}
 	}
 
-	/** Writes the present state and everything after it. Does nothing while entries are being applied; the next step tries again. */
+	/**
+	 * Writes a snapshot of the current state, and all entries after it. Does nothing while entries are being applied; the
+	 * next step tries again.
+	 */
 	async #rewrite(): Promise<void> {
 		const { raft, applier } = this;
-		if (applier.present() === undefined) return;
+		if (applier.currentSnapshot() === undefined) return;
+
 		this.#installing = true;
 		try {
 			await applier.idle();
-			// More entries may have been committed while the log finished a snapshot. They are applied first.
-			const head = applier.present()?.head;
+			// More entries may have been committed while we waited for a snapshot to finish. They must be applied first.
+			const head = applier.currentSnapshot()?.head;
 			if (head === undefined) return;
-			// A new leader may have replaced several entries by fewer ones, which are stored next.
+
+			// A new leader may have replaced several stored entries with fewer new ones, which are stored next.
 			const lastIndex = Math.min(this.#store.lastIndex, raft.lastIndex);
 			const entries = Array.from({ length: lastIndex - head.index }, (_, at) => {
 				const entry = raft.entryAt(head.index + 1 + at);
 				assert(entry !== undefined, "entries that are not applied are in memory");
 				return entry;
 			});
-			// The state does not change before this is finished, so each attempt writes the same.
+
+			// The state cannot change until this finishes, so every attempt writes the same data.
 			await this.fullDisk.write(() =>
 				this.#store.rewrite(raft.hardState, head, this.#options.machine.snapshot(), entries),
 			);
@@ -349,7 +373,7 @@ export class RaftLoop<Result> {
 					void this.#call(output.call);
 					break;
 				case "answer":
-					(output.token as Asked).answer(output.response);
+					(output.token as Asked).reply(output.response);
 					break;
 				case "install":
 					void this.#receive(output.token as Asked, output.request);
@@ -367,12 +391,15 @@ export class RaftLoop<Result> {
 		}
 	}
 
-	/** Sends a call and passes the answer to the core. Never throws: after any error, the core treats the call as unanswered. */
+	/**
+	 * Sends a call and passes the reply to the core. Never throws: any error is reported to the core as a failed call.
+	 */
 	async #call(call: Call): Promise<void> {
 		let response: Response | undefined;
 		try {
 			response = await this.#answerTo(call);
 		} catch {}
+
 		if (!this.#running) return;
 		this.#guarded(() => {
 			this.#tick();
@@ -390,7 +417,10 @@ export class RaftLoop<Result> {
 		return transport.call(call, stateStream(snapshot));
 	}
 
-	/** Returns undefined if a newer snapshot has replaced this one, or if it is damaged. Then a new one is taken, and the follower gets that. */
+	/**
+	 * Loads a snapshot for a follower. Returns undefined if a newer snapshot has replaced it, or if it is damaged. A
+	 * damaged snapshot is replaced with a new one, which the follower receives instead.
+	 */
 	async #snapshotToSend(index: number): Promise<StoredSnapshot | undefined> {
 		try {
 			return await this.#store.snapshot(index);
@@ -403,39 +433,43 @@ export class RaftLoop<Result> {
 	}
 
 	/** Receives a snapshot from the leader, one at a time. Never throws. */
-	async #receive(asked: Asked, request: SnapshotRequest): Promise<void> {
+	async #receive(incoming: Asked, request: SnapshotRequest): Promise<void> {
 		const busy = this.#receiving;
 		this.#receiving = true;
+
 		try {
-			if (busy || asked.state === undefined) throw new DiscoError("SNAPSHOT_BUSY", "another snapshot is on its way");
-			const { pieces, indexOffset } = await receiveState(asked.state);
-			this.#arrived = { asked, request, head: { ...request.snapshot, indexOffset }, pieces };
+			if (busy || incoming.state === undefined)
+				throw new DiscoError("SNAPSHOT_BUSY", "another snapshot is already being received");
+			const { pieces, indexOffset } = await receiveState(incoming.state);
+			this.#arrived = { incoming, request, head: { ...request.snapshot, indexOffset }, pieces };
 		} catch {
 			this.#receiving = busy;
-			if (this.#running) this.#guarded(() => this.raft.installFailed(asked));
+			if (this.#running) this.#guarded(() => this.raft.installFailed(incoming));
 		}
 		this.poke();
 	}
 
 	/**
-	 * Replaces the state and the log with a snapshot. Begins with the state machine, because a snapshot that it cannot read must not replace
-	 * the stored one.
+	 * Replaces the state and the log with a snapshot. The state machine goes first, because a snapshot that it cannot
+	 * read must not replace the stored one.
 	 */
-	async #install({ asked, request, head, pieces }: ArrivedSnapshot): Promise<void> {
+	async #install({ incoming, request, head, pieces }: ArrivedSnapshot): Promise<void> {
 		this.#installing = true;
 		try {
 			await this.applier.idle();
-			if (!this.#running || !this.raft.stillNeeded(asked, request)) return;
+			if (!this.#running || !this.raft.stillNeeded(incoming, request)) return;
+
 			try {
 				await this.#options.machine.restore(paced(pieces, givingWay(this.#options.clock)));
 			} catch (error) {
 				if (isNewerData(error)) throw error;
-				this.raft.installFailed(asked);
+				this.raft.installFailed(incoming);
 				return;
 			}
+
 			await this.fullDisk.write(() => this.#store.installSnapshot(head, pieces));
 			if (!this.#running) return;
-			this.raft.installed(asked, request);
+			this.raft.installed(incoming, request);
 			this.applier.installed(head);
 		} finally {
 			this.#installing = false;
@@ -445,6 +479,7 @@ export class RaftLoop<Result> {
 	#schedule(dueMs: number): void {
 		if (!this.#running || (this.#timer !== undefined && this.#timer.dueMs <= dueMs)) return;
 		this.#timer?.timer.cancel();
+
 		const delayMs = Math.max(0, dueMs - this.#options.clock.monotonicMs());
 		const timer = this.#options.clock.after(delayMs, () => {
 			this.#timer = undefined;

@@ -26,9 +26,12 @@ const storedTypes = {
 } as const satisfies Readonly<Record<Entry["type"], StoredEntryType>>;
 const entryTypes = new Map(Object.entries(storedTypes).map(([type, stored]) => [stored, type as Entry["type"]]));
 
-/** The fields that a snapshot has in addition to the state. */
+/** The metadata that is stored with a snapshot's state. */
 export interface SnapshotHead extends SnapshotMeta {
-	/** How far the state machine's indexes are ahead of the log's. A restored snapshot may have brought higher indexes than the log has. */
+	/**
+	 * How far the state machine's indexes are ahead of the log's. Restoring a snapshot can introduce higher indexes than
+	 * the log has reached.
+	 */
 	readonly indexOffset: number;
 }
 
@@ -41,29 +44,30 @@ export interface StoreOptions {
 	readonly disk: Disk;
 	readonly dir: string;
 	readonly random: Random;
-	/** Converts a folder with the former layout of a single server. */
+	/** Converts a directory that has the previous, single-server layout. */
 	readonly upgrade?: () => Promise<void>;
 	/** Called between parts of a long log, so that reading it does not block the event loop. */
 	readonly giveWay?: () => Promise<void>;
-	/** Called at the start with the number of entries that have been read. */
+	/** Called during startup with the number of entries read so far. */
 	readonly onRead?: (count: number) => void;
 	/** Called when a damaged file was replaced. The text names the file. */
 	readonly onRepaired?: (text: string) => void;
 }
 
 /**
- * Stores Raft's log, vote and snapshot in one folder. The formats are in `segment-format.ts` and `snapshot-file.ts`. Callers must wait for
- * each operation before they start the next one. An operation that failed because the disk is full can be repeated. After any other failure, this
- * server must not confirm anything until it is restarted.
+ * Stores Raft's log, vote and snapshot in one directory. The formats are described in `segment-format.ts` and
+ * `snapshot-file.ts`. Callers must wait for each operation before starting the next. An operation that failed because
+ * the disk is full can be retried. After any other failure, this server must not confirm anything until it is
+ * restarted.
  */
 export class RaftStore {
 	readonly #options: StoreOptions;
 	readonly #writer: SegmentWriter;
-	/** The content of the file `vote`; undefined while it is missing or damaged. */
+	/** The content of the `vote` file; undefined while it is missing or damaged. */
 	#hardState: StoredHardState | undefined;
 	#lastIndex: number;
 	#snapshotIndex: number;
-	/** A segment must not be truncated while it is being removed. */
+	/** Serializes work on segments, because a segment must not be truncated while it is being removed. */
 	readonly #segmentWork = new InOrder();
 
 	private constructor(options: StoreOptions, files: LogFiles, lastIndex: number, snapshotIndex: number) {
@@ -75,10 +79,10 @@ export class RaftStore {
 	}
 
 	/**
-	 * Opens the folder and reads its content. A torn end of the last segment is removed, because it was never confirmed to a client. A
-	 * damaged snapshot is replaced by the entries that it covers, if they are still stored, and a damaged vote as described at
-	 * `hardStateWithoutFile`. Any other damage fails with `LOG_CORRUPT`, because continuing could lose confirmed writes. Also fails with
-	 * `LOG_FORMAT_UNKNOWN`.
+	 * Opens the directory and reads its content. A torn write at the end of the last segment is removed, because it was
+	 * never confirmed to a client. A damaged snapshot is replaced by the entries that it covers, if they are still
+	 * stored. For a damaged vote file, see `hardStateWithoutFile`. Any other damage fails with `LOG_CORRUPT`, because
+	 * continuing could lose confirmed writes. Can also fail with `LOG_FORMAT_UNKNOWN`.
 	 */
 	static async open(options: StoreOptions): Promise<{
 		readonly store: RaftStore;
@@ -89,11 +93,13 @@ export class RaftStore {
 		const files = await openLogDir(disk, dir, raftFormat, options.upgrade);
 		const stored = await readHardState(disk, dir);
 		requireNewestSegment(dir, files, stored);
+
 		const { snapshot, damaged } = await newestSnapshot(options, files);
 		const store = new RaftStore(options, files, 0, snapshot?.head.index ?? 0);
 		store.#hardState = stored;
 		const entries = await store.#recoverEntries(snapshot?.head, damaged);
 		await store.#replaceSnapshots(damaged);
+
 		let hardState: StoredHardState | undefined = stored;
 		if (hardState === undefined) {
 			const isNew = files.segments.length + files.snapshots.length === 0;
@@ -102,10 +108,11 @@ export class RaftStore {
 			hardState = isNew ? { term: 0, votedFor: undefined } : hardStateWithoutFile(dir, { servers, lastTerm });
 			if (!isNew)
 				options.onRepaired?.(
-					`${dir}/vote was missing or damaged; this server, the only one of its cluster, starts a new term`,
+					`${dir}/vote was missing or damaged; starting a new term, because this is the only server in its cluster`,
 				);
 			await store.saveHardState(hardState);
 		}
+
 		const { newestSegment: _, ...ofCore } = hardState;
 		return { store, restored: { hardState: ofCore, snapshot: snapshot?.head, entries }, snapshot };
 	}
@@ -129,22 +136,28 @@ export class RaftStore {
 		this.#hardState = hardState;
 	}
 
-	/** Stores which segment is the newest one, so that the next start notices if it is missing. */
+	/** Records the newest segment in the vote file, so that the next startup notices if that segment is missing. */
 	async #noteSegment(newestSegment: number): Promise<void> {
 		if (this.#hardState === undefined || this.#hardState.newestSegment === newestSegment) return;
 		await this.#writeHardState({ ...this.#hardState, newestSegment });
 	}
 
-	/** Appends entries and first removes all stored entries from the first new index on. The entries are durable when it resolves. */
+	/**
+	 * Appends entries, overwriting any stored entries from the first new index onward. Resolves when they are durable.
+	 */
 	append(entries: readonly Entry[]): Promise<void> {
 		return this.#segmentWork.run(() => this.#append(entries));
 	}
 
 	async #append(entries: readonly Entry[]): Promise<void> {
 		const [first] = entries;
-		assert(first !== undefined, "something is appended");
+		assert(first !== undefined, "at least one entry is appended");
 		if (first.index <= this.#lastIndex) await this.#truncateFrom(first.index);
-		assert(first.index === this.#lastIndex + 1 || this.#writer.segments.length === 0, "entries are stored without gap");
+		assert(
+			first.index === this.#lastIndex + 1 || this.#writer.segments.length === 0,
+			"entries are stored without gaps",
+		);
+
 		await this.#writer.append(entries.map(storedEntry));
 		this.#lastIndex = first.index + entries.length - 1;
 	}
@@ -169,10 +182,11 @@ export class RaftStore {
 		this.#lastIndex = head.index;
 	}
 
-	/** Returns the names of the log's files that are missing in the folder, because somebody deleted them. */
+	/** Returns the names of the log's files that have been deleted from the directory. */
 	async missingFiles(): Promise<readonly string[]> {
 		let missing: readonly string[] = [];
-		// While a segment is being removed, its file is already missing, and a slow disk takes long to confirm that.
+		// Wait for removals in progress: their files are already gone, but a slow disk can take a long time to confirm
+		// that.
 		await this.#segmentWork.run(async () => {
 			const snapshots = this.#snapshotIndex === 0 ? [] : [this.#snapshotIndex];
 			const expected = { segments: this.#writer.segments, snapshots };
@@ -182,16 +196,18 @@ export class RaftStore {
 	}
 
 	/**
-	 * Writes the whole folder again: a snapshot of the present state, and the entries after it. No other operation may run at the same
-	 * time.
+	 * Rewrites the whole directory: a snapshot of the current state, and the entries after it. No other operation may run
+	 * at the same time.
 	 */
 	async rewrite(hardState: HardState, head: SnapshotHead, pieces: Iterable<Uint8Array>, entries: readonly Entry[]) {
 		const { disk, dir } = this.#options;
 		await disk.makeDir(dir);
 		await markRaft(disk, dir);
+
 		await this.#writeSnapshot(head, pieces);
 		await this.#segmentWork.run(() => this.#dropFrom(0));
 		this.#lastIndex = head.index;
+
 		await this.saveHardState(hardState);
 		if (entries.length > 0) await this.#append(entries);
 	}
@@ -200,7 +216,9 @@ export class RaftStore {
 		return this.#lastIndex;
 	}
 
-	/** Returns the stored snapshot, or undefined if the snapshot of `index` has been replaced. Fails with `LOG_CORRUPT`. */
+	/**
+	 * Returns the stored snapshot, or undefined if the snapshot at `index` has been replaced. Fails with `LOG_CORRUPT`.
+	 */
 	async snapshot(index: number): Promise<StoredSnapshot | undefined> {
 		return readStoredSnapshot(this.#options, index);
 	}
@@ -217,7 +235,7 @@ export class RaftStore {
 		if (previous > 0 && previous !== head.index) await disk.remove(snapshotPath(dir, previous));
 	}
 
-	/** Removes the entries from `index` on. The removal is durable before new entries are written. */
+	/** Removes the entries from `index` onward. The removal is durable before new entries are written. */
 	async #truncateFrom(index: number): Promise<void> {
 		await this.#dropFrom(index);
 		const last = this.#writer.segments.at(-1);
@@ -230,6 +248,7 @@ export class RaftStore {
 		await this.#writer.closeSegment();
 		const path = segmentPath(dir, last);
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
+
 		const segment = { path, firstIndex: last, last: true, throughIndex: index - 1 };
 		const whole = await scanSegmentInParts(bytes, segment, this.#options.giveWay ?? noPause);
 		if (last + whole.entries.length !== index)
@@ -237,51 +256,63 @@ export class RaftStore {
 		await this.#writer.reopenLast(whole.wholeSizeBytes, whole.salt);
 	}
 
-	/** Removes the segments that begin at `index` or later. Begins with the last one, so that a crash cannot leave a gap. */
+	/**
+	 * Removes the segments that begin at `index` or later. Starts with the last one, so that a crash cannot leave a gap.
+	 */
 	async #dropFrom(index: number): Promise<void> {
 		if ((this.#writer.segments.at(-1) ?? -1) < index) return;
 		await this.#noteSegment(this.#writer.segments.findLast((first) => first < index) ?? 0);
 		while ((this.#writer.segments.at(-1) ?? -1) >= index) await this.#writer.dropLast();
 	}
 
+	/**
+	 * Reads all segments at startup, removes a torn end, and returns the entries that are consistent with the snapshot.
+	 */
 	async #recoverEntries(snapshot: SnapshotHead | undefined, damaged: readonly DamagedSnapshot[]): Promise<Entry[]> {
 		const { disk, dir, giveWay = noPause, onRead } = this.#options;
 		const entries: Entry[] = [];
 		const snapshotIndex = snapshot?.index ?? 0;
 		const { segments } = this.#writer;
+
 		for (const [at, firstIndex] of segments.entries()) {
 			const path = segmentPath(dir, firstIndex);
 			const last = at === segments.length - 1;
+
 			const expected =
 				at === 0 ? Math.min(firstIndex, snapshotIndex + 1) : (entries.at(-1)?.index ?? firstIndex - 1) + 1;
 			if (firstIndex !== expected && damaged[0] !== undefined) throw damaged[0].error;
 			if (firstIndex !== expected)
-				throw corrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before it`);
+				throw corrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
+
 			const bytes = (await disk.read(path)) ?? new Uint8Array();
 			const segment = { path, firstIndex, last };
 			const { entries: found, wholeSizeBytes, salt } = await scanSegmentInParts(bytes, segment, giveWay);
 			for (const entry of found) entries.push(entryOf(entry));
 			onRead?.(entries.length);
+
 			if (!last) continue;
 			if (wholeSizeBytes === 0) await this.#dropFrom(firstIndex);
 			else {
 				await this.#writer.reopenLast(wholeSizeBytes, salt);
-				// After a crash of the process, entries may be readable but not synced. Sync them before they count as stored.
+				// After a process crash, entries may be readable but not synced. Sync them before they count as stored.
 				await this.#writer.sync();
-				// Entries after a snapshot go to a new segment, so that a start notices if they are missing.
+				// Entries after a snapshot go to a new segment, so that the next startup notices if they are missing.
 				if (snapshotIndex >= firstIndex) this.#writer.finishSegment();
 			}
 		}
+
 		const missing = damaged.find(({ index }) => (entries.at(-1)?.index ?? 0) < index);
 		if (missing !== undefined) throw missing.error;
+
 		const atSnapshot = entries[snapshotIndex - (entries[0]?.index ?? 0)];
 		const belongs =
 			snapshotIndex === 0 || atSnapshot?.term === snapshot?.term || entries[0]?.index === snapshotIndex + 1;
 		if (!belongs) {
-			// The entries are older than the snapshot, or a leader that lost its leadership wrote them (Raft figure 13, step 7).
+			// The entries are older than the snapshot, or were written by a deposed leader (Raft figure 13, step 7).
 			entries.length = 0;
 			await this.#dropFrom(0);
 		}
+
 		this.#lastIndex = entries.at(-1)?.index ?? snapshotIndex;
 		return entries;
 	}
@@ -290,8 +321,9 @@ export class RaftStore {
 async function noPause(): Promise<void> {}
 
 /**
- * Fails with `LOG_CORRUPT` if the segment with the newest entries was deleted. The others alone look like a shorter log. If a snapshot covers the
- * segment's beginning, an older version may have removed the segment, without a note in the file with the vote.
+ * Fails with `LOG_CORRUPT` if the segment with the newest entries was deleted, because the remaining segments would
+ * just look like a shorter log. The segment may be missing if a snapshot covers its beginning, because older versions
+ * removed such segments without updating the vote file.
  */
 function requireNewestSegment(
 	dir: string,
@@ -300,10 +332,11 @@ function requireNewestSegment(
 ): void {
 	const newest = stored?.newestSegment ?? 0;
 	if (newest === 0 || Math.max(segments.at(-1) ?? 0, snapshots.at(-1) ?? 0) >= newest) return;
+
 	throw new DiscoError(
 		"LOG_CORRUPT",
-		`${segmentPath(dir, newest)} is missing. It has the newest writes, and is not a log file that can be deleted. Bring it back. If it is lost: in a cluster, ` +
-			"remove this server on another one (disco operator raft remove-peer -id=ID), move its data directory away and start it again; it gets the state from the others. " +
+		`${segmentPath(dir, newest)} is missing. It holds the newest writes and is not a disposable log file. Restore it if you can. Otherwise, in a cluster, ` +
+			"remove this server (run disco operator raft remove-peer -id=ID on another one), move its data directory aside and restart it; it will then copy the state from the others. " +
 			`To start a single server without these writes, remove ${dir}/vote`,
 	);
 }
@@ -324,7 +357,8 @@ async function newestSnapshot(
 			const snapshot = await readStoredSnapshot(options, index);
 			if (snapshot?.head.index !== index)
 				throw corrupt(snapshotPath(options.dir, index), 12, "the index in the file differs from the one in its name");
-			// A crash may have come after the new snapshot was written and before the old one was removed.
+
+			// The process may have crashed after writing the new snapshot but before removing the old one.
 			for (const older of snapshots) if (older < index) await options.disk.remove(snapshotPath(options.dir, older));
 			return { snapshot, damaged };
 		} catch (error) {
@@ -332,6 +366,7 @@ async function newestSnapshot(
 			damaged.push({ index, error });
 		}
 	}
+
 	return { snapshot: undefined, damaged };
 }
 
@@ -368,7 +403,7 @@ export async function writeStoredSnapshot(
 	await writeSnapshot(disk, path, head, withHead(head, pieces));
 }
 
-/** Adds a first piece with Raft's fields. The others belong to the state machine. */
+/** Prepends a piece with Raft's fields. The remaining pieces belong to the state machine. */
 function* withHead(head: SnapshotHead, pieces: Iterable<Uint8Array>): Generator<Uint8Array> {
 	const { configuration, configurationIndex, indexOffset } = head;
 	const piece: HeadPiece = { configuration, configurationIndex, indexOffset };
@@ -383,7 +418,7 @@ function storedEntry({ index, term, type, data, configuration }: Entry): LogEntr
 
 function entryOf({ index, term, type: stored, command }: LogEntry): Entry {
 	const type = entryTypes.get(stored);
-	assert(type !== undefined, "every stored type has a meaning");
+	assert(type !== undefined, "every stored entry type is known");
 	if (type !== "configuration") return { index, term, type, data: command };
 	const configuration = JSON.parse(new TextDecoder().decode(command)) as Configuration;
 	return { index, term, type, data: new Uint8Array(), configuration };

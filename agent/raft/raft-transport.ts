@@ -9,8 +9,9 @@ export interface StateStream {
 /** Sends requests to the other servers. */
 export interface RaftTransport {
 	/**
-	 * Sends a call and resolves with its answer. Rejects if none will come (no connection, time-out). Calls with entries arrive at a server
-	 * in order; heartbeats must not wait for them. `state` belongs to a snapshot request, and the time-out grows with its size.
+	 * Sends a call and resolves with its reply. Rejects if the connection fails or the call times out. Calls with entries
+	 * arrive at a server in order; heartbeats must not wait for them. `state` accompanies a snapshot request, whose
+	 * timeout grows with the size of the state.
 	 */
 	call(call: Call, state?: StateStream): Promise<Response>;
 }

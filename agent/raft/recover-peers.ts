@@ -11,9 +11,10 @@ interface Opened {
 }
 
 /**
- * Recovers a cluster that has permanently lost its majority. An operator writes the same `peers.json` (`[{"id", "address", "non_voter"}]`)
- * into the log's folder of each remaining server. Its servers become the configuration, and all entries in the log count as committed. The
- * result is stored as a snapshot, and then the file is removed, so that a crash in between repeats the recovery.
+ * Recovers a cluster that has permanently lost its quorum. An operator puts the same `peers.json`
+ * (`[{"id", "address", "non_voter"}]`) into the log directory of each remaining server. The listed servers become the
+ * configuration, and all entries in the log count as committed. The result is stored as a snapshot before the file is
+ * removed, so that a crash in between only repeats the recovery.
  *
  * Fails with `PEERS_INVALID`.
  */
@@ -26,6 +27,7 @@ export async function recoverPeers<Result>(
 	const path = `${dir}/peers.json`;
 	const content = await disk.read(path);
 	if (content === undefined) return opened;
+
 	const configuration = parsePeers(path, new TextDecoder().decode(content));
 	const { store, restored, snapshot } = opened;
 	const last = restored.entries.at(-1) ?? restored.snapshot;
@@ -34,6 +36,7 @@ export async function recoverPeers<Result>(
 			path,
 			"this server has no log to recover; remove the file, or start the cluster with bootstrap_expect",
 		);
+
 	if (snapshot !== undefined) await machine.restore(snapshot.pieces);
 	let indexOffset = snapshot?.head.indexOffset ?? 0;
 	const gathering = new RestoreGathering();
@@ -46,10 +49,12 @@ export async function recoverPeers<Result>(
 		await machine.restore(whole.pieces, whole.options);
 		indexOffset = Math.max(indexOffset, whole.newestIndex + 1 - entry.index);
 	}
+
 	machine.serversReplaced?.(
 		last.index + indexOffset,
 		configuration.servers.map(({ id }) => id),
 	);
+
 	const head: SnapshotHead = {
 		index: last.index,
 		term: last.term,
@@ -58,8 +63,9 @@ export async function recoverPeers<Result>(
 		indexOffset,
 	};
 	await store.recoverSnapshot(head, machine.snapshot());
-	// The operator has declared this log complete, so the server is not catching up, and counts as the last leader.
+	// The operator has declared this log complete, so the server is not catching up and counts as the most recent leader.
 	await store.saveHardState({ term: restored.hardState.term, votedFor: options.self.id });
+
 	await disk.remove(path);
 	await store.close();
 	return open();
@@ -68,7 +74,7 @@ export async function recoverPeers<Result>(
 function parsePeers(path: string, text: string): Configuration {
 	try {
 		const list = JSON.parse(text) as unknown;
-		if (!Array.isArray(list)) throw new Error("it is not a list");
+		if (!Array.isArray(list)) throw new Error("the content is not a list");
 		const configuration = { servers: list.map(parsePeer) };
 		assertValid(configuration);
 		return configuration;
@@ -81,13 +87,13 @@ function parsePeer(given: unknown, at: number): Configuration["servers"][number]
 	const peer = (given ?? {}) as { readonly id?: unknown; readonly address?: unknown; readonly non_voter?: unknown };
 	const { id, address, non_voter: nonVoter = false } = peer;
 	if (typeof id !== "string" || typeof address !== "string" || typeof nonVoter !== "boolean")
-		throw new Error(`server ${at + 1} needs "id" and "address" as text (and "non_voter" as true or false)`);
+		throw new Error(`server ${at + 1} needs "id" and "address" as strings (and "non_voter", if set, as true or false)`);
 	return { id, address, voter: !nonVoter };
 }
 
 function invalid(path: string, why: string): DiscoError {
 	return new DiscoError(
 		"PEERS_INVALID",
-		`${path}: ${why}; write a list such as [{"id": "NODE-ID", "address": "10.0.0.1:8300", "non_voter": false}]`,
+		`${path}: ${why}; expected a list such as [{"id": "NODE-ID", "address": "10.0.0.1:8300", "non_voter": false}]`,
 	);
 }

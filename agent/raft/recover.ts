@@ -36,16 +36,19 @@ export async function recover<Result>(options: {
 		const last = at === kept.length - 1;
 		const expected = at === 0 ? Math.min(firstIndex, lastIndex + 1) : lastIndex + 1;
 		if (firstIndex !== expected)
-			throw corrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before it`);
+			throw corrupt(path, 0, `entries ${expected} to ${firstIndex - 1} are missing before this file`);
+
 		const bytes = (await disk.read(path)) ?? new Uint8Array();
 		const { entries, wholeSizeBytes, salt } = scanSegment(bytes, { path, firstIndex, last });
 		for (const entry of entries) applyEntry(machine, entry, snapshot.index);
 		const newest = entries.at(-1);
 		if (newest !== undefined && newest.index > lastIndex) ({ index: lastIndex, term: lastTerm } = newest);
+
 		if (!last) continue;
 		if (wholeSizeBytes === 0 || firstIndex + entries.length <= lastIndex) await writer.dropLast();
 		else await writer.reopenLast(wholeSizeBytes, salt);
 	}
+
 	return { writer, lastIndex, lastTerm, snapshotIndex: snapshot.index, entryCount: lastIndex - snapshot.index };
 }
 
@@ -57,12 +60,14 @@ async function restoreNewest<Result>(
 ): Promise<{ readonly index: number; readonly term: number }> {
 	const newest = snapshots.at(-1);
 	if (newest === undefined) return { index: 0, term: 0 };
+
 	const path = snapshotPath(dir, newest);
 	const snapshot = await readSnapshot(disk, path);
 	if (snapshot === undefined || snapshot.head.index !== newest)
 		throw corrupt(path, 12, "the index in the file differs from the one in its name");
+
 	await machine.restore(snapshot.pieces);
-	// A crash may have come after the new snapshot was written and before the old ones were removed.
+	// The process may have crashed after writing the new snapshot but before removing the old ones.
 	for (const index of snapshots.slice(0, -1)) await disk.remove(snapshotPath(dir, index));
 	return snapshot.head;
 }

@@ -2,21 +2,23 @@ import { assert } from "../../lib/errors.ts";
 import type { ForeignSnapshot } from "./replicated-log.ts";
 
 /**
- * Splits a restored snapshot into entries of the log, so that every server replaces its state at the same entry, and a leader that fails in
- * between has changed nothing. The first byte of each entry is its kind: 0 begins a snapshot, 1 is a piece, 2 ends it (followed by the
- * highest index of the state, 8 bytes, and by options for the state machine, if there are any).
+ * A snapshot that is being restored is split into log entries, so that every server replaces its state at the same
+ * entry, and nothing changes if the leader fails halfway. The first byte of each entry gives its kind: 0 begins a
+ * snapshot, 1 is a piece, and 2 ends it. The last entry also holds the state's highest index (8 bytes) and any options
+ * for the state machine.
  */
 const pieceBytesMax = 512 * 1024;
 /** Size of the last entry without options. */
 const headBytes = 9;
 
-/** A snapshot that was put together again. */
+/** A snapshot that has been reassembled from its entries. */
 export interface GatheredSnapshot {
 	readonly pieces: readonly Uint8Array[];
 	readonly newestIndex: number;
 	readonly options: Uint8Array | undefined;
 }
 
+/** Yields the data of the log entries that restore a snapshot. */
 export function* restoreCommands({
 	pieces,
 	newestIndex,
@@ -25,7 +27,8 @@ export function* restoreCommands({
 	readonly pieces: Iterable<Uint8Array>;
 }): Generator<Uint8Array> {
 	yield Uint8Array.of(0);
-	// Small pieces share an entry, because the disk and the other servers confirm each entry.
+
+	// Small pieces share an entry, because each entry must be confirmed by the disk and the other servers.
 	const entry = new Uint8Array(1 + pieceBytesMax);
 	entry[0] = 1;
 	let usedBytes = 1;
@@ -40,6 +43,7 @@ export function* restoreCommands({
 			usedBytes = 1;
 		}
 	if (usedBytes > 1) yield entry.slice(0, usedBytes);
+
 	const end = new Uint8Array(headBytes + options.length);
 	end[0] = 2;
 	new DataView(end.buffer).setBigUint64(1, BigInt(newestIndex));
@@ -47,13 +51,16 @@ export function* restoreCommands({
 	yield end;
 }
 
-/** Collects the pieces as they are applied. The beginning of another snapshot, or of another leadership, discards them. */
+/**
+ * Reassembles a snapshot as its entries are applied. The start of another snapshot or of a new leader's term discards
+ * the collected pieces.
+ */
 export class RestoreGathering {
 	#pieces: Uint8Array[] | undefined;
 
 	/**
-	 * True between the first and the last entry of a snapshot. No snapshot of the state may be taken then, because it would not include the
-	 * pieces.
+	 * True between the first and the last entry of a snapshot. No snapshot of the state may be taken then, because it
+	 * would not include the pieces.
 	 */
 	get active(): boolean {
 		return this.#pieces !== undefined;
@@ -63,16 +70,20 @@ export class RestoreGathering {
 		this.#pieces = undefined;
 	}
 
-	/** Adds an entry. Returns the whole snapshot if this was its last one, or `discarded` if its pieces were discarded before. */
+	/**
+	 * Adds an entry. For the last entry of a snapshot, returns the whole snapshot, or "discarded" if its pieces were
+	 * discarded earlier.
+	 */
 	add(command: Uint8Array): GatheredSnapshot | "discarded" | undefined {
 		const [kind] = command;
 		if (kind === 0) this.#pieces = [];
 		else if (kind === 1) this.#pieces?.push(command.subarray(1));
 		else {
-			assert(kind === 2, "a restore entry is a begin, a piece or an end");
+			assert(kind === 2, "a restore entry is a start marker, a piece or an end marker");
 			const pieces = this.#pieces;
 			this.#pieces = undefined;
 			if (pieces === undefined) return "discarded";
+
 			const newestIndex = new DataView(command.buffer, command.byteOffset).getBigUint64(1);
 			const options = command.length > headBytes ? command.slice(headBytes) : undefined;
 			return { pieces, newestIndex: Number(newestIndex), options };

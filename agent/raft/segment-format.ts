@@ -15,13 +15,13 @@ import { entrySizeBytesMax } from "./replicated-log.ts";
  * | | | 1 | type |
  * | | | n | command |
  *
- * The header is synced before the first entry is written. The salt is random, and the CRC-32 of each entry starts from it, so that a client
- * cannot store a value that looks like an entry.
+ * The header is synced before the first entry is written. The salt is random, and the CRC-32 of each entry starts from
+ * it, so that a client cannot store a value that looks like an entry.
  *
- * A batch is a group of entries that were appended and synced together. A crash can damage only the last batch, and the disk may have kept
- * its end and lost its beginning. An unreadable entry is therefore a torn end if all readable entries after it belong to the same batch, and if it
- * looks unfinished (`torn-end.ts`). If an entry of a later batch follows, the file is damaged, because a batch is only written after the previous one
- * was synced.
+ * A batch is a group of entries that were appended and synced together. A crash can damage only the last batch, and the
+ * disk may have kept its end and lost its beginning. An unreadable entry is therefore a torn end if all readable
+ * entries after it belong to the same batch, and if it looks unfinished (`torn-end.ts`). If an entry of a later batch
+ * follows, the file is damaged, because a batch is only written after the previous one was synced.
  */
 export const segmentFormatVersion = 1;
 export const segmentHeaderBytes = 28;
@@ -29,7 +29,7 @@ export const entryHeaderBytes = 29;
 
 const magic = new TextEncoder().encode("DISCOLOG");
 
-/** Only Raft writes the last three types. The former log of a single server did not have them. */
+/** Only Raft writes the last three types. The previous single-server log did not have them. */
 export type StoredEntryType = "command" | "leader-began" | "barrier" | "configuration" | "restore";
 const entryTypes: readonly StoredEntryType[] = ["command", "leader-began", "barrier", "configuration", "restore"];
 
@@ -70,6 +70,7 @@ export function encodeBatch(entries: readonly LogEntry[], salt: number): Uint8Ar
 	const sizeBytes = entries.reduce((sum, { command }) => sum + entryHeaderBytes + command.length, 0);
 	const bytes = new Uint8Array(sizeBytes);
 	const view = new DataView(bytes.buffer);
+
 	let at = 0;
 	for (const [batchPosition, { type, term, index, command }] of entries.entries()) {
 		assert(command.length <= entrySizeBytesMax, "every entry is within the size limit");
@@ -83,12 +84,13 @@ export function encodeBatch(entries: readonly LogEntry[], salt: number): Uint8Ar
 		view.setUint32(at, crc32(bytes.subarray(at + 4, end), salt));
 		at = end;
 	}
+
 	return bytes;
 }
 
 export interface StoredEntry extends LogEntry {
 	readonly batchPosition: number;
-	/** Position in the file. */
+	/** The offset in the file at which the entry ends. */
 	readonly endOffset: number;
 }
 
@@ -101,16 +103,20 @@ export function readEntryHeader(
 	return { length: view.getUint32(4), index: Number(view.getBigUint64(16)) };
 }
 
-/** Returns the entry at `offset`, or undefined if it is incomplete or damaged. Its command shares memory with `bytes`. */
+/**
+ * Returns the entry at `offset`, or undefined if it is incomplete or damaged. Its command shares memory with `bytes`.
+ */
 export function decodeEntry(bytes: Uint8Array, offset: number, salt: number): StoredEntry | undefined {
 	if (offset + entryHeaderBytes > bytes.length) return undefined;
 	const view = new DataView(bytes.buffer, bytes.byteOffset + offset);
 	const length = view.getUint32(4);
 	const endOffset = offset + entryHeaderBytes + length;
 	if (length > entrySizeBytesMax || endOffset > bytes.length) return undefined;
+
 	if (view.getUint32(0) !== crc32(bytes.subarray(offset + 4, endOffset), salt)) return undefined;
 	const type = entryTypes[bytes[offset + 28] as number];
 	if (type === undefined) return undefined;
+
 	return {
 		type,
 		term: Number(view.getBigUint64(8)),

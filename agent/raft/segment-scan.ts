@@ -11,7 +11,10 @@ import { laterBatchFollows, mayBeUnfinished } from "./torn-end.ts";
 
 export interface ScannedSegment {
 	readonly entries: readonly LogEntry[];
-	/** Where the complete entries end. What follows is a torn end, which the caller removes. 0 means that even the header is incomplete. */
+	/**
+	 * The offset at which the complete entries end. Anything after it is a torn end, which the caller removes. 0 means
+	 * that even the header is incomplete.
+	 */
 	readonly wholeSizeBytes: number;
 	readonly salt: number;
 }
@@ -28,8 +31,8 @@ interface Segment {
 const entriesPerPart = 2_048;
 
 /**
- * Reads a segment that should begin with entry `firstIndex`. Only the last segment may have a torn end. Fails with `LOG_CORRUPT` (the error
- * names the file and the offset) or `LOG_FORMAT_UNKNOWN`.
+ * Reads a segment that should begin with entry `firstIndex`. Only the last segment may have a torn end. Fails with
+ * `LOG_CORRUPT` (the error names the file and the offset) or `LOG_FORMAT_UNKNOWN`.
  */
 export function scanSegment(bytes: Uint8Array, segment: Segment): ScannedSegment {
 	const parts = scan(bytes, segment);
@@ -39,7 +42,7 @@ export function scanSegment(bytes: Uint8Array, segment: Segment): ScannedSegment
 	}
 }
 
-/** Reads a segment like `scanSegment`, and calls `giveWay` between its parts, so that other tasks can run. */
+/** Like `scanSegment`, but calls `giveWay` periodically so that other tasks can run. */
 export async function scanSegmentInParts(
 	bytes: Uint8Array,
 	segment: Segment,
@@ -63,12 +66,13 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 	}
 	if (header.version !== segmentFormatVersion) throw unknownFormat(path, header.version, segmentFormatVersion);
 	if (header.firstIndex !== firstIndex)
-		throw corrupt(path, 12, `it begins with entry ${header.firstIndex}, not with ${firstIndex} as its name says`);
+		throw corrupt(path, 12, `the file begins with entry ${header.firstIndex}, but its name says ${firstIndex}`);
 
 	let { salt } = header;
 	const entries: LogEntry[] = [];
 	let offset = segmentHeaderBytes;
-	// Version 0.1.0 wrote another header into a segment that a crash had left without entries.
+
+	// Version 0.1.0 appended a second header to a segment that a crash had left without entries.
 	for (
 		let again = repeatedHeader(bytes, offset);
 		again?.firstIndex === firstIndex;
@@ -77,25 +81,30 @@ function* scan(bytes: Uint8Array, segment: Segment): Generator<undefined, Scanne
 		salt = again.salt;
 		offset += segmentHeaderBytes;
 	}
+
 	let term = 0;
 	for (;;) {
 		const entry = decodeEntry(bytes, offset, salt);
 		const expected = firstIndex + entries.length;
 		if (expected > throughIndex) return { entries, wholeSizeBytes: offset, salt };
+
 		if (entry === undefined || entry.index !== expected) {
 			if (offset === bytes.length) return { entries, wholeSizeBytes: offset, salt };
+
 			const unreadable = { offset, index: expected, salt };
 			if (!last || (yield* laterBatchFollows(bytes, unreadable)))
-				throw corrupt(path, offset, `entry ${expected} is damaged though later ones are whole`);
+				throw corrupt(path, offset, `entry ${expected} is damaged, although later entries are intact`);
 			if (!mayBeUnfinished(bytes, unreadable))
 				throw corrupt(
 					path,
 					offset,
-					`entry ${expected}, one of the last ones, is damaged (\`truncate -s ${offset} ${path}\` removes it and the ones after it, which a single server can do without a backup)`,
+					`entry ${expected}, one of the last ones, is damaged (\`truncate -s ${offset} ${path}\` removes it and all later entries; this lets a single server start without a backup)`,
 				);
 			return { entries, wholeSizeBytes: offset, salt };
 		}
-		if (entry.term < term) throw corrupt(path, offset, `entry ${expected} is of term ${entry.term} after term ${term}`);
+
+		if (entry.term < term)
+			throw corrupt(path, offset, `entry ${expected} has term ${entry.term}, but the previous entry has term ${term}`);
 		term = entry.term;
 		entries.push(entry);
 		offset = entry.endOffset;
@@ -110,13 +119,13 @@ function repeatedHeader(bytes: Uint8Array, offset: number): SegmentHead | undefi
 export function corrupt(path: string, offset: number, why: string): DiscoError {
 	return new DiscoError(
 		"LOG_CORRUPT",
-		`${path}, offset ${offset}: ${why}. In a cluster, move the data directory away, remove this server on another one (disco operator raft remove-peer -id=ID) and start it again; a single server needs a backup of the folder`,
+		`${path}, offset ${offset}: ${why}. In a cluster, move the data directory aside, remove this server (run disco operator raft remove-peer -id=ID on another one) and restart it; on a single server, restore the directory from a backup`,
 	);
 }
 
 export function unknownFormat(path: string, found: number | string, known: number | string): DiscoError {
 	return new DiscoError(
 		"LOG_FORMAT_UNKNOWN",
-		`${path} has format version ${found}, this disco knows ${known}; run the version that wrote it`,
+		`${path} has format version ${found}, but this version of disco supports ${known}; run the version that wrote it`,
 	);
 }

@@ -3,21 +3,21 @@ import { assert } from "../../lib/errors.ts";
 import { segmentPath } from "./log-directory.ts";
 import { encodeBatch, encodeSegmentHeader, type LogEntry } from "./segment-format.ts";
 
-/** Size at which a new segment begins. It limits how much a start has to read into memory at a time. */
+/** The size at which a new segment is started. It limits how much must be read into memory at a time during startup. */
 const segmentSizeBytesMax = 32 * 1024 * 1024;
 
 interface OpenSegment {
 	readonly file: AppendFile;
 	readonly salt: number;
-	/** Where the synced batches end. */
+	/** The offset at which the synced batches end. */
 	wholeSizeBytes: number;
-	/** The last attempt to append failed, and may have written a part of its batch. */
+	/** Whether the last append failed, possibly after writing part of its batch. */
 	isUnfinished: boolean;
 }
 
 /**
- * Appends batches of entries. A batch is durable when `append` resolves. After a failure because of a full disk, `append` can be called again with the
- * same entries. After any other failure the writer must not be used.
+ * Appends batches of entries to segment files. A batch is durable when `append` resolves. If `append` fails because the
+ * disk is full, it can be retried with the same entries. After any other failure, the writer must not be used.
  */
 export class SegmentWriter {
 	readonly #disk: Disk;
@@ -34,7 +34,7 @@ export class SegmentWriter {
 		readonly dir: string;
 		readonly random: Random;
 		readonly segments: readonly number[];
-		/** Called when a new segment exists, before its first entries are written. */
+		/** Called after a new segment is created, before its first entries are written. */
 		readonly onBegun?: (firstIndex: number) => Promise<void>;
 	}) {
 		this.#onBegun = options.onBegun;
@@ -47,7 +47,7 @@ export class SegmentWriter {
 	/** Reopens the last segment, so that new entries follow its complete ones. */
 	async reopenLast(wholeSizeBytes: number, salt: number): Promise<void> {
 		const last = this.#segments.at(-1);
-		assert(last !== undefined, "there is a segment to go on in");
+		assert(last !== undefined, "there is a segment to reopen");
 		const file = await this.#disk.openAppend(segmentPath(this.#dir, last));
 		this.#open = { file, salt, wholeSizeBytes, isUnfinished: false };
 		if (file.sizeBytes > wholeSizeBytes) await file.truncate(wholeSizeBytes);
@@ -55,10 +55,12 @@ export class SegmentWriter {
 
 	async append(entries: readonly LogEntry[]): Promise<void> {
 		const first = entries[0];
-		assert(first !== undefined, "a batch holds an entry");
+		assert(first !== undefined, "a batch is not empty");
+
 		await this.#removeUnfinished();
 		if (this.#newSegmentDue || (this.#open?.file.sizeBytes ?? 0) >= segmentSizeBytesMax) await this.closeSegment();
 		this.#open ??= await this.#begin(first.index);
+
 		const open = this.#open;
 		const { file, salt } = open;
 		open.isUnfinished = true;
@@ -67,7 +69,10 @@ export class SegmentWriter {
 		open.wholeSizeBytes = file.sizeBytes;
 	}
 
-	/** Removes what a failed attempt has written. Another segment may follow, and only the last one may have an unfinished end. */
+	/**
+	 * Truncates whatever a failed append wrote, because another segment may follow and only the last segment may have a
+	 * torn end.
+	 */
 	async #removeUnfinished(): Promise<void> {
 		const open = this.#open;
 		if (open?.isUnfinished !== true) return;
@@ -85,7 +90,10 @@ export class SegmentWriter {
 		await this.#open?.file.sync();
 	}
 
-	/** Makes the next batch begin a new segment, so that the current one can be removed when a snapshot covers its entries. */
+	/**
+	 * Makes the next batch begin a new segment, so that the current one can be removed when a snapshot covers its
+	 * entries.
+	 */
 	finishSegment(): void {
 		this.#newSegmentDue = true;
 	}
@@ -106,7 +114,10 @@ export class SegmentWriter {
 		this.#segments = this.#segments.slice(0, -1);
 	}
 
-	/** Removes the segments whose entries are all at or below `index`. Begins with the oldest, so that a crash cannot leave a gap. */
+	/**
+	 * Removes the segments whose entries are all at or below `index`. Starts with the oldest, so that a crash cannot
+	 * leave a gap.
+	 */
 	async removeThrough(index: number): Promise<void> {
 		for (;;) {
 			const [first, next] = this.#segments;
@@ -119,6 +130,7 @@ export class SegmentWriter {
 	async #begin(firstIndex: number): Promise<OpenSegment> {
 		const file = await this.#disk.openAppend(segmentPath(this.#dir, firstIndex));
 		const salt = Math.floor(this.#random.next() * 2 ** 32);
+
 		try {
 			// A crash or a full disk may have left a segment without entries.
 			if (file.sizeBytes > 0) await file.truncate(0);
@@ -129,6 +141,7 @@ export class SegmentWriter {
 			await file.close();
 			throw error;
 		}
+
 		if (this.#segments.at(-1) !== firstIndex) this.#segments.push(firstIndex);
 		return { file, salt, wholeSizeBytes: file.sizeBytes, isUnfinished: false };
 	}

@@ -5,14 +5,15 @@ import { Incoming } from "../util/stream/index.ts";
 import type { Peer, Request, Response } from "./core/index.ts";
 import { decodeRequest, encodeResponse, type ReceivedRequest } from "./wire/index.ts";
 
-/** Limits the size of a request. A call with 64 of the largest entries, Consul's maximum, fits into it. */
+/** Limits the size of a request. This is enough for a call with 64 entries (Consul's maximum) of the largest size. */
 const requestBytesMax = 192 * 1024 * 1024;
-/** Limits the unanswered requests of one connection. At the limit, no more requests are read. */
+/** Limits the pending requests on one connection. At the limit, no more requests are read. */
 const unansweredMax = 256;
 
 /**
- * Answers the Raft requests on a connection, in order, until the peer closes it. The first byte of the connection has already been read.
- * Never throws: a malformed request, or one to a server whose log is not running, closes the connection.
+ * Serves the Raft requests on a connection, in order, until the peer closes it. The first byte of the connection has
+ * already been read. Never throws: the connection is closed if a request is malformed or the server's log is not
+ * running.
  */
 export async function serveRaftStream(
 	connection: Connection,
@@ -25,15 +26,19 @@ export async function serveRaftStream(
 	const replies = new InOrder();
 	let unanswered = 0;
 	let broken = false;
+
 	try {
 		while (!broken) {
 			const received = await incoming.value(parseRequest, requestBytesMax);
 			if (received === undefined) break;
+
 			const { request, stateSizeBytes } = received;
 			const state = request.kind === "snapshot" ? incoming.stream(stateSizeBytes) : undefined;
 			const reply = server.handle(request, state);
-			// `reply` is awaited below, but it may be rejected before that. Without this handler, the rejection would end the process.
+			// `reply` is awaited below, but it may reject before then. Without this handler, the rejection would crash the
+			// process.
 			reply.catch(() => undefined);
+
 			unanswered++;
 			void replies.run(async () => {
 				try {
@@ -45,14 +50,16 @@ export async function serveRaftStream(
 					unanswered--;
 				}
 			});
+
 			// The bytes of a snapshot come between its request and the next one.
 			if (state !== undefined || unanswered >= unansweredMax) await replies.idle();
 			if (state !== undefined) for await (const _ of state);
 		}
 		await replies.idle();
 	} catch {
-		// The peer notices the error, because the connection is closed.
+		// Closing the connection signals the error to the peer.
 	}
+
 	await connection.close();
 }
 

@@ -4,9 +4,9 @@ import type { Position } from "./core/index.ts";
 import { corrupt, unknownFormat } from "./segment-scan.ts";
 
 /**
- * A snapshot file has a header: `DISCSNAP`, format version (4 bytes), index (8), term (8), and the CRC-32 of these (4). Then come the
- * pieces, each after its length (4) and CRC-32 (4). The last piece has length 0, and its CRC-32 covers the CRC-32s of all pieces, so that a
- * missing piece is detected.
+ * A snapshot file starts with a header: `DISCSNAP`, the format version (4 bytes), the index (8), the term (8), and a
+ * CRC-32 of these (4). The pieces follow, each preceded by its length (4) and CRC-32 (4). The last piece has length 0,
+ * and its CRC-32 covers the CRC-32s of all pieces, so that a missing piece is detected.
  */
 const snapshotFormatVersion = 1;
 const headerBytes = 32;
@@ -14,8 +14,8 @@ const frameBytes = 8;
 const magic = new TextEncoder().encode("DISCSNAP");
 
 /**
- * Writes a snapshot of the entries up to `head`. The pieces are written to a temporary file, which is synced and renamed, so that a crash
- * leaves either the whole snapshot or none.
+ * Writes a snapshot of the entries up to `head`. The pieces are written to a temporary file, which is synced and
+ * renamed, so that a crash leaves either the whole snapshot or none.
  */
 export async function writeSnapshot(
 	disk: Disk,
@@ -26,6 +26,7 @@ export async function writeSnapshot(
 	const temporary = `${path}.tmp`;
 	await disk.remove(temporary);
 	const file = await disk.openAppend(temporary);
+
 	try {
 		await file.append([encodeHead(head)]);
 		const checksums = new ChecksumOfChecksums();
@@ -36,22 +37,24 @@ export async function writeSnapshot(
 			// The event loop runs other tasks while this waits for the disk, so a large snapshot does not block it.
 			await file.append([frame(piece.length, checksum), piece]);
 		}
+
 		await file.append([frame(0, checksums.value)]);
 		await file.sync();
 		await file.close();
 	} catch (error) {
 		await file.close();
-		// On a full disk, the space is needed for the log. If this fails, the next start removes the file.
+		// If the disk is full, the log needs this space. If the removal fails, the next startup removes the file.
 		await disk.remove(temporary).catch(() => undefined);
 		throw error;
 	}
+
 	await disk.rename(temporary, path);
 	return { sizeBytes: file.sizeBytes };
 }
 
 /**
- * Reads a snapshot and verifies all of it before returning anything. Returns undefined if the file does not exist. Fails with `LOG_CORRUPT`
- * or `LOG_FORMAT_UNKNOWN`.
+ * Reads a snapshot and verifies all of it before returning anything. Returns undefined if the file does not exist.
+ * Fails with `LOG_CORRUPT` or `LOG_FORMAT_UNKNOWN`.
  */
 export async function readSnapshot(
 	disk: Disk,
@@ -59,19 +62,22 @@ export async function readSnapshot(
 ): Promise<{ readonly head: Position; readonly pieces: readonly Uint8Array[] } | undefined> {
 	const bytes = await disk.read(path);
 	if (bytes === undefined) return undefined;
+
 	const head = decodeHead(bytes, path);
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 	const checksums = new ChecksumOfChecksums();
 	const pieces: Uint8Array[] = [];
 	let offset = headerBytes;
+
 	for (;;) {
-		if (offset + frameBytes > bytes.length) throw corrupt(path, offset, "the snapshot is cut short");
+		if (offset + frameBytes > bytes.length) throw corrupt(path, offset, "the snapshot is truncated");
 		const length = view.getUint32(offset);
 		const checksum = view.getUint32(offset + 4);
 		if (length === 0) {
 			if (checksum !== checksums.value) throw corrupt(path, offset, "pieces of the snapshot are missing");
 			return { head, pieces };
 		}
+
 		const piece = bytes.subarray(offset + frameBytes, offset + frameBytes + length);
 		if (piece.length < length || crc32(piece) !== checksum) throw corrupt(path, offset, "the snapshot is damaged");
 		checksums.add(checksum);
@@ -104,8 +110,9 @@ function encodeHead({ index, term }: Position): Uint8Array {
 function decodeHead(bytes: Uint8Array, path: string): Position {
 	if (bytes.length < headerBytes || magic.some((byte, at) => bytes[at] !== byte))
 		throw corrupt(path, 0, "this is not a snapshot");
+
 	const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-	if (view.getUint32(28) !== crc32(bytes.subarray(0, 28))) throw corrupt(path, 0, "the snapshot's head is damaged");
+	if (view.getUint32(28) !== crc32(bytes.subarray(0, 28))) throw corrupt(path, 0, "the snapshot's header is damaged");
 	const version = view.getUint32(8);
 	if (version !== snapshotFormatVersion) throw unknownFormat(path, version, snapshotFormatVersion);
 	return { index: Number(view.getBigUint64(12)), term: Number(view.getBigUint64(20)) };

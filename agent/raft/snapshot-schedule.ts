@@ -2,12 +2,15 @@ import type { Clock } from "../../lib/env/index.ts";
 
 const afterEntriesDefault = 16_384;
 const afterBytesDefault = 64 * 1024 * 1024;
-/** The pause after a snapshot, as a multiple of the time that it took. Without it, each write would cost more the larger the state is. */
+/**
+ * The pause after a snapshot, as a multiple of the time that the snapshot took. Without a pause, the cost per write
+ * would grow with the size of the state.
+ */
 const pauseFactor = 9;
 
 export interface SnapshotScheduleOptions {
 	readonly clock: Clock;
-	/** A number that is given applies without a pause. */
+	/** If set, a snapshot is due after exactly this many entries, with no pause between snapshots. */
 	readonly snapshotAfterEntries?: number | undefined;
 	readonly snapshotAfterBytes?: number;
 }
@@ -36,14 +39,14 @@ export class SnapshotSchedule {
 		this.#bytes += sizeBytes;
 	}
 
-	/** Called when a snapshot has all entries that were applied. */
+	/** Called when a snapshot of all applied entries is started. */
 	began(): void {
 		this.#entries = 0;
 		this.#bytes = 0;
 		this.#beganMs = this.#options.clock.monotonicMs();
 	}
 
-	/** Called when that snapshot is written. */
+	/** Called when that snapshot has been written. */
 	ended(): void {
 		const nowMs = this.#options.clock.monotonicMs();
 		this.#pausedUntilMs = nowMs + pauseFactor * (nowMs - this.#beganMs);

@@ -12,13 +12,16 @@ export function stateStream({ head, pieces }: StoredSnapshot): StateStream {
 	return { sizeBytes: all.reduce((sum, piece) => sum + piece.length, 0), pieces: all };
 }
 
-/** Receives the state of a snapshot. Fails with `SNAPSHOT_INVALID` if it ends too early, or with the error of `chunks`. */
+/**
+ * Receives the state of a snapshot. Fails with `SNAPSHOT_INVALID` if it ends too early, or with the error of `chunks`.
+ */
 export async function receiveState(
 	chunks: AsyncIterable<Uint8Array>,
 ): Promise<{ readonly indexOffset: number; readonly pieces: Uint8Array[] }> {
 	const pieces: Uint8Array[] = [];
 	const head = new Uint8Array(headBytes);
 	let have = 0;
+
 	for await (const chunk of chunks) {
 		const headPart = chunk.subarray(0, Math.max(0, headBytes - have));
 		head.set(headPart, have);
@@ -26,8 +29,9 @@ export async function receiveState(
 		// Copy the data, because the chunk is a view of a buffer that is reused.
 		if (chunk.length > headPart.length) pieces.push(chunk.slice(headPart.length));
 	}
-	if (have < headBytes) throw new DiscoError("SNAPSHOT_INVALID", "the snapshot of the leader ended early");
+
+	if (have < headBytes) throw new DiscoError("SNAPSHOT_INVALID", "the snapshot from the leader was truncated");
 	const indexOffset = Number(new DataView(head.buffer).getBigUint64(0));
-	assert(Number.isSafeInteger(indexOffset), "indexes are whole numbers");
+	assert(Number.isSafeInteger(indexOffset), "indexes are safe integers");
 	return { indexOffset, pieces };
 }

@@ -4,8 +4,8 @@ import { layoutOf, raftFormat } from "./log-directory.ts";
 import { newestConfiguration, RaftStore } from "./raft-store.ts";
 
 /**
- * Returns the servers in the configuration of the log in `dir`, for a server that no longer knows its own id. Returns an empty list if
- * the folder has no Raft log. The log must not be open elsewhere. Fails like `RaftStore.open`.
+ * Returns the servers in the configuration of the log in `dir`, for a server that has lost its own ID. Returns an empty
+ * list if the directory has no Raft log. The log must not be open elsewhere. Fails like `RaftStore.open`.
  */
 export async function storedServers(options: {
 	readonly disk: Disk;

@@ -10,10 +10,10 @@ import { decodeResponse, encodeRequest } from "./wire/index.ts";
 /** First byte of a Raft connection to the server port, as in Consul. */
 const raftByte = 1;
 const connectTimeoutMs = 10_000;
-/** Limits the calls that wait for answers on one connection. Above it, calls fail immediately. */
+/** Limits the calls that are waiting for a reply on one connection. Above the limit, calls fail immediately. */
 const pendingMax = 512;
 const responseBytesMax = 64 * 1024;
-/** The time-out of a snapshot grows by the normal time-out for each of these. */
+/** The timeout for sending a snapshot is the normal timeout multiplied by the snapshot's size in these units. */
 const snapshotBytesPerTimeout = 256 * 1024;
 
 interface Pending {
@@ -23,9 +23,9 @@ interface Pending {
 }
 
 /**
- * Sends the calls of hashicorp/raft over streams. On each connection, the answers come in the order of the requests. Heartbeats, entries
- * and votes have a connection each, so that none waits for the others. Each snapshot opens a connection of its own and closes it
- * afterwards.
+ * Sends calls over streams, using the hashicorp/raft protocol. On each connection, replies arrive in the order of the
+ * requests. Heartbeats, entries and votes each have their own connection (a lane), so that they do not block each
+ * other. Each snapshot gets a dedicated connection, which is closed afterwards.
  */
 export class StreamTransport implements RaftTransport {
 	readonly #network: Network;
@@ -34,7 +34,7 @@ export class StreamTransport implements RaftTransport {
 	readonly #lanes = new Map<string, Lane>();
 	#closed = false;
 
-	/** `addressOf` returns the present address of a server (default: the one in Raft's configuration). */
+	/** `addressOf` returns a server's current address (default: the one in Raft's configuration). */
 	constructor(options: {
 		readonly network: Network;
 		readonly clock: Clock;
@@ -43,6 +43,7 @@ export class StreamTransport implements RaftTransport {
 		this.#network = options.network;
 		this.#clock = options.clock;
 		this.#addressOf = options.addressOf ?? (({ address }) => address);
+
 		this.#network.onChanged?.(() => {
 			const old = [...this.#lanes.values()];
 			this.#lanes.clear();
@@ -53,11 +54,13 @@ export class StreamTransport implements RaftTransport {
 	async call({ to, ...rest }: Call, state?: StateStream): Promise<Response> {
 		if (this.#closed) throw lost("the transport is closed");
 		const call = { ...rest, to: { id: to.id, address: this.#addressOf(to) } };
+
 		if (state !== undefined) {
 			const lane = new Lane(this.#network, this.#clock, parseAddress(call.to.address));
 			const timeoutMs = call.timeoutMs * Math.max(1, state.sizeBytes / snapshotBytesPerTimeout);
 			return lane.call({ ...call, timeoutMs }, state).finally(() => lane.close(lost("the snapshot was sent")));
 		}
+
 		const key = `${call.to.address} ${laneOf(call)}`;
 		let lane = this.#lanes.get(key);
 		if (lane === undefined || lane.isClosed) {
@@ -79,7 +82,7 @@ function laneOf({ request }: Call): string {
 	return request.entries.length === 0 && request.commitIndex === 0 ? "heartbeats" : "entries";
 }
 
-/** One connection to a server. After an error or a time-out it is closed, and the next call opens a new one. */
+/** One connection to a server. It is closed after an error or a timeout, and the next call opens a new one. */
 class Lane {
 	readonly #clock: Clock;
 	readonly #connection: Promise<Connection>;
@@ -98,13 +101,15 @@ class Lane {
 	call(call: Call, state?: StateStream): Promise<Response> {
 		return new Promise((resolve, reject) => {
 			if (this.isClosed || this.#pending.length >= pendingMax) {
-				reject(lost("too many calls wait"));
+				reject(lost("too many calls are pending"));
 				return;
 			}
+
 			const timer = this.#clock.after(call.timeoutMs, () =>
-				// Answers have no ids. If one is missing, the next ones cannot be matched with their calls, so close the connection.
-				this.close(new DiscoError("CALL_TIMEOUT", `${call.to.address} did not answer in time`, { retryable: true })),
+				// Replies have no IDs. If one is missing, later ones cannot be matched to their calls, so close the connection.
+				this.close(new DiscoError("CALL_TIMEOUT", `${call.to.address} did not reply in time`, { retryable: true })),
 			);
+
 			this.#pending.push({
 				call,
 				resolve: (response) => {
@@ -120,7 +125,7 @@ class Lane {
 		});
 	}
 
-	/** Closes the connection as soon as no call waits, and resolves then. The caller makes no further calls. */
+	/** Closes the connection once no calls are pending, and then resolves. The caller must not make any more calls. */
 	retire(): Promise<void> {
 		return new Promise((resolve) => {
 			this.#onRetired = resolve;
@@ -160,6 +165,7 @@ class Lane {
 		try {
 			const connection = await this.#connection;
 			await connection.write(Uint8Array.of(raftByte));
+
 			const incoming = new Incoming(connection.incoming);
 			while (!this.isClosed) {
 				const answered = await incoming.value((buffer, offset) => this.#parse(buffer, offset), responseBytesMax);
@@ -167,6 +173,7 @@ class Lane {
 					this.#olderPeer();
 					throw lost("the peer closed the connection");
 				}
+
 				const pending = this.#pending.shift();
 				if (answered instanceof DiscoError) pending?.reject(answered);
 				else pending?.resolve(answered);
@@ -177,16 +184,19 @@ class Lane {
 		}
 	}
 
-	/** Parses the next answer. An error reported by the peer fails only this call, and the connection stays open. */
+	/** Parses the next reply. An error reported by the peer fails only this call, and the connection stays open. */
 	#parse(buffer: Uint8Array, offset: number): { readonly value: Response | DiscoError; readonly endOffset: number } {
 		const next = this.#pending[0];
-		if (next === undefined) throw new DiscoError("RAFT_ANSWER_UNASKED", "an answer without a request");
+		if (next === undefined) throw new DiscoError("RAFT_ANSWER_UNASKED", "received a reply without a pending request");
 		const reader = new Reader(buffer, offset);
 		const value = decodeResponse(next.call.request.kind, reader);
 		return { value, endOffset: reader.offset };
 	}
 
-	/** Handles peers from before pre-vote, which close the connection when they receive such a request. Counts this as a granted pre-vote. */
+	/**
+	 * Treats a pending pre-vote as granted when the peer closes the connection, because that is how peers without
+	 * pre-vote support react to the request.
+	 */
 	#olderPeer(): void {
 		const next = this.#pending[0];
 		if (next?.call.request.kind !== "pre-vote") return;

@@ -23,11 +23,12 @@ export interface UpgradeOptions<Result> {
 }
 
 /**
- * Converts the log that single servers had until November 2026 (`disco-log 1`), which other servers could not join. It becomes a Raft log
- * with this server as the only voter, and its whole content becomes one snapshot. Also finishes an upgrade that was interrupted.
+ * Converts the single-server log of older versions (`disco-log 1`), which other servers could not join, into a Raft log
+ * with this server as the only voter. The whole content becomes one snapshot. Also finishes an interrupted upgrade.
  *
- * A crash leaves either the old or the new log: both ignore the name of the new snapshot until the layout file names the new layout. From
- * then on only the snapshot counts, and the rest of the old log is removed.
+ * A crash leaves either the old log or the new one. The new snapshot is staged under a name that is ignored until the
+ * layout file switches to the new layout. From then on only the snapshot counts, and the rest of the old log is
+ * removed.
  *
  * Fails with `LOG_CORRUPT` or `LOG_FORMAT_UNKNOWN`.
  */
@@ -41,8 +42,10 @@ async function convert<Result>(options: UpgradeOptions<Result>): Promise<void> {
 	const { disk, dir, self, machine } = options;
 	for (const name of await disk.list(dir))
 		if (numberOf(name, stagedPrefix) !== undefined) await disk.remove(`${dir}/${name}`);
+
 	const { writer, lastIndex, lastTerm } = await recover(options);
 	await writer.closeSegment();
+
 	const configuration = { servers: [{ ...self, voter: true }] };
 	const head = { index: lastIndex, term: lastTerm, configuration, configurationIndex: lastIndex, indexOffset: 0 };
 	if (lastIndex > 0) await writeStoredSnapshot(disk, stagedSnapshotPath(dir, lastIndex), head, machine.snapshot());
@@ -54,6 +57,7 @@ async function finish(disk: Disk, dir: string): Promise<void> {
 	const names = await disk.list(dir);
 	const index = names.map((name) => numberOf(name, stagedPrefix)).find((number) => number !== undefined);
 	if (index === undefined) return;
+
 	for (const name of names) {
 		if (numberOf(name, "log-") === undefined && numberOf(name, "snapshot-") === undefined) continue;
 		await disk.remove(`${dir}/${name}`);

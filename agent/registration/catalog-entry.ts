@@ -3,15 +3,15 @@ import type { CheckContent, Deregistration, Registration, ServiceContent } from 
 import { checkTypeOf } from "./check-kinds.ts";
 import { meansAllAddresses } from "./service-registration.ts";
 
-/** A registration for the catalog before it is checked. Texts that the request does not have are empty. */
+/** A catalog registration before validation. Strings that are missing from the request are empty. */
 export interface ReceivedRegistration extends Omit<Registration, "checks"> {
-	/** The checks, each with the node that it names. */
+	/** The checks, each with the node that it refers to. */
 	readonly checks: readonly (CheckContent & { readonly node: string })[];
 }
 
 /**
- * Checks a registration for the catalog, and fills in what follows from its other fields. Requests over HTTP and from other agents pass it.
- * Fails with `CATALOG_INVALID` and Consul's texts.
+ * Validates a catalog registration and fills in the fields that can be derived from others. Used for both HTTP requests
+ * and requests from other agents. Fails with `CATALOG_INVALID` and Consul's messages.
  */
 export function completeRegistration(given: ReceivedRegistration): Registration {
 	const { node, id, address, datacenter, taggedAddresses, meta, locality, skipNodeUpdate, service, checks } = given;
@@ -20,6 +20,7 @@ export function completeRegistration(given: ReceivedRegistration): Registration 
 	if (id !== "" && !/^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/i.test(id)) {
 		throw invalid(`Bad node ID: ${JSON.stringify(id)} is not a UUID`);
 	}
+
 	return {
 		node,
 		id,
@@ -52,12 +53,12 @@ function registeredCheck(
 	return check;
 }
 
-/** Returns a service of the catalog whose ID is its name, unless it has one. */
+/** Defaults a catalog service's ID to its name. */
 export function completeService(service: ServiceContent): ServiceContent {
 	return { ...service, id: service.id || service.service };
 }
 
-/** Returns a check of the catalog with its ID, type and status. Without a status it is critical, as in Consul. */
+/** Fills in a catalog check's ID, type and status. The status defaults to critical, as in Consul. */
 export function completeCheck(check: CheckContent): CheckContent {
 	return {
 		...check,
@@ -67,7 +68,7 @@ export function completeCheck(check: CheckContent): CheckContent {
 	};
 }
 
-/** Checks a deregistration. Fails like `completeRegistration`. */
+/** Validates a deregistration. Fails like `completeRegistration`. */
 export function completeDeregistration({ node, serviceId, checkId }: Deregistration): Deregistration {
 	if (node === "") throw invalid("Must provide node");
 	return { node, ...(serviceId ? { serviceId } : {}), ...(checkId ? { checkId } : {}) };

@@ -28,7 +28,10 @@ const serviceShape = {
 	PeerName: anything,
 } as const;
 
-/** Decodes a service in a transaction. It accepts every field of the answers, so that clients can send them back. */
+/**
+ * Decodes a service in a transaction. Accepts every field that responses contain, so that clients can send a service
+ * back unchanged.
+ */
 export const serviceObject = objectOf({ ...serviceShape, ContentHash: anything, Datacenter: anything }, { aliases });
 
 /** Decodes the body of `PUT /v1/catalog/register`. */
@@ -64,8 +67,8 @@ export const deregistrationObject = objectOf({
 type ServiceBody = Decoded<typeof serviceShape>;
 
 /**
- * Parses the body of `PUT /v1/catalog/register`. Malformed JSON is answered with 400. Missing fields fail with `CATALOG_INVALID`, which is
- * answered with 500, because Consul notices them only behind its HTTP layer.
+ * Parses the body of `PUT /v1/catalog/register`. Malformed JSON results in a 400. Missing fields fail with
+ * `CATALOG_INVALID`, which results in a 500, because Consul detects them only after its HTTP layer.
  */
 export function parseRegistration(
 	body: JsonBody,
@@ -74,6 +77,7 @@ export function parseRegistration(
 	const value = bodyValue(body);
 	requireFewChecks(value);
 	const fields = registrationObject(value, "");
+
 	const registration = completeRegistration({
 		node: fields.Node ?? "",
 		id: fields.ID ?? "",
@@ -84,22 +88,30 @@ export function parseRegistration(
 		...localityOf(fields.Locality, invalid),
 		skipNodeUpdate: fields.SkipNodeUpdate ?? false,
 		...(fields.Service === undefined ? {} : { service: catalogService(fields.Service, invalid) }),
-		// `Check` comes last, so that it replaces one with the same ID in `Checks`.
+		// `Check` comes last, so that it replaces a check with the same ID in `Checks`.
 		checks: [...(fields.Checks ?? []), ...(fields.Check === undefined ? [] : [fields.Check])],
 	});
-	// Other agents have checked the metadata of their services themselves.
+
+	// Metadata is validated only for HTTP requests, because other agents have already validated that of their own
+	// services.
 	if (fields.Service?.Meta !== undefined) checkMeta(fields.Service.Meta, invalid);
 	return { datacenter: fields.Datacenter ?? "", registration };
 }
 
-/** Returns the record of a service. No field is required here. Throws the error that `failure` creates from a message. */
+/**
+ * Builds a service record from the fields, none of which is required here. `failure` creates the error to throw from a
+ * message.
+ */
 export function catalogService(fields: ServiceBody, failure: (message: string) => DiscoError): ServiceContent {
 	return serviceContent(fields.Service ?? "", fields, weightsOf, failure);
 }
 
 const weightMax = 65_535;
 
-/** Returns the weights, or 1 and 1 if they are absent or invalid (recorded behaviour; the agent's own endpoints refuse invalid ones). */
+/**
+ * Returns the weights, or 1 and 1 if they are absent or invalid. This matches Consul's recorded behaviour; the agent's
+ * own endpoints reject invalid weights.
+ */
 function weightsOf(weights: ServiceBody["Weights"]): ServiceContent["weights"] {
 	const { Passing: passing = 0, Warning: warning = 0 } = weights ?? {};
 	const good = passing >= 1 && passing <= weightMax && warning >= 0 && warning <= weightMax;

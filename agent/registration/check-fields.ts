@@ -22,12 +22,12 @@ type NameOfType<Type> = {
 	[Name in OptionName]: (typeof checkOptions)[Name]["type"] extends Type ? Name : never;
 }[OptionName];
 
-/** The options that the registration of a check contains, with durations in milliseconds. */
+/** The options in a check registration, with durations in milliseconds. */
 export type CheckFields = Omit<CheckOptions, NameOfType<"duration">> & {
 	readonly [Name in NameOfType<"duration">]?: number;
 };
 
-/** Decodes the values of an HTTP header, by its name. */
+/** Decodes HTTP headers: a list of values for each name. */
 export const headerField = mapOf(listOf(text));
 
 const decoders = {
@@ -64,32 +64,37 @@ const durations: ReadonlySet<string> = new Set(
 	options.flatMap(([name, { type }]) => (type === "duration" ? [name] : [])),
 );
 
-/** Returns whether all fields are absent or have Go's zero value, such as a TTL of 0s. Such a `Check` counts as no check. */
+/**
+ * Returns whether all fields are absent or have Go's zero value, such as a TTL of 0s. Such a `Check` counts as no
+ * check.
+ */
 export function isNoCheck(check: CheckFields): boolean {
 	return Object.values(check).every((value) => !value);
 }
 
 /**
- * Decodes the field `Check` of a service. If it would count as no check although it has an empty duration, such as `{"TTL": ""}` from an
- * unset variable, it is refused as in Consul, because the service would be healthy without the check that was meant.
+ * Decodes a service's `Check` field. A check that is empty only because of an empty duration, such as `{"TTL": ""}`
+ * from an unset variable, is rejected as in Consul. Otherwise the service would be healthy without the intended check.
  */
 export const singleCheckFields: Decoder<CheckFields> = withSchema(schemaOf(checkFields), (value, field) => {
 	const check = checkFields(value, field);
 	if (!isNoCheck(check) || !isObject(value)) return check;
+
 	for (const [given, member] of value) {
 		const folded = foldedName(given);
 		const name = [...durations].find((each) => each.toLowerCase() === folded || each === aliases[folded]);
 		if (name !== undefined && member === "") {
 			throw new DiscoError(
 				"JSON_FIELD_INVALID",
-				`time: invalid duration "" in ${field}.${name}; write it like 10s, or leave out ${field}`,
+				`time: invalid duration "" in ${field}.${name}; use a duration such as 10s, or omit ${field}`,
 			);
 		}
 	}
+
 	return check;
 });
 
-/** Returns the options as the API writes them: durations are text. Leaves out the token. */
+/** Returns the options in the API's format, with durations as strings and without the token. */
 export function writtenCheck({ Token: _, ...check }: CheckFields): CheckOptions {
 	return Object.fromEntries(
 		Object.entries(check)

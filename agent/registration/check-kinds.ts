@@ -3,15 +3,20 @@ import type { CheckOptions } from "../../lib/api/check-options.ts";
 export interface CheckKind {
 	/** The options that select this kind. */
 	readonly selectedBy: readonly (keyof CheckOptions)[];
-	/** Whether the option names what to probe, for example `HOST:PORT`. Probes get it as `target`. */
+	/** Whether the option's value is the thing to probe, for example `HOST:PORT`. Probes receive it as `target`. */
 	readonly isTarget?: true;
 	/** The option that switches TLS on or off, and its default. */
 	readonly tls?: readonly ["GRPCUseTLS" | "H2PingUseTLS" | "TCPUseTLS", boolean];
-	/** Whether the check needs an interval. Commands need one only at an agent, not in the catalog, as in Consul. */
+	/**
+	 * Whether the check needs an interval. As in Consul, script checks need one only when registered with an agent, not
+	 * in the catalog.
+	 */
 	readonly needsInterval?: true;
 }
 
-/** The kinds of checks in Consul's order of precedence: a check with `HTTP` and `Args`, for example, is an HTTP check. */
+/**
+ * The kinds of checks in Consul's order of precedence: a check with `HTTP` and `Args`, for example, is an HTTP check.
+ */
 export const checkKinds = {
 	grpc: { selectedBy: ["GRPC"], isTarget: true, needsInterval: true, tls: ["GRPCUseTLS", false] },
 	http: { selectedBy: ["HTTP"], needsInterval: true },
@@ -34,15 +39,15 @@ export function kindsOf(options: Readonly<Partial<Record<keyof CheckOptions, unk
 	return kinds.flatMap(([name, { selectedBy }]) => (selectedBy.some((each) => isGiven(options[each])) ? [name] : []));
 }
 
-/** Returns whether an option is more than Go's zero value. A duration that is not above zero counts as absent, too. */
+/** Returns whether an option differs from Go's zero value. A negative duration also counts as absent. */
 function isGiven(value: unknown): boolean {
 	if (typeof value === "number") return value > 0;
 	return value !== undefined && value !== "";
 }
 
 /**
- * Returns the type of a check that is registered in the catalog with this definition, or an empty string if the definition does not describe
- * a complete check.
+ * Returns the type of a check that is registered in the catalog with this definition, or an empty string if the
+ * definition does not describe a complete check.
  */
 export function checkTypeOf(definition: Readonly<Record<string, unknown>>): string {
 	const { Interval: interval, ScriptArgs: args } = definition;

@@ -8,17 +8,22 @@ import { outputSizeBytesDefault, type ProbePlan } from "../util/probe-plan.ts";
 import { type CheckFields, writtenCheck } from "./check-fields.ts";
 import { type CheckKind, type CheckKindName, checkKinds, kindsOf } from "./check-kinds.ts";
 
-/** How a check is run; parsed from `AgentCheckRegistration`. Times are in milliseconds. */
+/** Describes how to run a check; parsed from `AgentCheckRegistration`. Times are in milliseconds. */
 export interface CheckPlan extends ProbePlan {
 	readonly content: CheckContent;
 	readonly kind: CheckKindName | "maintenance";
-	/** The service that an alias check follows, or the node if `serviceId` is empty. An empty `node` means this agent's node. */
+	/**
+	 * The service that an alias check follows, or the node if `serviceId` is empty. An empty `node` means this agent's
+	 * node.
+	 */
 	readonly alias?: { readonly node: string; readonly serviceId: string };
 	/** 0 means never. */
 	readonly deregisterCriticalServiceAfterMs: number;
 }
 
-/** Returns the fields that a check copies from its service. They are copied again when the service is registered again. */
+/**
+ * Returns the fields that a check copies from its service. They are copied again whenever the service is re-registered.
+ */
 export function copiedFromService(
 	service: ServiceContent,
 ): Pick<CheckContent, "serviceId" | "serviceName" | "serviceTags"> {
@@ -29,24 +34,24 @@ export function copiedFromService(
 const timeoutDefaultMs = 10_000;
 const scriptTimeoutDefaultMs = 30_000;
 
-/** Facts that the plan needs in addition to the check's own fields. */
+/** What a plan needs in addition to the check's own fields. */
 interface CheckPlace {
 	readonly checkId: string;
 	readonly name: string;
-	/** Empty for a check of the node. */
+	/** Empty for a node check. */
 	readonly serviceId: string;
 	/**
-	 * The text for durations that were not given. It is empty for checks in a service's registration, and `0s` for checks registered on their
-	 * own.
+	 * How to show durations that were not set: empty for checks in a service registration, and `0s` for checks registered
+	 * on their own.
 	 */
 	readonly zeroDuration: "" | "0s";
-	/** Whether to accept `script`, which a shell runs. Consul does not have it. */
+	/** Whether to accept `script`, a command line that is run by a shell. Consul does not support it. */
 	readonly allowScriptText: boolean;
 }
 
 /**
- * Returns the plan for a check. Fails with `CHECK_INVALID` in the same cases as Consul: no way to probe, both an interval and a TTL, a
- * probe without an interval, or an unknown status.
+ * Builds the plan for a check. Fails with `CHECK_INVALID` in the same cases as Consul: nothing to probe, both an
+ * interval and a TTL, a probe without an interval, or an unknown status.
  */
 export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 	const args = scriptArguments(check, place.allowScriptText);
@@ -54,8 +59,12 @@ export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 	refuseContradictions(check, kinds, place.allowScriptText);
 	const [kind] = kinds;
 	if (kind === undefined) throw invalid(nothingToCheck);
+
 	const intervalMs = check.Interval ?? 0;
 	const timeoutMs = check.Timeout ?? 0;
+	const fallbackTimeoutMs = kind === "script" ? scriptTimeoutDefaultMs : timeoutDefaultMs;
+	const outputMaxSize = check.OutputMaxSize ?? 0;
+
 	return {
 		// The local agent copies the name and tags of the service into the check.
 		content: {
@@ -63,7 +72,7 @@ export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 			checkId: place.checkId,
 			name: place.name,
 			status: statusOf(check),
-			// Notes often contain the URL of the check, and every reader of the catalog can see them.
+			// Notes often contain the check's URL, and anyone who can read the catalog can see them.
 			notes: hideUrlSecrets(check.Notes ?? ""),
 			serviceId: place.serviceId,
 			type: kind,
@@ -72,7 +81,7 @@ export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 		},
 		kind,
 		intervalMs,
-		timeoutMs: timeoutMs > 0 ? timeoutMs : kind === "script" ? scriptTimeoutDefaultMs : timeoutDefaultMs,
+		timeoutMs: timeoutMs > 0 ? timeoutMs : fallbackTimeoutMs,
 		ttlMs: check.TTL ?? 0,
 		...(kind === "http" ? { http: httpProbe(check) } : {}),
 		...connectionOf(check, kind),
@@ -83,7 +92,7 @@ export function checkPlan(check: CheckFields, place: CheckPlace): CheckPlan {
 		failuresBeforeWarning: check.FailuresBeforeWarning ?? check.FailuresBeforeCritical ?? 0,
 		failuresBeforeCritical: check.FailuresBeforeCritical ?? 0,
 		deregisterCriticalServiceAfterMs: check.DeregisterCriticalServiceAfter ?? 0,
-		outputSizeBytesMax: (check.OutputMaxSize ?? 0) > 0 ? (check.OutputMaxSize ?? 0) : outputSizeBytesDefault,
+		outputSizeBytesMax: outputMaxSize > 0 ? outputMaxSize : outputSizeBytesDefault,
 		definition: writtenCheck(check),
 	};
 }
@@ -96,11 +105,12 @@ function scriptArguments(check: CheckFields, allowScriptText: boolean): readonly
 	return ["/bin/sh", "-c", check.Script];
 }
 
-const nothingToCheck = "TTL must be > 0 for TTL checks; or give HTTP, TCP or Args";
+const nothingToCheck = "TTL must be > 0 for TTL checks; or specify HTTP, TCP or Args";
 
 /**
- * Enforces Consul's rules on fields that exclude each other, with Consul's messages. With `lenient`, a check may ask for a container's own
- * health without a command, and for services of this operating system (which Consul supports only on Windows).
+ * Enforces Consul's rules about mutually exclusive fields, with Consul's messages. With `lenient`, a Docker check may
+ * omit the command and use the container's own health status, and `OSService` checks are allowed (Consul supports them
+ * only on Windows).
  */
 function refuseContradictions(check: CheckFields, kinds: readonly CheckKindName[], lenient: boolean): void {
 	const interval = check.Interval ?? 0;
@@ -110,6 +120,7 @@ function refuseContradictions(check: CheckFields, kinds: readonly CheckKindName[
 		if (kind === "docker") return lenient && ttl <= 0;
 		return kind === "script" || "needsInterval" in checkKinds[kind];
 	});
+
 	if (interval > 0 && ttl > 0) throw invalid("Interval and TTL cannot both be specified");
 	if (needsInterval && interval <= 0) {
 		throw invalid("Interval must be > 0 for Script, HTTP, H2PING, TCP, UDP or OSService checks");
@@ -117,6 +128,7 @@ function refuseContradictions(check: CheckFields, kinds: readonly CheckKindName[
 	if (needsInterval && alias) throw invalid("Interval cannot be set for Alias checks");
 	if (alias && ttl > 0) throw invalid("TTL must be not be set for Alias checks");
 	if (!needsInterval && !alias && ttl <= 0) throw invalid(nothingToCheck);
+
 	if (kinds.includes("os_service") && !lenient) throw invalid("OSService: not implemented on this operating system");
 	if ((check.OutputMaxSize ?? 0) < 0) throw invalid("OutputMaxSize must be positive");
 	const warning = check.FailuresBeforeWarning;
@@ -137,22 +149,23 @@ function httpProbe(check: CheckFields): NonNullable<CheckPlan["http"]> {
 	};
 }
 
-/** Returns what a probe needs to connect: its target, and the settings for TLS if the connection uses it. */
+/** Returns what a probe needs to connect: its target, and the TLS settings if the connection uses TLS. */
 function connectionOf(check: CheckFields, kind: CheckKindName): Pick<CheckPlan, "target" | "tls"> {
 	const { selectedBy, isTarget, tls }: CheckKind = checkKinds[kind];
 	const [option] = selectedBy;
+	const usesTls = tls !== undefined && (check[tls[0]] ?? tls[1]);
+
 	return {
 		...(isTarget && option !== undefined ? { target: String(check[option] ?? "") } : {}),
-		...(tls !== undefined && (check[tls[0]] ?? tls[1])
-			? { tls: { serverName: check.TLSServerName ?? "", skipVerify: check.TLSSkipVerify ?? false } }
-			: {}),
+		...(usesTls ? { tls: { serverName: check.TLSServerName ?? "", skipVerify: check.TLSSkipVerify ?? false } } : {}),
 	};
 }
 
-/** Returns the initial status of a check: the given one, or critical. */
+/** Returns a check's initial status, which defaults to critical. */
 function statusOf(check: { readonly Status?: string }): CheckStatus {
 	const status = check.Status ?? "";
 	if (status === "") return "critical";
+
 	const known = parseStatus(status);
 	if (known === undefined) {
 		throw new DiscoError(

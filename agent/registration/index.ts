@@ -1,6 +1,6 @@
 /**
- * Checks and completes registrations of services, checks and catalog entries. Requests, configuration files and other agents use the same
- * rules and defaults.
+ * Validates registrations of services, checks and catalog entries, and fills in their defaults. The same rules and
+ * defaults apply to requests, configuration files and other agents.
  */
 export {
 	completeCheck,

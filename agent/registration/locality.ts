@@ -5,11 +5,12 @@ import type { Locality } from "../state/index.ts";
 const shape = { Region: text, Zone: text } as const;
 type LocalityFields = Decoded<typeof shape>;
 
-/** Decodes `Locality` of a node or service. */
+/** Decodes the `Locality` of a node or service. */
 export const localityField: Decoder<LocalityFields> = objectOf(shape);
 
 /**
- * Returns the field `locality` of a record, or an empty object if none was given. Throws the error that `failure` creates from a message.
+ * Returns the `locality` field for a record, or an empty object if no locality was specified. `failure` creates the
+ * error to throw from a message.
  */
 export function localityOf(
 	{ Region: region = "", Zone: zone = "" }: LocalityFields = {},

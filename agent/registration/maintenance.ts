@@ -9,8 +9,9 @@ export function maintenanceId(serviceId: string | undefined): string {
 }
 
 /**
- * Returns the maintenance check of a service, or of the node if no service is given. It is critical, so that queries for healthy instances
- * leave them out. The texts are Consul's, because tools show them to users.
+ * Returns the maintenance check of a service, or of the node if no service is given. The check is critical, so that
+ * queries for healthy instances exclude the service or node. The texts match Consul's, because tools show them to
+ * users.
  */
 export function maintenanceContent(service: ServiceContent | undefined, reason: string): CheckContent {
 	const what = service === undefined ? "node" : "service";

@@ -18,7 +18,10 @@ const freeForm: Decoder<unknown> = withSchema({ type: "object" }, (value, field)
 	return plainData(value);
 });
 
-/** Newer clients send more fields. They are accepted and not stored, because none of these fields has an effect in disco. */
+/**
+ * Newer clients send additional fields. They are accepted but not stored, because service mesh fields have no effect in
+ * disco.
+ */
 const ignoreUnknown = true;
 
 const meshGateway = objectOf({ Mode: text }, { ignoreUnknown });
@@ -100,14 +103,14 @@ const proxy = objectOf(
 );
 
 /**
- * Decodes `Proxy` of a service. Types are checked, because one wrong type would break every Go client that reads the service. Zero values
- * are left out, as in the answers.
+ * Decodes a service's `Proxy`. Types are checked, because one wrong type would break every Go client that reads the
+ * service. Zero values are omitted, as they are in responses.
  */
 export const proxyField: Decoder<MeshFields> = withSchema({ type: "object" }, (value, field) =>
 	withoutZeros(proxy(value, field)),
 );
 
-/** Decodes `Connect` of a service. `sidecar` decodes the registration of a sidecar, which it can contain. */
+/** Decodes a service's `Connect`. `sidecar` decodes the sidecar registration that it may contain. */
 export function connectField(sidecar: Decoder<unknown>): Decoder<MeshFields> {
 	const connect = objectOf(
 		{ Native: boolean, SidecarService: sidecar, PeerMeta: anything },
@@ -116,7 +119,7 @@ export function connectField(sidecar: Decoder<unknown>): Decoder<MeshFields> {
 	return withSchema({ type: "object" }, (value, field) => connectOf(connect(value, field)));
 }
 
-/** Returns `Connect` of a service without fields that are zero. */
+/** Returns a service's `Connect` without its zero-valued fields. */
 export function connectOf({
 	Native: isNative = false,
 	SidecarService: service,
@@ -131,7 +134,7 @@ export function connectOf({
 	};
 }
 
-/** Returns the service mesh's fields for a record, without those that were not given. */
+/** Returns the service mesh fields for a record, omitting empty ones. */
 export function meshFieldsOf({
 	Proxy: proxyFields = {},
 	Connect: connectFields = {},

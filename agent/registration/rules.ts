@@ -2,8 +2,8 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { CheckPlan } from "./check-plan.ts";
 
 /**
- * Where a registration comes from: the API, or the configuration. Registrations from the configuration are not stored on disk, and a reload
- * removes them if the configuration no longer has them.
+ * Where a registration comes from: the API, or the configuration. Registrations from the configuration are not stored
+ * on disk, and a reload removes them if the configuration no longer has them.
  */
 export type Source = "api" | "file";
 
@@ -11,7 +11,8 @@ export type Source = "api" | "file";
 export interface RegistrationRules {
 	readonly source: Source;
 	/**
-	 * Whether to accept the envelope of the published example, a single check instead of a list, and `script`, all of which Consul refuses.
+	 * Whether to accept three forms that Consul rejects: a `{"service": ...}` envelope (as in the published example), a
+	 * single check instead of a list, and `script`.
 	 */
 	readonly lenient: boolean;
 	/** Whether checks may run commands. */
@@ -24,8 +25,8 @@ export function runsCommand({ kind, args }: Pick<CheckPlan, "kind" | "args">): b
 }
 
 /**
- * Fails with `SCRIPT_CHECKS_OFF` for a check that runs a command, unless the rules allow it. Every client that may register such checks can
- * run commands on this machine.
+ * Fails with `SCRIPT_CHECKS_OFF` for a check that runs a command, unless the rules allow it. Any client that may
+ * register such checks can run commands on this machine.
  */
 export function refuseScripts(plan: CheckPlan, { source, scriptChecks }: RegistrationRules): void {
 	if (!scriptChecks && runsCommand(plan)) throw new DiscoError("SCRIPT_CHECKS_OFF", scriptsOffText[source]);
@@ -33,5 +34,5 @@ export function refuseScripts(plan: CheckPlan, { source, scriptChecks }: Registr
 
 const scriptsOffText: Readonly<Record<Source, string>> = {
 	api: "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true",
-	file: "this agent refuses checks that run a command; set enable_local_script_checks (for checks in files) or enable_script_checks to true",
+	file: "checks that run a command are disabled on this agent; set enable_local_script_checks (for checks in files) or enable_script_checks to true",
 };

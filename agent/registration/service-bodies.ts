@@ -12,16 +12,16 @@ export const serviceBody: Decoder<unknown> = serviceFields;
 export const servicesBody: Decoder<unknown> = listOf(serviceFields);
 
 /**
- * Parses the body of `PUT /v1/agent/service/register`. Fails with `JSON_INVALID`, `JSON_FIELD_INVALID`, `SERVICE_INVALID` or
- * `CHECK_INVALID`.
+ * Parses the body of `PUT /v1/agent/service/register`. Fails with `JSON_INVALID`, `JSON_FIELD_INVALID`,
+ * `SERVICE_INVALID` or `CHECK_INVALID`.
  */
 export function parseServiceRegistration(body: JsonBody, rules: RegistrationRules): ServiceRegistration {
 	return decodedRegistration(bodyValue(body), rules);
 }
 
 /**
- * Parses the body of `PUT /v1/agent/services/register`: a list of registrations as in `parseServiceRegistration`, each with a different
- * ID. Fails with `JSON_INVALID`, or with `SERVICE_INVALID`, which names the position of the invalid element.
+ * Parses the body of `PUT /v1/agent/services/register`: a list of registrations as in `parseServiceRegistration`, each
+ * with a different ID. Fails with `JSON_INVALID`, or with `SERVICE_INVALID` and the position of the invalid element.
  */
 export function* parseServiceRegistrations(
 	body: JsonBody,
@@ -30,8 +30,9 @@ export function* parseServiceRegistrations(
 	const value = bodyValue(body);
 	if (!Array.isArray(value)) throw invalid("the body must be a list such as [{...}, {...}]");
 	if (value.length > registrationsMax) {
-		throw invalid(`${value.length} services are too many for one request; send at most ${registrationsMax}`);
+		throw invalid(`too many services in one request (${value.length}); send at most ${registrationsMax}`);
 	}
+
 	const registrations = new Map<string, ServiceRegistration>();
 	for (const each of value as readonly Json[]) {
 		if (registrations.size > 0) yield;
@@ -44,6 +45,7 @@ export function* parseServiceRegistrations(
 			throw new DiscoError("SERVICE_INVALID", `[${registrations.size}]: ${errorMessage(error)}`, { cause: error });
 		}
 	}
+
 	return [...registrations.values()];
 }
 
@@ -56,7 +58,7 @@ function decodedRegistration(given: Json, rules: RegistrationRules): ServiceRegi
 	return registrationOf((rules.lenient ? lenientServiceFields : serviceFields)(value, ""), rules);
 }
 
-/** Unwraps the published example, which is in an object whose only field is `service`. */
+/** Unwraps a registration from a `{"service": ...}` envelope, the form that the published example uses. */
 function withoutEnvelope(value: Json): Json {
 	if (!isObject(value) || value.size !== 1) return value;
 	const [[name, inner] = ["", null]] = value;

@@ -9,8 +9,8 @@ import { portsOf } from "./service-ports.ts";
 type CommonFields = Decoded<typeof commonFields>;
 
 /**
- * Returns the record of a service with these fields. Fields that were not given have their default, and the ID can be empty. Throws the
- * error that `failure` creates from a message.
+ * Builds a service record from the fields. Missing fields get their defaults, and the ID may be empty. `failure`
+ * creates the error to throw from a message.
  */
 export function serviceContent(
 	service: string,
@@ -21,6 +21,7 @@ export function serviceContent(
 	const addresses = Object.entries(fields.TaggedAddresses ?? {}).map(
 		([name, { Address: address = "", Port: port = 0 }]) => [name, { address, port }] as const,
 	);
+
 	return {
 		id: fields.ID ?? "",
 		service,

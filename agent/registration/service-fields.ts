@@ -21,7 +21,8 @@ export const addressFields = objectOf({ Address: text, Port: integer });
 const weightFields = objectOf({ Passing: integer, Warning: integer });
 
 /**
- * Decodes the registration of a sidecar within that of its service. The result is what the API returns: its names, and durations as text.
+ * Decodes a sidecar registration that is nested in its service's registration. The result is in the API's format, with
+ * its field names and with durations as strings.
  */
 const sidecar: Decoder<MeshFields> = (value, field) => writtenService(serviceFields(value, field));
 
@@ -57,7 +58,7 @@ const serviceShape = {
 	Token: text,
 } as const;
 
-/** The given fields of a service with its checks. Durations are in milliseconds. */
+/** The fields specified for a service and its checks. Durations are in milliseconds. */
 export type ServiceFields = Decoded<typeof serviceShape>;
 
 /** Decodes a service with its checks, as Consul does. */
@@ -69,7 +70,7 @@ export const lenientServiceFields: Decoder<ServiceFields> = objectOf(
 	{ aliases },
 );
 
-/** Returns the fields as the API writes them: durations are text. Leaves out the tokens. */
+/** Returns the fields in the API's format, with durations as strings and without tokens. */
 export function writtenService({
 	Token: _,
 	Check,

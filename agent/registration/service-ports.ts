@@ -5,35 +5,39 @@ import type { ServicePort } from "../state/index.ts";
 const shape = { Name: text, Port: integer, Default: boolean } as const;
 type PortFields = Decoded<typeof shape>;
 
-/** Decodes `Ports` of a service: several ports with names. */
+/** Decodes a service's `Ports`, a list of named ports. */
 export const portsField: Decoder<readonly PortFields[]> = listOf(objectOf(shape));
 
 /**
- * Returns the ports of a service. If there are several, the default one is also the service's `port`, for clients that know only one.
- * Throws the error that `failure` creates from a message.
+ * Returns a service's ports. If there are named ports, the default one is also the service's `port`, for clients that
+ * support only one. `failure` creates the error to throw from a message.
  */
 export function portsOf(
 	{ Port: port = 0, Ports: given = [] }: { readonly Port?: number; readonly Ports?: readonly PortFields[] },
 	failure: (message: string) => DiscoError,
 ): { readonly port: number; readonly ports?: readonly ServicePort[] } {
 	if (given.length === 0) return { port };
+
 	const ports = given.map((each) => ({
 		name: each.Name ?? "",
 		port: each.Port ?? 0,
 		isDefault: each.Default ?? false,
 	}));
+
 	const names = new Set<string>();
 	for (const each of ports) {
 		if (each.name.trim() === "") throw failure("Invalid Ports: Name cannot be empty");
-		if (each.port <= 0) throw failure(`Invalid Ports: port ${quoted(each.name)} must be above 0`);
+		if (each.port <= 0) throw failure(`Invalid Ports: port ${quoted(each.name)} must be greater than 0`);
 		if (names.has(each.name)) throw failure(`Invalid Ports: the name ${quoted(each.name)} must be unique`);
 		names.add(each.name);
 	}
+
 	const [main, another] = ports.filter(({ isDefault }) => isDefault);
-	if (main === undefined) throw failure("Invalid Ports: one of them must have Default set to true");
-	if (another !== undefined) throw failure("Invalid Ports: only one of them may have Default set to true");
-	// Answers contain both, and clients may send them back.
-	if (port !== 0 && port !== main.port) throw failure("Cannot set both Port and Ports; leave out Port");
+	if (main === undefined) throw failure("Invalid Ports: one port must have Default set to true");
+	if (another !== undefined) throw failure("Invalid Ports: only one port may have Default set to true");
+	// Responses contain both `Port` and `Ports`, and clients may send them back, so the two are allowed together if they
+	// agree.
+	if (port !== 0 && port !== main.port) throw failure("Cannot set both Port and Ports; omit Port");
 	return { port: main.port, ports };
 }
 

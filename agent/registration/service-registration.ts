@@ -12,13 +12,13 @@ import type { ServiceFields } from "./service-fields.ts";
 export interface ServiceRegistration {
 	readonly service: ServiceContent;
 	readonly checks: readonly CheckPlan[];
-	/** The token of the registration; empty if it has none. */
+	/** The token that the service was registered with; empty if there was none. */
 	readonly token: string;
 }
 
 /**
- * Returns the complete registration of a service: with its ID, its tagged addresses, and the IDs and names of its checks. Fails with
- * `SERVICE_INVALID`, `CHECK_INVALID` or `SCRIPT_CHECKS_OFF`.
+ * Builds a service's complete registration by filling in its ID, its tagged addresses, and the IDs and names of its
+ * checks. Fails with `SERVICE_INVALID`, `CHECK_INVALID` or `SCRIPT_CHECKS_OFF`.
  */
 export function registrationOf(fields: ServiceFields, rules: RegistrationRules): ServiceRegistration {
 	const service = agentService(fields);
@@ -27,19 +27,20 @@ export function registrationOf(fields: ServiceFields, rules: RegistrationRules):
 
 function agentService(fields: ServiceFields): ServiceContent {
 	const name = fields.Name ?? "";
-	if (name === "") throw invalid('Missing service name; give "Name"');
+	if (name === "") throw invalid('Missing service name; specify "Name"');
 	if (meansAllAddresses(fields.Address ?? "")) throw invalid("Invalid service address");
+
 	const service = serviceContent(name, fields, weightsOf, invalid);
 	if (service.meta !== null) checkMeta(service.meta, invalid);
 	return Object.freeze({ ...service, id: service.id || name, taggedAddresses: withAddressTags(service) });
 }
 
-/** Returns whether an address is one to listen on, so that no client can connect to it. */
+/** Returns whether an address is a wildcard, which a service can listen on but no client can connect to. */
 export function meansAllAddresses(address: string): boolean {
 	return address === "0.0.0.0" || address === "::" || address === "[::]";
 }
 
-/** Adds tagged addresses for the LAN and the WAN to a service with an IP address, unless the registration contains them. */
+/** Adds LAN and WAN tagged addresses to a service that has an IP address, unless the registration already sets them. */
 function withAddressTags({ address, port, taggedAddresses }: ServiceContent): ServiceContent["taggedAddresses"] {
 	const { version } = parseIpAddress(address) ?? {};
 	if (version === undefined) return taggedAddresses;
@@ -48,8 +49,8 @@ function withAddressTags({ address, port, taggedAddresses }: ServiceContent): Se
 }
 
 /**
- * Returns the weights (default: 1 and 1). Passing is at least 1, Warning at least 0, and both are at most 65535, because they become DNS
- * weights.
+ * Validates the weights, which default to 1 and 1. Passing must be at least 1 and Warning at least 0. Both must be at
+ * most 65535, because they become DNS weights.
  */
 function weightsOf(weights: ServiceFields["Weights"]): ServiceContent["weights"] {
 	if (weights === undefined) return { passing: 1, warning: 1 };
@@ -57,24 +58,25 @@ function weightsOf(weights: ServiceFields["Weights"]): ServiceContent["weights"]
 	const warning = weights.Warning ?? 0;
 	if (passing < 1) throw invalid(`Invalid Weights: Passing must be greater than 0; it is ${passing}`);
 	if (warning < 0) throw invalid(`Invalid Weights: Warning must be greater or equal than 0; it is ${warning}`);
-	if (passing > 65_535 || warning > 65_535) throw invalid("Invalid Weights: they must be at most 65535");
+	if (passing > 65_535 || warning > 65_535) throw invalid("Invalid Weights: Passing and Warning must be at most 65535");
 	return { passing, warning };
 }
 
-/** Checks the metadata of a service. Throws the error that `failure` creates from a message. */
+/** Validates a service's metadata. `failure` creates the error to throw from a message. */
 export function checkMeta(meta: Readonly<Record<string, string>>, failure: (message: string) => DiscoError): void {
 	const problem = metaProblem(meta);
 	if (problem !== undefined) throw failure(`Invalid Service Meta: ${problem}`);
 }
 
 /**
- * Returns the checks of a service. The ID of a single check is `service:ID`. Several checks are numbered from 1 across `Check` and
- * `Checks`, including those that have an ID of their own.
+ * Builds the plans for a service's checks. A single check's default ID is `service:ID`. Multiple checks are numbered
+ * from 1 across `Check` and `Checks`, counting those that have an explicit ID.
  */
 function serviceChecks(fields: ServiceFields, service: ServiceContent, rules: RegistrationRules): readonly CheckPlan[] {
 	const all: CheckFields[] = [];
 	if (fields.Check !== undefined && !isNoCheck(fields.Check)) all.push(fields.Check);
 	all.push(...(fields.Checks ?? []));
+
 	return all.map((check, position) => {
 		const numbered = all.length > 1 ? `service:${service.id}:${position + 1}` : `service:${service.id}`;
 		const plan = checkPlan(check, {
@@ -90,13 +92,15 @@ function serviceChecks(fields: ServiceFields, service: ServiceContent, rules: Re
 }
 
 /**
- * Returns the plan of a check that is registered on its own. Its ID is its name, unless an ID was given. `serviceId` names the service that
- * it belongs to. The caller calls `refuseScripts` afterwards, because in the HTTP API other errors come first.
+ * Builds the plan for a check that is registered on its own. Its ID defaults to its name, and `ServiceID` says which
+ * service it belongs to. The caller must call `assertScriptsAllowed` afterwards, because the HTTP API reports other
+ * errors first.
  */
 export function standaloneCheck(check: CheckFields, { source, lenient }: RegistrationRules): CheckPlan {
 	const name = check.Name ?? "";
 	const checkId = check.ID || check.CheckID || name;
-	if (checkId === "") throw new DiscoError("CHECK_INVALID", "it has no name; set name");
+	if (checkId === "") throw new DiscoError("CHECK_INVALID", "the check has no name; set name");
+
 	return checkPlan(check, {
 		checkId,
 		name,

@@ -1,4 +1,7 @@
-/** Calls between agents: those of a client to a server and of a server to the leader, and the methods with which a server answers. */
+/**
+ * RPC between agents: calls from a client to a server and from a server to the leader, and the methods that a server
+ * serves.
+ */
 
 export { askForCertificate } from "./forward/ask-for-certificate.ts";
 export { createForwardingEndpoints, type ForwardingEndpoints } from "./forward/create-forwarding-endpoints.ts";

@@ -52,7 +52,7 @@ it.each([
 	['check { name = "a" ttl = "1s" header { b = 1 } }', 'check "a" in the configuration: field Header.b must be a list'],
 	['service { name = "a" proxy { mode = 1 } }', 'service "a" in the configuration: field Proxy.Mode must be a string'],
 	['check { name = "a" args = ["true"] interval = "1s" }', "set enable_local_script_checks"],
-	['check { ttl = "1s" }', "it has no name"],
+	['check { ttl = "1s" }', "the check has no name"],
 ])("refuses %s", (text, message) => {
 	expect(() => definitions(text)).toThrow(message);
 });

@@ -35,7 +35,7 @@ it.each([
 });
 
 it.each([
-	[{ Checks: Array(8_193).fill({ Name: "c" }) }, "8193 checks are too many for one registration; send at most 8192"],
+	[{ Checks: Array(8_193).fill({ Name: "c" }) }, "too many checks in one registration (8193); send at most 8192"],
 	[{ NodeMeta: { ...Array(65_537).fill("") } }, "more than 65536 members in one object"],
 ])("refuses a registration that would block the agent (%#)", async (fields, message) => {
 	const { base } = await agent();

@@ -4,8 +4,8 @@ import { appendOwn } from "./leader.ts";
 import { configurationIndexOf, configurationOf, type RaftState } from "./state.ts";
 
 /**
- * Appends a configuration that differs by one server, and returns its index. Follows thesis §4.1 with its later correction: only one change
- * at a time, and none before an entry of the leader's own term is committed.
+ * Appends a configuration that differs by one server, and returns its index. Follows thesis §4.1 with its later
+ * correction: only one change at a time, and none before an entry of the leader's own term is committed.
  *
  * Fails with `NO_LEADER`, `LEADERSHIP_TRANSFERRING`, `CONFIGURATION_BUSY` or `CONFIGURATION_INVALID`.
  */
@@ -13,11 +13,12 @@ export function changeConfiguration(state: RaftState, change: ConfigurationChang
 	const { leading } = state;
 	if (leading === undefined) throw noLeaderHere();
 	if (leading.transfer !== undefined) throw transferring();
-	if (state.configurations.length > 1) throw configurationBusy("the former change is not committed");
+	if (state.configurations.length > 1) throw configurationBusy("the previous change is not committed yet");
 	if (!state.options.rules.mayChangeMembers(state.commitIndex, leading.firstIndex))
-		throw configurationBusy("the leader is new");
+		throw configurationBusy("the leader was only just elected");
 	if (previousIndex !== 0 && previousIndex !== configurationIndexOf(state))
-		throw configurationBusy(`they were changed at index ${configurationIndexOf(state)}, not at ${previousIndex}`);
+		throw configurationBusy(`they were last changed at index ${configurationIndexOf(state)}, not at ${previousIndex}`);
+
 	const configuration = changed(configurationOf(state), change);
 	return appendOwn(state, { type: "configuration", data: new Uint8Array(), configuration });
 }

@@ -3,7 +3,7 @@ import type { Configuration, Server } from "./types.ts";
 
 export const noServers: Configuration = Object.freeze({ servers: Object.freeze([]) });
 
-/** A change of one server. The majorities before and after the change always have a voter in common (thesis §4.1). */
+/** A change to a single server. A quorum before the change and a quorum after it always share a voter (thesis §4.1). */
 export type ConfigurationChange =
 	| { readonly kind: "add-voter"; readonly id: string; readonly address: string }
 	/** A server that is already a voter remains a voter. */
@@ -61,5 +61,5 @@ export function assertValid({ servers }: Configuration): void {
 }
 
 function invalid(why: string): DiscoError {
-	return new DiscoError("CONFIGURATION_INVALID", `cannot change the servers of the cluster: ${why}`);
+	return new DiscoError("CONFIGURATION_INVALID", `cannot change the cluster's servers: ${why}`);
 }

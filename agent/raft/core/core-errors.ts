@@ -1,19 +1,27 @@
 import { DiscoError } from "../../../lib/errors.ts";
 
 export function noLeaderHere(): DiscoError {
-	return new DiscoError("NO_LEADER", "this server is not the leader; ask the leader, or try again in a moment", {
-		retryable: true,
-	});
+	return new DiscoError(
+		"NO_LEADER",
+		"this server is not the leader; send the request to the leader, or try again in a moment",
+		{
+			retryable: true,
+		},
+	);
 }
 
 export function transferring(): DiscoError {
-	return new DiscoError("LEADERSHIP_TRANSFERRING", "leadership goes to another server; try again in a moment", {
-		retryable: true,
-	});
+	return new DiscoError(
+		"LEADERSHIP_TRANSFERRING",
+		"leadership is being transferred to another server; try again in a moment",
+		{
+			retryable: true,
+		},
+	);
 }
 
 export function configurationBusy(why: string): DiscoError {
-	return new DiscoError("CONFIGURATION_BUSY", `the servers of the cluster cannot be changed yet: ${why}; try again`, {
+	return new DiscoError("CONFIGURATION_BUSY", `the cluster's servers cannot be changed yet: ${why}; try again`, {
 		retryable: true,
 	});
 }

@@ -18,7 +18,7 @@ import {
 } from "./state.ts";
 import type { Position, PreVoteRequest, Response, VoteRequest } from "./types.ts";
 
-/** Handles the end of a follower's or candidate's election timer. */
+/** Handles the expiry of a follower's or candidate's election timer. */
 export function electionTimeout(state: RaftState): void {
 	if (mayBeNeeded(state)) startPreVote(state);
 	else {
@@ -29,36 +29,40 @@ export function electionTimeout(state: RaftState): void {
 }
 
 /**
- * Returns true if this server is a voter, or was one before changes that may not be committed yet. For example, the leader of two voters demotes
- * itself and loses contact before the other one has stored this. The other one cannot win, because its log is shorter, so this server must lead
- * until the change is committed (thesis §4.2.2).
+ * Returns true if this server is a voter, or was one before changes that may not be committed yet. For example, in a
+ * cluster of two voters the leader may demote itself and lose contact before the other voter has stored that change.
+ * The other voter cannot win, because its log is shorter, so this server must lead until the change is committed
+ * (thesis §4.2.2).
  */
 function mayBeNeeded({ configurations, options }: RaftState): boolean {
 	return configurations.some(({ configuration }) => isVoter(configuration, options.self.id));
 }
 
 /**
- * Asks the other voters whether they would vote for this server (thesis §9.6). Without this, a server that was cut off would disturb the
- * cluster with its higher term when it comes back.
+ * Asks the other voters whether they would vote for this server (thesis §9.6). Without this, a server returning from a
+ * partition would disrupt the cluster with its higher term.
  */
 function startPreVote(state: RaftState): void {
 	const { self, timings } = state.options;
 	if (state.role !== "pre-candidate") leaveRole(state);
 	state.role = "pre-candidate";
 	state.leader = undefined;
-	// Ask again soon, because asking has no effect on the cluster, and other servers may have lost the leader in the meantime.
+	// Retry soon, because a pre-vote does not affect the cluster, and other servers may have lost their leader in the
+	// meantime.
 	startElectionTimer(state, timings.electionTimeoutMs / 4);
+
 	grantedBy(state, self.id, state.isCatchingUp);
-	// The only voter has a majority already.
+	// A sole voter already has a quorum.
 	if (state.role !== "pre-candidate") return;
+
 	const request: PreVoteRequest = { kind: "pre-vote", term: state.term + 1, from: self, last: state.entries.last };
 	for (const server of otherServers(state))
 		if (server.voter) send(state, server, request, { timeoutMs: timings.electionTimeoutMs });
 }
 
 /**
- * Starts an election (Raft §5.2). The server's own vote counts when it is durable (`hardStateStored`), and the requests are sent after
- * that.
+ * Starts an election (Raft §5.2). The server's own vote counts, and the requests are sent, only once that vote is
+ * durable (`hardStateStored`).
  */
 export function startElection(state: RaftState, leadershipTransfer: boolean): void {
 	const { self, timings } = state.options;
@@ -68,6 +72,7 @@ export function startElection(state: RaftState, leadershipTransfer: boolean): vo
 	state.term++;
 	state.votedFor = self.id;
 	hardStateChanged(state);
+
 	startElectionTimer(state, timings.electionTimeoutMs);
 	const request: VoteRequest = {
 		kind: "vote",
@@ -80,7 +85,7 @@ export function startElection(state: RaftState, leadershipTransfer: boolean): vo
 		if (server.voter) send(state, server, request, { timeoutMs: timings.electionTimeoutMs, afterStore: true });
 }
 
-/** Called when term and vote are durable. A candidate's vote for itself counts from now on. */
+/** Called when the term and vote are durable. From now on, a candidate's vote for itself counts. */
 export function hardStateStored(state: RaftState): void {
 	if (state.role === "candidate" && state.votedFor === state.options.self.id)
 		grantedBy(state, state.options.self.id, state.isCatchingUp);
@@ -93,34 +98,43 @@ export function voteAnswered(state: RaftState, { call }: CallContext, given: Res
 	else if (success && state.role === expected) grantedBy(state, from, isCatchingUp, call.to.id);
 }
 
-/** Counts a vote or pre-vote. Only votes of voters count, also this server's own (thesis §4.2.2). */
+/**
+ * Counts a vote or pre-vote. Only votes from voters count, and that also applies to this server's own vote (thesis
+ * §4.2.2).
+ */
 function grantedBy(state: RaftState, id: string, isCatchingUp: boolean, askedId = id): void {
 	const configuration = configurationOf(state);
 	if (isVoter(configuration, id)) (isCatchingUp ? state.votesCatchingUp : state.votes).add(id);
 	else if (isVoter(configuration, askedId)) state.votesInPlace.add(askedId);
 	else return;
+
 	if (!isMajority(state.votes.size, voterCount(state)) && !isUnanimous(state)) return;
 	if (state.role === "pre-candidate") startElection(state, false);
 	else becomeLeader(state);
 }
 
 /**
- * Returns true if the votes of servers that may have lost their data count. Such a server answers at a voter's address with another ID, or
- * has kept its ID and is catching up. It may lack entries that the voter had confirmed, so its vote counts only if all other voters grant
- * theirs, too. Then no server that is only off has newer entries.
+ * Returns true if every voter has granted its vote, counting servers that may have lost their data. Such a server
+ * either replies from a voter's address with a different ID, or has kept its ID and is catching up. It may lack entries
+ * that the voter once confirmed, so its vote counts only if all other voters agree. That rules out newer entries on a
+ * server that is merely offline.
  */
 function isUnanimous(state: RaftState): boolean {
 	const { votes, votesInPlace, votesCatchingUp } = state;
 	const count = voterCount(state);
-	// The other one of two voters may have led, removed this server and continued with new ones.
+
+	// With two voters, the other one may have become the leader, removed this server and continued with new servers.
 	if (count <= 2 && (votesInPlace.size > 0 || !hasNoSuccessor(state))) return false;
-	// The part of the log that has arrived may end with an old configuration.
+	// The part of the log received so far may end with an outdated configuration.
 	if (state.isCatchingUp && votes.size === 0) return false;
-	// A voter that has moved to the address of another one can be in two sets.
+	// A voter that has moved to another voter's address can be in two of the sets.
 	return new Set([...votes, ...votesInPlace, ...votesCatchingUp]).size === count;
 }
 
-/** Returns true if the other one of two voters cannot have led after this server, because it would have needed this server's vote. */
+/**
+ * In a cluster of two voters, returns true if the other one cannot have been the leader after this server, because it
+ * would have needed this server's vote.
+ */
 function hasNoSuccessor({ votes, votedFor, term, options: { self } }: RaftState): boolean {
 	// A new cluster has term 1 until its first election.
 	return votes.has(self.id) && (votedFor === self.id || term === 1);
@@ -130,7 +144,7 @@ function voteResponse(state: RaftState, granted: boolean): Response {
 	return { ...response(state, granted), ...(state.isCatchingUp ? { isCatchingUp: true } : {}) };
 }
 
-/** Handles RequestVote (Raft figure 2). Checks the reasons for a refusal in Consul's order. */
+/** Handles RequestVote (Raft figure 2). Checks the reasons for rejecting it in the same order as Consul. */
 export function voteRequested(state: RaftState, request: VoteRequest, token: unknown): void {
 	const granted = grants(state, request);
 	if (granted) startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
@@ -142,9 +156,11 @@ function grants(state: RaftState, { from, term, last, leadershipTransfer }: Vote
 	if (term < state.term) return false;
 	if (term > state.term) becomeFollower(state, term);
 	if (!mayLead(state, from.id, last)) return false;
-	// A server votes once in a term (§5.2), and not for a candidate whose log may lack committed entries (§5.4.1).
+
+	// A server votes once per term (§5.2), and never for a candidate whose log may lack committed entries (§5.4.1).
 	if (state.votedFor !== undefined && state.votedFor !== from.id) return false;
 	if (!state.options.rules.upToDate(last, state.entries.last)) return false;
+
 	if (state.votedFor === undefined) {
 		state.votedFor = from.id;
 		hardStateChanged(state);
@@ -161,16 +177,17 @@ export function preVoteRequested(state: RaftState, request: PreVoteRequest, toke
 		term >= state.term &&
 		mayLead(state, from.id, last) &&
 		state.options.rules.upToDate(last, state.entries.last);
-	// Like in Consul, a granted pre-vote repeats the candidate's term, but this server does not adopt it.
+
+	// As in Consul, a granted pre-vote echoes the candidate's term, but this server does not adopt that term.
 	const answered = voteResponse(state, granted);
 	reply(state, token, { ...answered, term: granted ? Math.max(term, state.term) : state.term });
 }
 
 /**
- * Returns false if the candidate was removed from the cluster, so that it cannot disturb the others (thesis §4.2.3). A server without a
- * configuration cannot know this, so any candidate may ask it. So may a candidate whose log is ahead of ours: the entries that we lack may
- * have added it, and it may need our vote for a majority (§4.1). Consul refuses the candidate in this case, and such a cluster never has a
- * leader again.
+ * Returns false if the candidate was removed from the cluster, so that it cannot disrupt the others (thesis §4.2.3). A
+ * server without a configuration cannot know this, so it considers any candidate. A candidate whose log is ahead of
+ * ours is considered too: the entries that we lack may have added it, and it may need our vote for a quorum (§4.1).
+ * Consul rejects the candidate in this case, which can leave the cluster permanently without a leader.
  */
 function mayAsk(state: RaftState, id: string, last: Position): boolean {
 	const configuration = configurationOf(state);
@@ -183,8 +200,8 @@ function mayLead(state: RaftState, id: string, last: Position): boolean {
 }
 
 /**
- * Returns true if a log that ends at this position is ahead of ours. Always false on the only voter, because only another cluster can have
- * such a log.
+ * Returns true if a log that ends at this position is ahead of ours. Always false on a sole voter, because such a log
+ * could only come from another cluster.
  */
 function isAhead(state: RaftState, { index, term }: Position): boolean {
 	const { last } = state.entries;
@@ -192,8 +209,8 @@ function isAhead(state: RaftState, { index, term }: Position): boolean {
 }
 
 /**
- * Returns true if this server leads, or has heard from another leader within the heartbeat time-out, which is the shortest time after which
- * a follower gives up its leader (thesis §4.2.3).
+ * Returns true if this server is the leader, or has heard from a leader other than the candidate within the heartbeat
+ * timeout. That is the shortest time after which a follower gives up on its leader (thesis §4.2.3).
  */
 function followsAnother(state: RaftState, candidate: string): boolean {
 	if (state.leading !== undefined) return true;

@@ -2,9 +2,10 @@ import { assert } from "../../../lib/errors.ts";
 import type { Entry, Position } from "./types.ts";
 
 /**
- * The part of the log that is in memory: all entries that are not compacted, whether they are durable or not.
+ * The part of the log that is in memory: all entries that have not been compacted, whether or not they are durable.
  *
- * The disk has the same entries through `durableIndex`. The entries from `#untakenIndex` on have not been passed to the disk yet.
+ * The disk has the same entries through `durableIndex`. The entries from `#untakenIndex` onward have not been handed to
+ * the disk yet.
  */
 export class Entries {
 	#entries: Entry[];
@@ -17,11 +18,13 @@ export class Entries {
 	constructor(before: { readonly index: number; readonly term: number | undefined }, entries: readonly Entry[]) {
 		this.#compacted = { ...before };
 		this.#entries = [...entries];
+
 		let index = before.index;
 		for (const entry of entries) {
-			assert(entry.index === ++index, "entries follow one another");
+			assert(entry.index === ++index, "entries are consecutive");
 			this.#sizeBytes += entry.data.length;
 		}
+
 		this.#durableIndex = this.lastIndex;
 		this.#untakenIndex = this.lastIndex + 1;
 	}
@@ -48,7 +51,10 @@ export class Entries {
 		return this.#sizeBytes;
 	}
 
-	/** Returns the term of an entry, or undefined if the entry is not in memory. Index 0, the position before all entries, has term 0. */
+	/**
+	 * Returns the term of an entry, or undefined if the entry is not in memory. Index 0, the position before all entries,
+	 * has term 0.
+	 */
 	termAt(index: number): number | undefined {
 		if (index === 0) return 0;
 		if (index === this.#compacted.index) return this.#compacted.term;
@@ -59,10 +65,14 @@ export class Entries {
 		return this.#entries[index - this.#compacted.index - 1];
 	}
 
-	/** Returns the entries from `fromIndex` on: at most `countMax` entries or `bytesMax` bytes of commands, but at least one entry. */
+	/**
+	 * Returns the entries starting at `fromIndex`: at most `countMax` entries or `bytesMax` bytes of commands, but at
+	 * least one entry.
+	 */
 	slice(fromIndex: number, countMax: number, bytesMax: number): Entry[] {
 		const begin = fromIndex - this.#compacted.index - 1;
-		assert(begin >= 0, "compacted entries are not asked for");
+		assert(begin >= 0, "compacted entries are never requested");
+
 		let end = begin;
 		for (let bytes = 0; end < this.#entries.length && end - begin < countMax; end++) {
 			bytes += (this.#entries[end] as Entry).data.length;
@@ -72,21 +82,21 @@ export class Entries {
 	}
 
 	append(entry: Entry): void {
-		assert(entry.index === this.lastIndex + 1, "entries follow one another");
+		assert(entry.index === this.lastIndex + 1, "entries are consecutive");
 		assert(entry.term >= this.last.term, "terms do not decrease along the log");
 		this.#entries.push(entry);
 		this.#sizeBytes += entry.data.length;
 	}
 
-	/** Removes the entries from `index` on. */
+	/** Removes the entries from `index` onward. */
 	truncateFrom(index: number): void {
-		assert(index > this.#compacted.index, "compacted entries are not cut off");
+		assert(index > this.#compacted.index, "compacted entries are never truncated");
 		for (const { data } of this.#entries.splice(index - this.#compacted.index - 1)) this.#sizeBytes -= data.length;
 		this.#durableIndex = Math.min(this.#durableIndex, index - 1);
 		this.#untakenIndex = Math.min(this.#untakenIndex, index);
 	}
 
-	/** Returns the entries that the disk must store next, and marks them as passed on. */
+	/** Returns the entries that must be stored next, and marks them as taken. */
 	takeUnstored(): Entry[] {
 		const taken = this.#entries.slice(this.#untakenIndex - this.#compacted.index - 1);
 		this.#untakenIndex = this.lastIndex + 1;
@@ -97,15 +107,17 @@ export class Entries {
 		return this.#untakenIndex <= this.lastIndex;
 	}
 
-	/** Called when the disk has stored the returned entries through `index`. Entries that were removed in the meantime do not count. */
+	/**
+	 * Called when the taken entries through `index` are on disk. Entries that were removed in the meantime do not count.
+	 */
 	stored(index: number): void {
 		this.#durableIndex = Math.max(this.#durableIndex, Math.min(index, this.#untakenIndex - 1));
 	}
 
-	/** Removes the entries through `index` from memory, because a snapshot has them. */
+	/** Removes the entries through `index` from memory, because a snapshot covers them. */
 	compact(index: number): void {
 		if (index <= this.#compacted.index) return;
-		assert(index <= this.lastIndex, "what is not there is not compacted");
+		assert(index <= this.lastIndex, "only existing entries are compacted");
 		const term = this.termAt(index);
 		for (const { data } of this.#entries.splice(0, index - this.#compacted.index)) this.#sizeBytes -= data.length;
 		this.#compacted = { index, term };

@@ -17,13 +17,14 @@ import type { AppendRequest, Peer, SnapshotMeta, SnapshotRequest } from "./types
 /** Handles AppendEntries (Raft figure 2). */
 export function appendRequested(state: RaftState, request: AppendRequest, token: unknown): void {
 	if (!heardFromLeader(state, request.term, request.from)) reply(state, token, response(state, false));
-	// A heartbeat does not depend on the log, so it is answered even while the disk is busy.
+	// A heartbeat does not depend on the log, so it gets a reply even while the disk is busy.
 	else if (isHeartbeat(request)) reply(state, token, response(state, true));
 	else if (!agreesAt(state, request)) reply(state, token, response(state, false, true));
 	else {
 		const lastNewIndex = request.previous.index + request.entries.length;
 		store(state, request);
 		checkCaughtUp(state, request);
+
 		const { rules } = state.options;
 		commitThrough(state, rules.followerCommitIndex(request.commitIndex, lastNewIndex, state.entries.lastIndex));
 		reply(state, token, response(state, true), lastNewIndex);
@@ -31,8 +32,8 @@ export function appendRequested(state: RaftState, request: AppendRequest, token:
 }
 
 /**
- * Handles InstallSnapshot (Raft figure 13), except that the data comes as a separate stream. If the snapshot is not needed, answers
- * immediately.
+ * Handles InstallSnapshot (Raft figure 13), except that the data arrives as a separate stream. Replies immediately if
+ * the snapshot is not needed.
  */
 export function snapshotRequested(state: RaftState, request: SnapshotRequest, token: unknown): void {
 	if (!heardFromLeader(state, request.term, request.from) || isForeign(state, request.snapshot))
@@ -41,19 +42,23 @@ export function snapshotRequested(state: RaftState, request: SnapshotRequest, to
 	else snapshotNotNeeded(state, request.snapshot, token);
 }
 
-/** Returns whether the snapshot ends with another entry than the committed one. Then it is of another cluster. */
+/**
+ * Returns whether the snapshot's last entry conflicts with a committed entry, which means that it comes from another
+ * cluster.
+ */
 function isForeign(state: RaftState, { index, term }: SnapshotMeta): boolean {
 	return index <= state.commitIndex && (state.entries.termAt(index) ?? term) !== term;
 }
 
 /**
- * Returns false if the log has the snapshot's last entry. It then has everything in the snapshot, and must keep the entries after it,
- * because they may be committed (§7).
+ * Returns false if the log contains the snapshot's last entry. The log then has everything in the snapshot, and must
+ * keep the entries after it, because they may be committed (§7).
  */
 export function snapshotNeeded(state: RaftState, { index, term }: SnapshotMeta): boolean {
 	return index > state.commitIndex && state.entries.termAt(index) !== term;
 }
 
+/** Confirms a snapshot without installing it, because the log already has its entries. */
 export function snapshotNotNeeded(state: RaftState, { index }: SnapshotMeta, token: unknown): void {
 	commitThrough(state, index);
 	reply(state, token, response(state, true), Math.min(index, state.entries.lastIndex));
@@ -70,9 +75,10 @@ export function snapshotInstalled(state: RaftState, snapshot: SnapshotMeta): voi
 
 /** Returns true if the sender is the leader of the current or a later term, and records it as the leader. */
 function heardFromLeader(state: RaftState, term: number, from: Peer): boolean {
-	// If this server is the only voter, the sender leads another cluster, or this one as it was before `peers.json`. Following it would lose
-	// confirmed writes.
+	// If this server is the only voter, the sender leads either another cluster or this cluster as it was before a
+	// `peers.json` recovery. Following it would lose confirmed writes.
 	if (term < state.term || isOnlyVoter(state)) return false;
+
 	assert(
 		!(state.role === "leader" && term === state.term),
 		() => `two leaders in term ${term} (Raft §5.2, election safety)`,
@@ -82,11 +88,14 @@ function heardFromLeader(state: RaftState, term: number, from: Peer): boolean {
 		state.leader === undefined || state.leader.id === from.id,
 		`two leaders in term ${term} (Raft §5.2, election safety)`,
 	);
+
 	if (state.votedFor === state.options.self.id) {
-		// The election is decided. After a restart, this server must not conclude from its own vote that it has led this term.
+		// The election is decided. After a restart, this server must not conclude from its own vote that it was the leader
+		// in this term.
 		state.votedFor = from.id;
 		hardStateChanged(state);
 	}
+
 	state.leader = from;
 	state.lastContactMs = state.nowMs;
 	startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
@@ -98,8 +107,9 @@ export function isHeartbeat({ previous, entries, commitIndex }: AppendRequest): 
 }
 
 /**
- * Returns true if the logs match just before the new entries (the consistency check of Raft §5.3). Committed entries that are no longer in memory
- * match, because every later leader has them. The others are compared, because a leader of another cluster does not have them.
+ * Returns true if the logs match just before the new entries (the consistency check in Raft §5.3). Committed entries
+ * that are no longer in memory are assumed to match, because every later leader has them. Those still in memory are
+ * compared, to detect a leader from another cluster.
  */
 function agreesAt(state: RaftState, { previous }: AppendRequest): boolean {
 	const term = state.entries.termAt(previous.index);
@@ -107,8 +117,8 @@ function agreesAt(state: RaftState, { previous }: AppendRequest): boolean {
 }
 
 /**
- * Stores new entries. Removes entries only if they differ from the leader's, because a delayed call must not shorten the log (§5.3; figure
- * 2: "if an existing entry conflicts").
+ * Stores new entries. Removes entries only if they differ from the leader's, because a delayed call must not shorten
+ * the log (§5.3; figure 2: "if an existing entry conflicts").
  */
 function store(state: RaftState, { entries }: AppendRequest): void {
 	for (const entry of entries) {

@@ -1,38 +1,40 @@
-/** A follower's log and answers, as far as the leader knows. */
+/** What the leader knows about a follower's log and its replies. */
 export interface Progress {
-	/** Index of the last entry that is known to be equal in the follower's log and ours. */
+	/** Index of the last entry that is known to match between the follower's log and ours. */
 	matchIndex: number;
 	/** Index of the next entry to send. */
 	nextIndex: number;
 	/**
-	 * `probe`: sends one call at a time, until the follower's log is known to match ours at some entry. `pipeline`: sends calls without
-	 * waiting for the answers. `snapshot`: the follower needs entries that are compacted, and is receiving a snapshot.
+	 * `probe`: sends one call at a time, until the follower's log is known to match ours at some entry. `pipeline`: sends
+	 * calls without waiting for replies. `snapshot`: the follower needs entries that have been compacted, and is
+	 * receiving a snapshot.
 	 */
 	mode: "probe" | "pipeline" | "snapshot";
-	/** Ids of the calls with entries that are not answered yet. */
+	/** IDs of the calls with entries that are still waiting for a reply. */
 	readonly inFlight: Set<number>;
-	/** After a failure, the follower receives only heartbeats before this time. */
+	/** After a failure, the follower receives only heartbeats until this time. */
 	retryAtMs: number;
 	/** Number of failed calls in a row. */
 	failureCount: number;
-	/** Number of entries by which the next refused probe steps back. It doubles each time. */
+	/** How many entries to step back after the next rejected probe. Doubles each time. */
 	stepBack: number;
-	/** Time when the latest answered call was sent. The follower still followed this leader then. */
+	/** When the most recent acknowledged call was sent. The follower still accepted this leader at that time. */
 	lastAckSentAtMs: number;
-	/** The latest round of leadership questions that the follower has answered. */
+	/** The latest round of leadership verification that the follower has acknowledged. */
 	ackedRound: number;
 	heartbeatDueMs: number;
 	heartbeatFailureCount: number;
 	/** Highest commit index that was sent to the follower. */
-	toldCommitIndex: number;
+	sentCommitIndex: number;
 	/** When to send a newer commit index, even if there are no new entries. */
-	tellCommitAtMs: number | undefined;
+	sendCommitAtMs: number | undefined;
 }
 
+/** A pending request to confirm that this server is still the leader (see `verify.ts`). */
 interface Question {
 	readonly token: unknown;
 	readonly readIndex: number;
-	/** Undefined until the round that answers the question begins. */
+	/** Undefined until the round that verifies this request begins. */
 	round: number | undefined;
 }
 
@@ -45,15 +47,18 @@ export interface Transfer {
 
 export interface LeaderState {
 	readonly progress: Map<string, Progress>;
-	/** Index of the first entry of this leadership. */
+	/** Index of this leader's first entry in its term. */
 	readonly firstIndex: number;
 	readonly sinceMs: number;
-	/** Whether this server still leads only because it was stalled. Another leader may exist then. */
+	/**
+	 * Whether the lease has expired and this server remains the leader only because it was stalled. Another leader may
+	 * exist by now.
+	 */
 	isLeaseOver: boolean;
-	questions: Question[];
+	verifications: Question[];
 	round: number;
 	transfer: Transfer | undefined;
-	/** A follower needs entries that are neither in memory nor in a snapshot. */
+	/** Whether a follower needs entries that are neither in memory nor in a snapshot. */
 	snapshotWanted: boolean;
 }
 
@@ -70,7 +75,7 @@ export function newProgress(nextIndex: number, nowMs: number): Progress {
 		ackedRound: 0,
 		heartbeatDueMs: nowMs,
 		heartbeatFailureCount: 0,
-		toldCommitIndex: 0,
-		tellCommitAtMs: undefined,
+		sentCommitIndex: 0,
+		sendCommitAtMs: undefined,
 	};
 }

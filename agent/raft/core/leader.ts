@@ -22,10 +22,14 @@ import { questionsStep } from "./verify.ts";
 
 const empty = new Uint8Array();
 
-/** Makes this server the leader. It sends heartbeats immediately and appends an entry of its own term (Raft §5.2 and §8). */
+/**
+ * Makes this server the leader. It sends heartbeats immediately and appends an entry of its own term (Raft §5.2 and
+ * §8).
+ */
 export function becomeLeader(state: RaftState): void {
 	leaveRole(state);
 	endCatchUp(state);
+
 	state.role = "leader";
 	state.leader = state.options.self;
 	state.leading = {
@@ -33,11 +37,12 @@ export function becomeLeader(state: RaftState): void {
 		firstIndex: state.entries.lastIndex + 1,
 		sinceMs: state.nowMs,
 		isLeaseOver: false,
-		questions: [],
+		verifications: [],
 		round: 0,
 		transfer: undefined,
 		snapshotWanted: false,
 	};
+
 	followServers(state, state.entries.lastIndex + 1);
 	appendOwn(state, { type: "no-op", data: empty });
 }
@@ -55,7 +60,7 @@ export function appendOwn(
 	return index;
 }
 
-/** Ensures that every other server of the configuration has a progress, and no other server has one. */
+/** Adds and removes `Progress` records so that there is exactly one for every other server in the configuration. */
 function followServers(state: RaftState, nextIndex: number): void {
 	const progress = progressOf(state);
 	const others = otherServers(state);
@@ -69,16 +74,20 @@ export function leaderStep(state: RaftState): void {
 	transferStep(state);
 	for (const server of otherServers(state)) {
 		const progress = progressOf(state).get(server.id);
-		assert(progress !== undefined, "every server of the configuration is followed");
+		assert(progress !== undefined, "every server in the configuration has a progress record");
 		feed(state, server, progress);
 		heartbeat(state, server, progress);
 	}
 }
 
-/** Returns the latest time at which a majority is known to have followed: when the calls were sent that it has answered. */
+/**
+ * Returns the latest time at which a quorum is known to have accepted this leader, based on when the acknowledged calls
+ * were sent.
+ */
 function majorityContactMs(state: RaftState): number {
 	const progress = progressOf(state);
 	if (progress.size === 0) return state.nowMs;
+
 	const { id: self } = state.options.self;
 	return majorityValue(
 		voters(configurationOf(state)).map(({ id }) =>
@@ -92,8 +101,8 @@ function leaseEndMs(state: RaftState): number {
 }
 
 /**
- * Returns when a leader without a majority steps down. A leader that was stalled itself could neither call its followers nor read their answers,
- * so it gets more time: an election would only add to the load.
+ * Returns when a leader without a quorum steps down. A leader that was itself stalled could neither call its followers
+ * nor read their replies, so it gets more time: an election would only add to the load.
  */
 function stepDownMs(state: RaftState, endMs: number): number {
 	const { leaderLeaseTimeoutMs: leaseMs } = state.options.timings;
@@ -106,14 +115,14 @@ export function leaseDueMs(state: RaftState): number {
 	return (state.nowMs > endMs ? stepDownMs(state, endMs) : endMs) + 1;
 }
 
-/** Makes a leader step down if it cannot reach a majority, so that clients look for another leader (thesis §6.2). */
+/** Makes a leader step down if it cannot reach a quorum, so that clients look for another leader (thesis §6.2). */
 export function checkLease(state: RaftState): void {
 	const endMs = leaseEndMs(state);
 	if (state.leading !== undefined) state.leading.isLeaseOver = state.nowMs > endMs;
 	if (state.nowMs > stepDownMs(state, endMs)) becomeFollower(state, state.term);
 }
 
-/** Commits the entries that a majority has stored (Raft §5.3 and §5.4.2). */
+/** Commits the entries that a quorum has stored (Raft §5.3 and §5.4.2). */
 export function advanceCommit(state: RaftState): void {
 	const progress = progressOf(state);
 	const { self, rules, timings } = state.options;
@@ -124,32 +133,39 @@ export function advanceCommit(state: RaftState): void {
 	);
 	const term = state.entries.termAt(index);
 	if (index <= state.commitIndex || term === undefined || !rules.commitsByCounting(term, state.term)) return;
+
 	commitThrough(state, index);
-	for (const each of progress.values()) each.tellCommitAtMs ??= state.nowMs + timings.commitTimeoutMs;
+	for (const each of progress.values()) each.sendCommitAtMs ??= state.nowMs + timings.commitTimeoutMs;
+
 	// A leader that is not in the new configuration steps down when that configuration is committed (§6).
 	const configurationCommitted = state.configurations.length === 1;
 	if (configurationCommitted && !isVoter(configurationOf(state), self.id)) becomeFollower(state, state.term);
 }
 
+/** Handles a follower's reply to an append or snapshot request. */
 export function leaderAnswered(state: RaftState, context: CallContext, response: Response): void {
 	if (response.term > state.term) {
 		becomeFollower(state, response.term);
 		return;
 	}
+
 	const { request, to } = context.call;
 	const { from = to.id } = response;
 	if (from !== to.id && isVoter(configurationOf(state), from)) {
-		// Two servers have exchanged their addresses. This answer must not count as that of a second voter.
+		// Two servers have swapped addresses. This reply must not count as coming from a second voter.
 		leaderCallFailed(state, context);
 		return;
 	}
+
 	const progress = progressOf(state).get(to.id);
 	if (progress === undefined) return;
 	if (state.leading?.isLeaseOver === true && request.kind === "append" && response.lastIndex < progress.matchIndex) {
-		// The follower has lost its data, and may have forgotten that it elected another leader during this server's stall.
+		// The follower has lost its data, and may have forgotten that it elected another leader while this server was
+		// stalled.
 		leaderCallFailed(state, context);
 		return;
 	}
+
 	progress.lastAckSentAtMs = Math.max(progress.lastAckSentAtMs, context.sentAtMs);
 	progress.ackedRound = Math.max(progress.ackedRound, context.round);
 	if (request.kind === "append") appendAnswered(state, progress, context, request, response);
@@ -168,11 +184,13 @@ function appendAnswered(
 		reachableAgain(state, progress);
 		return;
 	}
+
 	progress.inFlight.delete(context.call.id);
 	if (!response.success) {
 		refused(state, progress, request, response);
 		return;
 	}
+
 	const matched = request.previous.index + request.entries.length;
 	progress.matchIndex = Math.max(progress.matchIndex, matched);
 	progress.nextIndex = Math.max(progress.nextIndex, matched + 1);
@@ -182,8 +200,8 @@ function appendAnswered(
 }
 
 /**
- * Handles the first successful heartbeat after failed ones. Calls from before that are most likely lost, so there is no need to wait for
- * their time-outs.
+ * Handles the first successful heartbeat after failed ones. Earlier calls have most likely been lost, so there is no
+ * need to wait for them to time out.
  */
 function reachableAgain(state: RaftState, progress: Progress): void {
 	if (progress.heartbeatFailureCount === 0) return;
@@ -194,13 +212,15 @@ function reachableAgain(state: RaftState, progress: Progress): void {
 }
 
 /**
- * Handles a refusal: the logs differ just before the sent entries. The next call begins earlier (Raft §5.3), and not later than directly
- * after the follower's last entry. The protocol does not say where the follower's conflicting term begins, so the step doubles each time.
+ * Handles a rejection, which means that the logs differ just before the entries that were sent. The next call starts
+ * earlier (Raft §5.3), and no later than just after the follower's last entry. The protocol does not say where the
+ * follower's conflicting term begins, so the step doubles each time.
  */
 function refused(state: RaftState, progress: Progress, request: AppendRequest, response: Response): void {
 	dropInFlight(state, progress);
 	// A follower that has fewer entries than it once confirmed has lost its data.
 	if (response.lastIndex < progress.matchIndex) progress.matchIndex = 0;
+
 	const tried = request.previous.index + 1;
 	const next = Math.min(tried - progress.stepBack, response.lastIndex + 1);
 	progress.nextIndex = Math.max(next, progress.matchIndex + 1);
@@ -208,11 +228,12 @@ function refused(state: RaftState, progress: Progress, request: AppendRequest, r
 	if (!response.noRetryBackoff || progress.nextIndex === tried) backOff(state, progress);
 }
 
-/** Handles a call without an answer. The follower may have received it. */
+/** Handles a call that got no reply. The follower may still have received it. */
 export function leaderCallFailed(state: RaftState, { call }: CallContext): void {
 	const leading = state.leading;
 	const progress = leading?.progress.get(call.to.id);
 	if (leading === undefined || progress === undefined) return;
+
 	if (call.request.kind === "timeout-now") {
 		if (leading.transfer?.target === call.to.id) leading.transfer.timeoutNowSent = false;
 		return;
@@ -221,6 +242,7 @@ export function leaderCallFailed(state: RaftState, { call }: CallContext): void 
 		progress.heartbeatFailureCount++;
 		return;
 	}
+
 	if (call.request.kind === "snapshot") progress.mode = "probe";
 	dropInFlight(state, progress);
 	backOff(state, progress);
@@ -234,6 +256,6 @@ function backOff(state: RaftState, progress: Progress): void {
 }
 
 function progressOf(state: RaftState): Map<string, Progress> {
-	assert(state.leading !== undefined, "only a leader follows the others' progress");
+	assert(state.leading !== undefined, "only a leader tracks the progress of followers");
 	return state.leading.progress;
 }

@@ -58,8 +58,8 @@ import type {
 import { askLeadership } from "./verify.ts";
 
 /**
- * Number of entries that a leader without followers removes from memory at a time. Removing fewer at a time costs more, and keeping more
- * costs time in the garbage collector.
+ * The number of entries that a leader without followers removes from memory at a time. Smaller batches cost more per
+ * entry, and larger ones cost time in the garbage collector.
  */
 const entriesKeptAlone = 256;
 
@@ -68,11 +68,12 @@ const entriesKeptAlone = 256;
  *
  * 1. reports what happens (`tick`, `receive`, `answered`, `callFailed`, `propose` and so on),
  * 2. acts on `takeOutputs()` immediately,
- * 3. takes a batch (`takeBatch`), makes it durable, calls `batchStored` and acts on the batch's outputs, one batch at a time,
+ * 3. takes a batch (`takeBatch`), makes it durable, calls `batchStored` and acts on the batch's outputs, one batch at a
+ *    time,
  * 4. applies the entries through `commitIndex` in order, and
  * 5. calls `tick` again at `nextDueMs()`.
  *
- * Methods throw if an invariant is broken. The server must stop then.
+ * Methods throw if an invariant is broken, in which case the server must stop.
  */
 export class Raft {
 	readonly #state: RaftState;
@@ -97,12 +98,14 @@ export class Raft {
 		return isCatchingUp || hasJustCaughtUp ? { term, votedFor, isCatchingUp: true } : { term, votedFor };
 	}
 
-	/** The leader, if it is known. This server itself while it leads. */
+	/** The leader, if known. This may be this server itself. */
 	get leader(): Peer | undefined {
 		return this.#state.leader;
 	}
 
-	/** Index of the first entry of this leadership. When it is applied, everything that was committed before is applied, too. */
+	/**
+	 * Index of this leader's first entry in its term. Once it is applied, so is everything that was committed earlier.
+	 */
 	get leadingSinceIndex(): number | undefined {
 		return this.#state.leading?.firstIndex;
 	}
@@ -112,7 +115,7 @@ export class Raft {
 		return this.#state.lastContactMs;
 	}
 
-	/** Whether this server leads without followers, so that new entries wait only for its own disk. */
+	/** Whether this server is a leader without followers, so that new entries wait only for its own disk. */
 	get leadsAlone(): boolean {
 		return this.#state.leading?.progress.size === 0;
 	}
@@ -163,7 +166,7 @@ export class Raft {
 		return this.#state.entries.termAt(index);
 	}
 
-	/** Returns for each follower of this leader how much of its log is known to be equal, and when it last answered. */
+	/** Returns, for each follower of this leader, how much of its log is known to match and when it last replied. */
 	followers(): readonly { readonly id: string; readonly matchIndex: number; readonly lastContactMs: number }[] {
 		const { leading } = this.#state;
 		return [...(leading?.progress ?? [])].map(([id, { matchIndex, lastAckSentAtMs }]) => ({
@@ -175,25 +178,27 @@ export class Raft {
 
 	tick(nowMs: number): void {
 		const state = this.#state;
-		assert(nowMs >= state.nowMs, "time does not go back");
+		assert(nowMs >= state.nowMs, "time does not go backwards");
 		state.nowMs = nowMs;
 		if (state.leading !== undefined) checkLease(state);
 		else if (nowMs >= state.electionDueMs) electionTimeout(state);
 	}
 
 	/**
-	 * Called before `tick` if this process got no processor time for a while. Messages that arrived in the meantime are not read yet, so a follower
-	 * waits once more before it asks for votes, and a leader before it steps down.
+	 * Called before `tick` if this process got no CPU time for a while. Messages that arrived in the meantime have not
+	 * been read yet, so a follower waits a little longer before it asks for votes, and a leader waits longer before it
+	 * steps down.
 	 */
 	stalled(nowMs: number): void {
 		const state = this.#state;
 		state.stalledAtMs = nowMs;
 		if (state.leading !== undefined || state.isElectionPostponed || state.leader === undefined) return;
+
 		state.isElectionPostponed = true;
 		state.electionDueMs = Math.max(state.electionDueMs, nowMs + state.options.timings.heartbeatTimeoutMs / 2);
 	}
 
-	/** Whether this server leads, but may have been replaced. Reads then have to ask the followers first. */
+	/** Whether this server is the leader but may have been replaced. Reads must then check with the followers first. */
 	get isLeaseOver(): boolean {
 		return this.#state.leading?.isLeaseOver === true;
 	}
@@ -203,26 +208,28 @@ export class Raft {
 		const state = this.#state;
 		const { leading } = state;
 		if (leading === undefined) return state.electionDueMs;
+
 		let dueMs = Math.min(leaseDueMs(state), leading.transfer?.dueMs ?? Number.POSITIVE_INFINITY);
 		for (const server of otherServers(state)) {
 			const progress = leading.progress.get(server.id);
 			if (progress === undefined) continue;
 			dueMs = Math.min(dueMs, progress.heartbeatDueMs);
 			if (progress.retryAtMs > state.nowMs) dueMs = Math.min(dueMs, progress.retryAtMs);
-			const { tellCommitAtMs = 0 } = progress;
-			if (tellCommitAtMs > state.nowMs) dueMs = Math.min(dueMs, tellCommitAtMs);
+			const { sendCommitAtMs = 0 } = progress;
+			if (sendCommitAtMs > state.nowMs) dueMs = Math.min(dueMs, sendCommitAtMs);
 		}
 		return dueMs;
 	}
 
 	/**
-	 * Makes the configuration the first entry of the log. Each server of a new cluster must start with the same one. Returns false and does
-	 * nothing if this server already has a log or a term. Fails with `CONFIGURATION_INVALID`.
+	 * Makes the configuration the first entry of the log. Each server of a new cluster must start with the same one.
+	 * Returns false and does nothing if this server already has a log or a term. Fails with `CONFIGURATION_INVALID`.
 	 */
 	bootstrap(configuration: Configuration): boolean {
 		const state = this.#state;
 		if (state.term > 0 || state.entries.lastIndex > 0) return false;
 		assertValid(configuration);
+
 		state.isCatchingUp = false;
 		becomeFollower(state, 1);
 		appendEntry(state, { index: 1, term: 1, type: "configuration", data: new Uint8Array(), configuration });
@@ -230,7 +237,10 @@ export class Raft {
 		return true;
 	}
 
-	/** Handles a request from another server. An `reply` or `install` output with this token follows. */
+	/**
+	 * Handles a request from another server. An output with this token follows, which either replies or installs a
+	 * snapshot.
+	 */
 	receive(request: Request, token: unknown): void {
 		const state = this.#state;
 		switch (request.kind) {
@@ -247,18 +257,20 @@ export class Raft {
 				snapshotRequested(state, request, token);
 				return;
 			case "timeout-now":
-				// The election starts immediately and without a pre-vote. The requests say that it is a transfer, so that voters do not refuse them
-				// (thesis §3.10).
+				// The election starts immediately, without a pre-vote. The vote requests are marked as a transfer, so that
+				// voters do not reject them (thesis §3.10).
 				if (state.role === "follower") startElection(state, true);
 				reply(state, token, response(state, true));
 				return;
 		}
 	}
 
+	/** Reports the reply to a call. */
 	answered(callId: number, given: Response): void {
 		const context = this.#state.calls.get(callId);
 		if (context === undefined) return;
 		this.#state.calls.delete(callId);
+
 		switch (context.call.request.kind) {
 			case "append":
 			case "snapshot":
@@ -273,7 +285,7 @@ export class Raft {
 		}
 	}
 
-	/** Reports that a call will not be answered (time-out, connection lost). */
+	/** Reports that a call will get no reply, because it timed out or the connection was lost. */
 	callFailed(callId: number): void {
 		const context = this.#state.calls.get(callId);
 		if (context === undefined) return;
@@ -281,7 +293,9 @@ export class Raft {
 		leaderCallFailed(this.#state, context);
 	}
 
-	/** Appends an entry to the leader's log and returns its index. Fails with `NO_LEADER` or `LEADERSHIP_TRANSFERRING`. */
+	/**
+	 * Appends an entry to the leader's log and returns its index. Fails with `NO_LEADER` or `LEADERSHIP_TRANSFERRING`.
+	 */
 	propose(type: "command" | "barrier" | "restore", data: Uint8Array): number {
 		const { leading } = this.#state;
 		if (leading === undefined) throw noLeaderHere();
@@ -290,16 +304,16 @@ export class Raft {
 	}
 
 	/**
-	 * Changes the members of the cluster. `previousIndex` is the index of the configuration that the change is based on, or 0 for any. Fails
-	 * with the errors of `change-configuration.ts`.
+	 * Changes the members of the cluster. `previousIndex` is the index of the configuration that the change is based on,
+	 * or 0 for any. Fails with the errors of `change-configuration.ts`.
 	 */
 	changeConfiguration(change: ConfigurationChange, previousIndex = 0): number {
 		return changeConfiguration(this.#state, change, previousIndex);
 	}
 
 	/**
-	 * Transfers the leadership to `target`, or to the voter with the longest log. A `transferred` output follows. Fails with the errors of
-	 * `transfer.ts`.
+	 * Transfers leadership to `target`, or to the voter with the longest log. A `transferred` output follows. Fails with
+	 * the errors of `transfer.ts`.
 	 */
 	transferLeadership(target: string | undefined, token: unknown): void {
 		startTransfer(this.#state, target, token);
@@ -311,11 +325,14 @@ export class Raft {
 	}
 
 	/**
-	 * Reports that a snapshot of this server's own state through `meta.index` is durable. Removes the entries through `compactIndex` from
-	 * memory; `compactedIndex` shows how many were removed.
+	 * Reports that a snapshot of this server's own state through `meta.index` is durable. Removes the entries through
+	 * `compactIndex` from memory; `compactedIndex` shows how far that got.
 	 */
 	snapshotTaken(meta: SnapshotMeta, compactIndex: number): void {
-		assert(meta.index <= this.#state.commitIndex && compactIndex <= meta.index, "a snapshot holds what is committed");
+		assert(
+			meta.index <= this.#state.commitIndex && compactIndex <= meta.index,
+			"a snapshot holds only committed entries",
+		);
 		if (this.#state.leading !== undefined) this.#state.leading.snapshotWanted = false;
 		if (meta.index <= (this.#state.snapshot?.index ?? 0)) return;
 		this.#state.snapshot = meta;
@@ -329,7 +346,10 @@ export class Raft {
 		reply(this.#state, token, response(this.#state, true));
 	}
 
-	/** Returns false if the log already has everything in the snapshot of an `install` output. The request is answered then. */
+	/**
+	 * Returns whether the snapshot of an `install` output is still needed. If the log already has all of it, replies to
+	 * the request and returns false.
+	 */
 	stillNeeded(token: unknown, { snapshot }: SnapshotRequest): boolean {
 		const needed = snapshotNeeded(this.#state, snapshot);
 		if (!needed) snapshotNotNeeded(this.#state, snapshot, token);
@@ -352,8 +372,8 @@ export class Raft {
 	}
 
 	/**
-	 * Removes applied entries from memory if this server leads without followers. If a follower is added later, a snapshot is taken first
-	 * (`snapshotWanted`).
+	 * Removes applied entries from memory if this server is a leader without followers. If a follower is added later, a
+	 * snapshot is taken first (`snapshotWanted`).
 	 */
 	forgetApplied(appliedIndex: number): void {
 		const { entries } = this.#state;
@@ -374,12 +394,14 @@ export class Raft {
 		if (this.#batchOut !== undefined) return undefined;
 		const hardStateDue = !state.hardStateDurable && !state.hardStateTaken;
 		if (!hardStateDue && !state.entries.hasUnstored && state.outputsAfterStore.length === 0) return undefined;
+
 		const batch: Batch = {
 			hardState: hardStateDue ? this.hardState : undefined,
 			entries: state.entries.takeUnstored(),
 			hardStateAfter: state.hasJustCaughtUp ? { term: state.term, votedFor: state.votedFor } : undefined,
 			outputs: state.outputsAfterStore,
 		};
+
 		state.hasJustCaughtUp = false;
 		if (hardStateDue) state.hardStateTaken = true;
 		state.outputsAfterStore = [];
@@ -391,12 +413,14 @@ export class Raft {
 		const state = this.#state;
 		assert(this.#batchOut === batch, "batches are stored one by one");
 		this.#batchOut = undefined;
+
 		const last = batch.entries.at(-1);
 		if (last !== undefined) state.entries.stored(last.index);
 		if (batch.hardState !== undefined && state.hardStateTaken) {
 			state.hardStateDurable = true;
 			hardStateStored(state);
 		}
+
 		if (state.leading !== undefined) advanceCommit(state);
 	}
 }

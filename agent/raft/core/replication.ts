@@ -3,7 +3,7 @@ import type { Progress } from "./leader-state.ts";
 import { type RaftState, send } from "./state.ts";
 import type { AppendRequest, Peer, SnapshotRequest } from "./types.ts";
 
-/** Sends the entries that the follower lacks, as far as its mode allows, and new commit indexes. */
+/** Sends the follower its missing entries, as far as its mode allows, and any new commit index. */
 export function feed(state: RaftState, to: Peer, progress: Progress): void {
 	const { limits } = state.options;
 	const inFlightMax = () => (progress.mode === "probe" ? 1 : limits.inFlightMax);
@@ -18,16 +18,17 @@ export function feed(state: RaftState, to: Peer, progress: Progress): void {
 	}
 }
 
-function commitNewsDue(state: RaftState, { toldCommitIndex, tellCommitAtMs }: Progress): boolean {
-	return toldCommitIndex < state.commitIndex && tellCommitAtMs !== undefined && tellCommitAtMs <= state.nowMs;
+function commitNewsDue(state: RaftState, { sentCommitIndex, sendCommitAtMs }: Progress): boolean {
+	return sentCommitIndex < state.commitIndex && sendCommitAtMs !== undefined && sendCommitAtMs <= state.nowMs;
 }
 
-/** Sends the next entries. Returns false if the follower needs entries that are compacted. */
+/** Sends the next entries. Returns false if the follower needs entries that have been compacted. */
 function sendAppend(state: RaftState, to: Peer, progress: Progress): boolean {
 	const { limits, timings, self } = state.options;
 	const index = progress.nextIndex - 1;
 	const term = state.entries.termAt(index);
 	if (term === undefined || index < state.entries.compactedIndex) return false;
+
 	const entries = state.entries.slice(progress.nextIndex, limits.appendEntriesMax, limits.appendBytesMax);
 	const { commitIndex } = state;
 	const request: AppendRequest = {
@@ -41,15 +42,17 @@ function sendAppend(state: RaftState, to: Peer, progress: Progress): boolean {
 	progress.inFlight.add(
 		send(state, to, request, { timeoutMs: timings.callTimeoutMs, round: state.leading?.round ?? 0 }),
 	);
-	progress.toldCommitIndex = Math.max(progress.toldCommitIndex, commitIndex);
-	progress.tellCommitAtMs = undefined;
+
+	progress.sentCommitIndex = Math.max(progress.sentCommitIndex, commitIndex);
+	progress.sendCommitAtMs = undefined;
 	if (progress.mode === "pipeline") progress.nextIndex += entries.length;
 	return true;
 }
 
 /**
- * Sends a snapshot to a follower that needs entries which are no longer in the log (Raft §7). Returns false if no snapshot has them and a
- * new one must be taken first. This happens after a leader without followers has removed entries early (`forgetApplied`).
+ * Sends a snapshot to a follower that needs entries which are no longer in the log (Raft §7). Returns false if no
+ * snapshot has them and a new one must be taken first. This happens after a leader without followers has removed
+ * entries early (`forgetApplied`).
  */
 function sendSnapshot(state: RaftState, to: Peer, progress: Progress): boolean {
 	const { snapshot, leading } = state;
@@ -59,6 +62,7 @@ function sendSnapshot(state: RaftState, to: Peer, progress: Progress): boolean {
 		leading.snapshotWanted = true;
 		return false;
 	}
+
 	dropInFlight(state, progress);
 	progress.mode = "snapshot";
 	const request: SnapshotRequest = { kind: "snapshot", term: state.term, from: self, snapshot };
@@ -72,17 +76,19 @@ export function snapshotSent(state: RaftState, progress: Progress, request: Snap
 		progress.retryAtMs = state.nowMs + state.options.timings.heartbeatTimeoutMs;
 		return;
 	}
+
 	progress.failureCount = 0;
 	progress.stepBack = 1;
 	progress.matchIndex = Math.max(progress.matchIndex, request.snapshot.index);
 	progress.nextIndex = progress.matchIndex + 1;
 }
 
-/** Sends a heartbeat if it is due (Raft §5.2). The interval is random, between a tenth and a fifth of the time-out. */
+/** Sends a heartbeat if one is due (Raft §5.2). The interval is random, between a tenth and a fifth of the timeout. */
 export function heartbeat(state: RaftState, to: Peer, progress: Progress): void {
 	if (state.nowMs < progress.heartbeatDueMs) return;
 	const { timings, random, self } = state.options;
 	progress.heartbeatDueMs = state.nowMs + (timings.heartbeatTimeoutMs / 10) * (1 + random.next());
+
 	const request: AppendRequest = {
 		kind: "append",
 		term: state.term,
@@ -94,13 +100,16 @@ export function heartbeat(state: RaftState, to: Peer, progress: Progress): void 
 	send(state, to, request, { timeoutMs: timings.electionTimeoutMs, round: state.leading?.round ?? 0 });
 }
 
-/** Ignores the calls in flight and continues with one call at a time, after the last entry that is known to have arrived. */
+/**
+ * Abandons the calls in flight and falls back to one call at a time, starting after the last entry that is known to
+ * have arrived.
+ */
 export function dropInFlight(state: RaftState, progress: Progress): void {
 	for (const id of progress.inFlight) state.calls.delete(id);
 	progress.inFlight.clear();
 	if (progress.mode === "pipeline") progress.nextIndex = progress.matchIndex + 1;
 	if (progress.mode !== "snapshot") progress.mode = "probe";
-	// One of the ignored calls may have carried a new commit index, so it must be sent again.
-	progress.toldCommitIndex = 0;
-	progress.tellCommitAtMs ??= state.nowMs + state.options.timings.commitTimeoutMs;
+	// One of the abandoned calls may have carried a new commit index, so it must be sent again.
+	progress.sentCommitIndex = 0;
+	progress.sendCommitAtMs ??= state.nowMs + state.options.timings.commitTimeoutMs;
 }

@@ -1,22 +1,26 @@
 import type { Position } from "./types.ts";
 
-/** The decisions that the proofs of the Raft paper depend on, as pure functions. */
+/** The decisions that the proofs in the Raft paper depend on, as pure functions. */
 export interface Rules {
 	/** Returns true if the candidate's log is at least as up-to-date as the voter's (§5.4.1). */
 	upToDate(candidate: Position, voter: Position): boolean;
+
 	/**
-	 * Returns true if an entry is committed once a majority has stored it. This is only so for entries of the current term, which also commit
-	 * the entries before them (§5.4.2).
+	 * Returns true if an entry is committed as soon as a quorum has stored it. This holds only for entries from the
+	 * current term, which also commit the entries before them (§5.4.2).
 	 */
 	commitsByCounting(entryTerm: number, currentTerm: number): boolean;
+
 	/**
-	 * Returns the index through which a follower may commit. Its log is known to be equal to the leader's through `lastNewIndex` (figure 2,
-	 * AppendEntries 5).
+	 * Returns the index through which a follower may commit. Its log is known to match the leader's through
+	 * `lastNewIndex` (figure 2, AppendEntries 5).
 	 */
 	followerCommitIndex(leaderCommitIndex: number, lastNewIndex: number, lastIndex: number): number;
+
 	/**
-	 * Returns true if a leader may change the members: an entry of its own term is committed, `firstIndex` or a later one. Before that, the majority of a
-	 * former leader's unfinished change may have no server in common with that of the new change (correction of thesis §4.1).
+	 * Returns true if a leader may change the membership, which requires that an entry from its own term (`firstIndex` or
+	 * later) is committed. Until then, the quorum for a previous leader's unfinished change might not overlap the quorum
+	 * for the new change (correction to thesis §4.1).
 	 */
 	mayChangeMembers(commitIndex: number, firstIndex: number): boolean;
 }
@@ -30,8 +34,8 @@ export const raftRules: Rules = {
 };
 
 /**
- * Returns the largest value that a majority has reached, or 0 without voters. Used for the highest index that a majority of the voters has
- * stored (Raft §5.3), and also for times and rounds.
+ * Returns the largest value that a majority of `values` has reached, or 0 if there are none. Used for the highest index
+ * that a quorum has stored (Raft §5.3), and also for times and rounds.
  */
 export function majorityValue(values: readonly number[]): number {
 	if (values.length === 0) return 0;

@@ -20,15 +20,18 @@ import type {
 } from "./types.ts";
 
 export interface Timings {
-	/** A follower that has not heard from the leader for this long, or up to twice as long (random), tries to become the leader. */
+	/**
+	 * A follower that has not heard from the leader for this long, or up to twice as long (random), tries to become the
+	 * leader.
+	 */
 	readonly heartbeatTimeoutMs: number;
 	/** A candidate starts a new election after this long, or up to twice as long (random). */
 	readonly electionTimeoutMs: number;
-	/** A leader that has not heard from a majority for this long steps down. */
+	/** A leader that has not heard from a quorum for this long steps down. */
 	readonly leaderLeaseTimeoutMs: number;
-	/** Followers learn of a commit after this time at the latest, even if there are no new entries. */
+	/** Followers learn about a commit within this time, even if there are no new entries. */
 	readonly commitTimeoutMs: number;
-	/** Time-out of calls with entries. Other calls have the election time-out. */
+	/** The timeout for calls with entries. Other calls use the election timeout. */
 	readonly callTimeoutMs: number;
 }
 
@@ -37,7 +40,7 @@ export interface Limits {
 	readonly appendEntriesMax: number;
 	/** Limits the size of a call that has more than one entry. */
 	readonly appendBytesMax: number;
-	/** Limits the unanswered calls with entries to one follower. */
+	/** Limits the calls with entries that are in flight to one follower. */
 	readonly inFlightMax: number;
 }
 
@@ -53,7 +56,7 @@ export interface RaftOptions {
 export interface Restored {
 	readonly hardState: HardState;
 	readonly snapshot: SnapshotMeta | undefined;
-	/** Entries without a gap. They may begin before the end of the snapshot, but not later than directly after it. */
+	/** Consecutive entries. They may overlap the snapshot, but there must be no gap after it. */
 	readonly entries: readonly Entry[];
 }
 
@@ -62,7 +65,7 @@ interface IndexedConfiguration {
 	readonly configuration: Configuration;
 }
 
-/** The complete state of a server. Only the functions in this folder change it. */
+/** The complete state of a server. Only the functions in this directory change it. */
 export interface RaftState {
 	readonly options: RaftOptions;
 	nowMs: number;
@@ -70,13 +73,13 @@ export interface RaftState {
 	term: number;
 	votedFor: string | undefined;
 	/**
-	 * Whether this server started without a log and does not have the cluster's entries yet. It cannot know whether it is new, or a voter that
-	 * has lost its disk and kept its ID.
+	 * Whether this server started without a log and does not have the cluster's entries yet. It cannot know whether it is
+	 * new, or a voter that has lost its disk and kept its ID.
 	 */
 	isCatchingUp: boolean;
 	/** The leader's term, and the commit index that this server has to reach in it. */
 	catchUpGoal: Position | undefined;
-	/** Whether the next batch has to store the end of the catching up. */
+	/** Whether the next batch must record that catch-up has ended. */
 	hasJustCaughtUp: boolean;
 	/** Whether the disk has the current term and vote. */
 	hardStateDurable: boolean;
@@ -88,44 +91,51 @@ export interface RaftState {
 	snapshot: SnapshotMeta | undefined;
 	commitIndex: number;
 	/**
-	 * In ascending order. The first one is committed. The last one is active, because a configuration takes effect as soon as it is stored
-	 * (Raft §6).
+	 * In ascending order. The first one is committed. The last one is active, because a configuration takes effect as
+	 * soon as it is stored (Raft §6).
 	 */
 	configurations: IndexedConfiguration[];
 	electionDueMs: number;
 	/** Whether a stall has already postponed `electionDueMs`. */
 	isElectionPostponed: boolean;
-	/** When this server last continued after a stall. */
+	/** When this server last resumed after a stall. */
 	stalledAtMs: number;
-	/** Ids of the servers that granted a vote or pre-vote in the current election. */
+	/** IDs of the servers that granted a vote or pre-vote in the current election. */
 	votes: Set<string>;
-	/** Ids of the voters at whose addresses another server, which is no voter, granted a vote or pre-vote in the current election. */
+	/**
+	 * IDs of the voters whose address is now used by a non-voter that granted a vote or pre-vote in the current election.
+	 */
 	votesInPlace: Set<string>;
-	/** Ids of the voters that granted a vote or pre-vote in the current election while they were catching up. */
+	/** IDs of the voters that granted a vote or pre-vote in the current election while they were catching up. */
 	votesCatchingUp: Set<string>;
 	leading: LeaderState | undefined;
-	/** Calls whose result still matters, by id. */
+	/** Calls whose result still matters, by ID. */
 	readonly calls: Map<number, CallContext>;
 	nextCallId: number;
 	/** Outputs that the caller must act on immediately. */
 	outputs: Output[];
-	/** Outputs that the caller must act on when all changes so far are durable. */
+	/** Outputs that the caller must act on once all changes so far are durable. */
 	outputsAfterStore: Output[];
 }
 
 export interface CallContext {
 	readonly call: Call;
 	readonly sentAtMs: number;
-	/** The round of leadership questions, see `verify.ts`. */
+	/** The round of leadership verification in which the call was sent (see `verify.ts`). */
 	readonly round: number;
 }
 
 export function createState(options: RaftOptions, restored: Restored): RaftState {
 	const { hardState, snapshot, entries } = restored;
 	const first = entries[0];
-	const before = (first?.index ?? (snapshot?.index ?? 0) + 1) - 1;
-	assert(before <= (snapshot?.index ?? 0), "no gap between snapshot and log");
-	const term = before === 0 ? 0 : before === snapshot?.index ? snapshot.term : undefined;
+	const snapshotIndex = snapshot?.index ?? 0;
+	const before = first === undefined ? snapshotIndex : first.index - 1;
+	assert(before <= snapshotIndex, "no gap between snapshot and log");
+
+	// The term of the entry before the first one is known only if the snapshot ends there, or if it is index 0.
+	const termInSnapshot = before === snapshot?.index ? snapshot.term : undefined;
+	const term = before === 0 ? 0 : termInSnapshot;
+
 	const state: RaftState = {
 		options,
 		nowMs: 0,
@@ -154,8 +164,9 @@ export function createState(options: RaftOptions, restored: Restored): RaftState
 		outputs: [],
 		outputsAfterStore: [],
 	};
+
 	for (const entry of entries) if (entry.index > state.commitIndex) noteConfiguration(state, entry);
-	assert(state.entries.last.term <= state.term, "the log holds no entry of a later term than the server has seen");
+	assert(state.entries.last.term <= state.term, "the log holds no entry from a later term than the server has seen");
 	return state;
 }
 
@@ -176,15 +187,16 @@ export function voterCount(state: RaftState): number {
 }
 
 /**
- * Returns true if this server is the only voter. No other server can lead then, because this server would first have to store an entry that
- * makes the other one a voter (thesis §4.1). A server that is catching up may have lost that entry.
+ * Returns true if this server is the only voter. No other server can then be the leader, because this server would
+ * first have to store an entry that makes it a voter (thesis §4.1). Always false while catching up, because this server
+ * may have lost such an entry.
  */
 export function isOnlyVoter(state: RaftState): boolean {
 	const [voter, another] = voters(configurationOf(state));
 	return voter?.id === state.options.self.id && another === undefined && !state.isCatchingUp;
 }
 
-/** Appends an entry to the log. If it has a configuration, that takes effect immediately. */
+/** Appends an entry to the log. A configuration in the entry takes effect immediately. */
 export function appendEntry(state: RaftState, entry: Entry): void {
 	state.entries.append(entry);
 	noteConfiguration(state, entry);
@@ -194,7 +206,7 @@ function noteConfiguration(state: RaftState, { index, configuration }: Entry): v
 	if (configuration !== undefined) state.configurations.push({ index, configuration });
 }
 
-/** Removes the entries from `index` on, and returns to the configuration before them. */
+/** Removes the entries from `index` onward, and reverts to the configuration before them. */
 export function truncateFrom(state: RaftState, index: number): void {
 	assert(index > state.commitIndex, "committed entries are never removed (Raft figure 3, leader completeness)");
 	state.entries.truncateFrom(index);
@@ -203,7 +215,7 @@ export function truncateFrom(state: RaftState, index: number): void {
 
 export function commitThrough(state: RaftState, index: number): void {
 	if (index <= state.commitIndex) return;
-	assert(index <= state.entries.lastIndex, "only what is in the log is committed");
+	assert(index <= state.entries.lastIndex, "only entries in the log are committed");
 	state.commitIndex = index;
 	while ((state.configurations[1]?.index ?? Number.POSITIVE_INFINITY) <= index) state.configurations.shift();
 }
@@ -217,20 +229,26 @@ export function becomeFollower(state: RaftState, term: number): void {
 		hardStateChanged(state);
 		state.leader = undefined;
 	}
+
 	leaveRole(state);
-	// If the server already was a follower, its timer continues: only a message from the leader or a granted vote resets it (Raft §5.2).
+	// If the server was already a follower, its timer keeps running: only a message from the leader or a granted vote
+	// resets it (Raft §5.2).
 	if (state.role !== "follower") startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
 	state.role = "follower";
 }
 
-/** Ends the current role. Answers to its calls are ignored, and callers that wait for a leadership question or a transfer get a result. */
+/**
+ * Ends the current role. Replies to its calls will be ignored, and pending leadership verifications and transfers get
+ * their result.
+ */
 export function leaveRole(state: RaftState): void {
 	state.calls.clear();
 	state.votes = new Set();
 	state.votesInPlace = new Set();
 	state.votesCatchingUp = new Set();
+
 	if (state.leading !== undefined) {
-		for (const { token } of state.leading.questions) state.outputs.push({ kind: "not-leader", token });
+		for (const { token } of state.leading.verifications) state.outputs.push({ kind: "not-leader", token });
 		const { transfer } = state.leading;
 		if (transfer !== undefined)
 			state.outputs.push({ kind: "transferred", token: transfer.token, success: transfer.timeoutNowSent });
@@ -245,20 +263,27 @@ export function hardStateChanged(state: RaftState): void {
 }
 
 /**
- * Starts the election timer with a random time between the time-out and twice the time-out, so that two servers rarely start an election
- * together (Raft §5.2).
+ * Starts the election timer with a random time between the timeout and twice the timeout, so that two servers rarely
+ * start an election at the same time (Raft §5.2).
  */
 export function startElectionTimer(state: RaftState, timeoutMs: number): void {
 	state.isElectionPostponed = false;
 	state.electionDueMs = state.nowMs + timeoutMs * (1 + state.options.random.next());
 }
 
-/** Starts the timer of a new or restarted server. The only voter starts its election immediately, because no other server can lead. */
+/**
+ * Starts the timer of a new or restarted server. The only voter starts its election immediately, because no other
+ * server can lead.
+ */
 export function startFirstElectionTimer(state: RaftState): void {
 	startElectionTimer(state, state.options.timings.heartbeatTimeoutMs);
 	if (isOnlyVoter(state)) state.electionDueMs = state.nowMs;
 }
 
+/**
+ * Queues a call to another server and returns its ID. With `afterStore`, the call waits until the next batch is
+ * durable.
+ */
 export function send(
 	state: RaftState,
 	to: Peer,
@@ -271,12 +296,16 @@ export function send(
 		request,
 		timeoutMs: options.timeoutMs,
 	};
+
 	state.calls.set(call.id, { call, sentAtMs: state.nowMs, round: options.round ?? 0 });
 	(options.afterStore === true ? state.outputsAfterStore : state.outputs).push({ kind: "call", call });
 	return call.id;
 }
 
-/** Answers a request. Waits until everything that the answer confirms is durable: term, vote and the entries through `promisesIndex`. */
+/**
+ * Replies to a request, but only once everything that the reply confirms is durable: the term, the vote and the entries
+ * through `confirmedIndex`.
+ */
 export function reply(state: RaftState, token: unknown, response: Response, promisesIndex = 0): void {
 	const durable = state.hardStateDurable && state.entries.durableIndex >= promisesIndex;
 	(durable ? state.outputs : state.outputsAfterStore).push({ kind: "answer", token, response });

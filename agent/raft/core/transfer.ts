@@ -4,18 +4,21 @@ import { noLeaderHere } from "./core-errors.ts";
 import { configurationOf, type RaftState, send } from "./state.ts";
 
 /**
- * Starts a leadership transfer (thesis §3.10). The leader accepts no new entries, sends the target all entries that it lacks, and asks it
- * to start an election. If the target has not taken over after an election time-out, the leader continues. Fails with `NO_LEADER` or
- * `TRANSFER_REFUSED`.
+ * Starts a leadership transfer (thesis §3.10). The leader stops accepting entries, sends the target all entries that it
+ * lacks, and asks it to start an election. If the target has not taken over within the election timeout, the leader
+ * resumes. Fails with `NO_LEADER` or `TRANSFER_REFUSED`.
  */
 export function startTransfer(state: RaftState, target: string | undefined, token: unknown): void {
 	const { leading } = state;
 	if (leading === undefined) throw noLeaderHere();
-	if (leading.transfer !== undefined) throw refused("another transfer is under way");
+	if (leading.transfer !== undefined) throw refused("another transfer is in progress");
+
 	const others = voters(configurationOf(state)).filter(({ id }) => id !== state.options.self.id);
 	const chosen = target ?? mostUpToDate(state, others);
 	if (chosen === undefined) throw refused("there is no other voter");
-	if (!others.some(({ id }) => id === chosen)) throw refused(`${JSON.stringify(chosen)} is no other voter`);
+	if (!others.some(({ id }) => id === chosen))
+		throw refused(`${JSON.stringify(chosen)} is not one of the other voters`);
+
 	const dueMs = state.nowMs + state.options.timings.electionTimeoutMs;
 	leading.transfer = { token, target: chosen, dueMs, timeoutNowSent: false };
 }
@@ -29,14 +32,17 @@ export function transferStep(state: RaftState): void {
 	const { leading } = state;
 	const transfer = leading?.transfer;
 	if (leading === undefined || transfer === undefined) return;
+
 	if (state.nowMs >= transfer.dueMs) {
 		leading.transfer = undefined;
 		state.outputs.push({ kind: "transferred", token: transfer.token, success: false });
 		return;
 	}
+
 	const server = configurationOf(state).servers.find(({ id }) => id === transfer.target);
 	const upToDate = leading.progress.get(transfer.target)?.matchIndex === state.entries.lastIndex;
 	if (server === undefined || !upToDate || transfer.timeoutNowSent) return;
+
 	transfer.timeoutNowSent = true;
 	const { self, timings } = state.options;
 	send(state, server, { kind: "timeout-now", from: self }, { timeoutMs: timings.electionTimeoutMs });

@@ -11,8 +11,8 @@ export interface Configuration {
 }
 
 /**
- * `no-op` begins a leadership (Raft §8). `barrier` only serves to wait until everything before it is applied. Neither reaches the state
- * machine. `restore` has a part of a snapshot that replaces the state.
+ * `no-op` is a new leader's first entry (Raft §8). `barrier` is used only to wait until everything before it is
+ * applied. Neither reaches the state machine. `restore` carries part of a snapshot that replaces the state.
  */
 export type EntryType = "command" | "no-op" | "barrier" | "configuration" | "restore";
 
@@ -42,15 +42,15 @@ export interface Position {
 /** The values that must survive a crash in addition to the log ("persistent state" in Raft figure 2). */
 export interface HardState {
 	readonly term: number;
-	/** Id of the server that got the vote in this term, or undefined. */
+	/** ID of the server that received the vote in this term, or undefined. */
 	readonly votedFor: string | undefined;
-	/** Set from a start without a log until the server has the cluster's entries (`catch-up.ts`). */
+	/** Set when the server starts without a log, until it has the cluster's entries (`catch-up.ts`). */
 	readonly isCatchingUp?: true;
 }
 
 /**
- * Sent by the leader. A request with no entries and only zeros in `previous` and `commitIndex` is a heartbeat, which is answered without
- * reading the log.
+ * Sent by the leader. A request with no entries and only zeros in `previous` and `commitIndex` is a heartbeat, which is
+ * handled without reading the log.
  */
 export interface AppendRequest {
 	readonly kind: "append";
@@ -66,7 +66,10 @@ export interface VoteRequest {
 	readonly term: number;
 	readonly from: Peer;
 	readonly last: Position;
-	/** The leader asked for this election, so voters do not refuse it because they still have a leader. */
+	/**
+	 * Whether the leader asked for this election. If so, voters do not reject it on the grounds that they still have a
+	 * leader.
+	 */
 	readonly leadershipTransfer: boolean;
 }
 
@@ -99,22 +102,25 @@ export interface Peer {
 	readonly address: string;
 }
 
-/** The response to any request. Fields that the kind of request does not use are 0 or false. */
+/** The reply to any request. Fields that do not apply to the kind of request are 0 or false. */
 export interface Response {
 	readonly term: number;
 	/** Append: the entries were accepted. Vote: it was granted. Snapshot: it was installed. */
 	readonly success: boolean;
-	/** Append: the receiver's last index. After a refusal, the leader continues from there. */
+	/** Append: the receiver's last index. After a rejection, the leader continues from there. */
 	readonly lastIndex: number;
-	/** Append: the request was refused only because the logs differ, so the leader may try again immediately. */
+	/** Append: the request was rejected only because the logs differ, so the leader may retry immediately. */
 	readonly noRetryBackoff: boolean;
-	/** ID of the server that answered, if the transport knows it. Another server may run at the address of the one that was asked. */
+	/**
+	 * ID of the server that replied, if the transport knows it. It can differ from the target's ID if another server now
+	 * runs at that address.
+	 */
 	readonly from?: string;
 	/** Vote: the voter may have lost entries that it once confirmed. */
 	readonly isCatchingUp?: true;
 }
 
-/** A request to be sent. The caller reports its result to `answered` or `callFailed` with this id. */
+/** A request to be sent. The caller reports its result to `answered` or `callFailed`, with this ID. */
 export interface Call {
 	readonly id: number;
 	readonly to: Peer;
@@ -122,14 +128,18 @@ export interface Call {
 	readonly timeoutMs: number;
 }
 
-/** An action that the caller of the core must carry out. `token` is the value that the caller passed with the request or question. */
+/**
+ * An action that the caller of the core must carry out. `token` is the value that the caller passed with the original
+ * request.
+ */
 export type Output =
 	| { readonly kind: "call"; readonly call: Call }
 	| { readonly kind: "answer"; readonly token: unknown; readonly response: Response }
 	/** Receive the state of the snapshot, and then call `installed` or `installFailed`. */
 	| { readonly kind: "install"; readonly token: unknown; readonly request: SnapshotRequest }
 	/**
-	 * This server was still the leader after the question. A read is current when everything through `readIndex` is applied (thesis §6.4).
+	 * This server was still the leader after `askLeadership` was called. A read is current once everything through
+	 * `readIndex` is applied (thesis §6.4).
 	 */
 	| { readonly kind: "verified"; readonly token: unknown; readonly readIndex: number }
 	| { readonly kind: "not-leader"; readonly token: unknown }
@@ -139,9 +149,9 @@ export type Output =
 /** Changes that must be durable before the caller acts on `outputs`. */
 export interface Batch {
 	readonly hardState: HardState | undefined;
-	/** In ascending order. They replace all stored entries from the first of them on. */
+	/** In ascending order. They replace all stored entries from their first index onward. */
 	readonly entries: readonly Entry[];
-	/** Replaces `hardState` when the entries are durable, because the server has caught up with them. */
+	/** Written after the entries are durable, to record that the server has caught up. */
 	readonly hardStateAfter: HardState | undefined;
 	readonly outputs: readonly Output[];
 }

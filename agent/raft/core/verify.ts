@@ -3,9 +3,9 @@ import { majorityValue } from "./rules.ts";
 import { configurationOf, type RaftState } from "./state.ts";
 
 /**
- * Asks whether this server is still the leader, for a read that must be current (thesis §6.4). The read is current if a majority still
- * followed this server after the question, and if everything that was committed at the time of the question is applied, including the first
- * entry of this leadership.
+ * Starts verifying that this server is still the leader, for a read that must be current (thesis §6.4). The read is
+ * current once a quorum has acknowledged this leader after the request, and everything that was committed at the time
+ * of the request is applied, including this leader's first entry.
  */
 export function askLeadership(state: RaftState, token: unknown): void {
 	const { leading } = state;
@@ -13,18 +13,24 @@ export function askLeadership(state: RaftState, token: unknown): void {
 		state.outputs.push({ kind: "not-leader", token });
 		return;
 	}
+
 	const readIndex = Math.max(state.commitIndex, leading.firstIndex);
-	leading.questions.push({ token, readIndex, round: undefined });
+	leading.verifications.push({ token, readIndex, round: undefined });
 }
 
-/** Answers the questions that a majority has confirmed. Questions that arrive during a round share the next one. */
+/**
+ * Completes the verifications that a quorum has confirmed, and starts a new round if needed. Requests that arrive
+ * during a round share the next one.
+ */
 export function questionsStep(state: RaftState): void {
 	const { leading } = state;
-	if (leading === undefined || leading.questions.length === 0) return;
+	if (leading === undefined || leading.verifications.length === 0) return;
+
 	settle(state);
-	if (leading.questions.length === 0 || leading.questions.some(({ round }) => round !== undefined)) return;
+	if (leading.verifications.length === 0 || leading.verifications.some(({ round }) => round !== undefined)) return;
+
 	leading.round++;
-	for (const question of leading.questions) question.round = leading.round;
+	for (const verification of leading.verifications) verification.round = leading.round;
 	for (const progress of leading.progress.values()) progress.heartbeatDueMs = state.nowMs;
 	settle(state);
 }
@@ -32,13 +38,15 @@ export function questionsStep(state: RaftState): void {
 function settle(state: RaftState): void {
 	const { leading } = state;
 	if (leading === undefined) return;
+
 	const { id: self } = state.options.self;
 	const confirmedRound = majorityValue(
 		voters(configurationOf(state)).map(({ id }) =>
 			id === self ? leading.round : (leading.progress.get(id)?.ackedRound ?? 0),
 		),
 	);
-	leading.questions = leading.questions.filter(({ token, readIndex, round }) => {
+
+	leading.verifications = leading.verifications.filter(({ token, readIndex, round }) => {
 		if (round === undefined || round > confirmedRound) return true;
 		state.outputs.push({ kind: "verified", token, readIndex });
 		return false;

@@ -17,17 +17,23 @@ import type { LogEntry } from "../segment-format.ts";
 import type { SegmentWriter } from "../segment-writer.ts";
 import { writeSnapshot } from "../snapshot-file.ts";
 
-/** Limits a batch, which is applied without a pause. Applying this many entries takes a few milliseconds. */
+/**
+ * Limits the size of a batch, because a batch is applied without a pause. Applying this many entries takes a few
+ * milliseconds.
+ */
 const batchEntriesMax = 512;
 const batchBytesMax = 4 * 1024 * 1024;
 
 export interface LocalLogOptions<Result> {
 	readonly disk: Disk;
-	/** The log's own folder, usually `DATA_DIR/raft`. */
+	/** The log directory, usually `DATA_DIR/raft`. */
 	readonly dir: string;
 	readonly random: Random;
 	readonly machine: StateMachine<Result>;
-	/** Takes a snapshot after this many entries (default 16,384) or bytes of entries (default 64 MiB), whichever comes first. */
+	/**
+	 * Takes a snapshot after this many entries (default 16,384) or bytes of entries (default 64 MiB), whichever comes
+	 * first.
+	 */
 	readonly snapshotAfterEntries?: number;
 	readonly snapshotAfterBytes?: number;
 	/** Called once, when the log stops because the disk or the state machine failed. */
@@ -36,7 +42,10 @@ export interface LocalLogOptions<Result> {
 	readonly onSnapshotFailed?: (error: unknown) => void;
 }
 
-/** A command that waits to be stored and applied. An entry without a command only waits for those before it. */
+/**
+ * A command that is waiting to be stored and applied. One without a command is a barrier: it only waits for those
+ * before it.
+ */
 interface Pending<Result> {
 	readonly command: Uint8Array | undefined;
 	readonly resolve: (committed: Committed<Result> | number) => void;
@@ -44,9 +53,9 @@ interface Pending<Result> {
 }
 
 /**
- * The log of single servers in older versions. Tests use it to write folders with the former layout and upgrade them
- * (`upgrade-local.ts`). Proposals that arrive while the disk is busy are appended and synced together, then applied, then confirmed, so
- * that confirmed commands survive a crash. After a failure of the disk, it accepts nothing.
+ * The single-server log of older versions. Tests use it to create directories with the previous layout and then upgrade
+ * them (`upgrade-local.ts`). Proposals that arrive while the disk is busy are appended and synced together, then
+ * applied, then confirmed, so that confirmed commands survive a crash. After a disk failure, the log accepts nothing.
  */
 export class LocalLog<Result> implements ReplicatedLog<Result> {
 	readonly #options: LocalLogOptions<Result>;
@@ -78,10 +87,12 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			this.#snapshotIndex = recovered.snapshotIndex;
 			this.#entriesSinceSnapshot = recovered.entryCount;
 			this.#lastIndex = recovered.lastIndex + 1;
+
 			// This append also syncs entries that were readable but not synced after a crash, before a client can read them.
 			await this.#writer.append([
 				{ type: "leader-began", term: this.#term, index: this.#lastIndex, command: new Uint8Array() },
 			]);
+
 			this.#appliedIndex = this.#lastIndex;
 			this.#role = "leader";
 			this.#started = true;
@@ -106,8 +117,9 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	async restore(snapshot: ForeignSnapshot): Promise<number> {
 		while (this.#pumping !== undefined) await this.#pumping;
 		this.#assertRunning();
+
 		const restoring = this.#restore(snapshot);
-		// Proposals wait from here on, as for any other operation of the disk. `#resume` continues with them.
+		// From here on, proposals wait as they do for any other disk operation. `#resume` picks them up afterwards.
 		this.#pumping = restoring.then(
 			() => this.#resume(),
 			() => this.#resume(),
@@ -143,9 +155,11 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 	async #enqueue(command: Uint8Array | undefined): Promise<Committed<Result> | number> {
 		this.#assertRunning();
 		if (command !== undefined) assertEntrySize(command);
+
 		const sizeBytes = command?.length ?? 0;
 		if (this.#pending.length >= pendingProposalsMax || this.#pendingBytes + sizeBytes > pendingBytesMax)
 			throw logBusy(this.#pending.length);
+
 		return new Promise((resolve, reject) => {
 			this.#pending.push({ command, resolve, reject });
 			this.#pendingBytes += sizeBytes;
@@ -153,10 +167,11 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		});
 	}
 
-	/** Stores and applies batches until no proposal waits. Never throws. */
+	/** Stores and applies batches until no proposals are left. Never throws. */
 	async #pump(): Promise<void> {
 		// Include everything that is proposed in the same turn of the event loop.
 		await undefined;
+
 		while (this.#pending.length > 0 && this.#failure === undefined) {
 			const batch = this.#takeBatch();
 			try {
@@ -167,6 +182,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 				this.#fail(error, batch);
 			}
 		}
+
 		this.#pumping = undefined;
 	}
 
@@ -175,11 +191,15 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		if (this.#pending.length > 0) this.#pumping = this.#pump();
 	}
 
-	/** Writes the new state as a snapshot. A later start prefers the snapshot to older segments, which a crash may leave behind. */
+	/**
+	 * Writes the new state as a snapshot. A later start prefers the snapshot to older segments, which a crash may leave
+	 * behind.
+	 */
 	async #restore({ pieces, newestIndex, giveWay }: ForeignSnapshot): Promise<number> {
 		const { disk, dir, machine } = this.#options;
 		await this.#snapshotting;
 		await machine.restore(paced(pieces, giveWay));
+
 		const head = { index: Math.max(this.#lastIndex, newestIndex) + 1, term: this.#term };
 		const previous = this.#snapshotIndex;
 		try {
@@ -188,10 +208,11 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			if (previous > 0) await disk.remove(snapshotPath(dir, previous));
 			await this.#writer?.removeThrough(head.index);
 		} catch (error) {
-			// The memory already has the new state, but the disk still has the old one.
+			// The new state is already in memory, but the disk still has the old one.
 			this.#fail(error, []);
 			throw this.#failure ?? error;
 		}
+
 		this.#lastIndex = head.index;
 		this.#appliedIndex = head.index;
 		this.#snapshotIndex = head.index;
@@ -209,6 +230,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			sizeBytes += added;
 			count++;
 		}
+
 		this.#pendingBytes -= sizeBytes;
 		this.#bytesSinceSnapshot += sizeBytes;
 		return this.#pending.splice(0, count);
@@ -221,7 +243,9 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		return entries;
 	}
 
-	/** Confirms each command as soon as it is applied, so that the confirmed ones keep their results if a later one fails. */
+	/**
+	 * Confirms each command as soon as it is applied, so that the confirmed ones keep their results if a later one fails.
+	 */
 	#applyBatch(batch: Pending<Result>[]): void {
 		for (let next = batch[0]; next !== undefined; next = batch[0]) {
 			if (next.command === undefined) next.resolve(this.#appliedIndex);
@@ -234,6 +258,7 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 			}
 			batch.shift();
 		}
+
 		this.#maybeSnapshot();
 	}
 
@@ -250,8 +275,10 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		const { snapshotAfterEntries = 16_384, snapshotAfterBytes = 64 * 1024 * 1024 } = this.#options;
 		const due = this.#entriesSinceSnapshot >= snapshotAfterEntries || this.#bytesSinceSnapshot >= snapshotAfterBytes;
 		if (!due || this.#snapshotting !== undefined || this.#role !== "leader") return;
+
 		this.#entriesSinceSnapshot = 0;
 		this.#bytesSinceSnapshot = 0;
+
 		const head = { index: this.#appliedIndex, term: this.#term };
 		const pieces = this.#options.machine.snapshot();
 		this.#writer?.finishSegment();
@@ -260,13 +287,14 @@ export class LocalLog<Result> implements ReplicatedLog<Result> {
 		});
 	}
 
-	/** Writes a snapshot while the log continues. Never throws. */
+	/** Writes a snapshot in the background. Never throws. */
 	async #writeSnapshot(
 		head: { readonly index: number; readonly term: number },
 		pieces: Iterable<Uint8Array>,
 	): Promise<void> {
 		const { disk, dir } = this.#options;
 		const previous = this.#snapshotIndex;
+
 		try {
 			await writeSnapshot(disk, snapshotPath(dir, head.index), head, pieces);
 			this.#snapshotIndex = head.index;

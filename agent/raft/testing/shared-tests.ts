@@ -3,7 +3,7 @@ import { settle } from "../../../lib/env/testing/index.ts";
 import { DiscoError } from "../../../lib/errors.ts";
 import { entrySizeBytesMax, type ForeignSnapshot, type ReplicatedLog, type StateMachine } from "../index.ts";
 
-export const bytes = (text: string) => new TextEncoder().encode(text);
+export const bytes = (value: string) => new TextEncoder().encode(value);
 const text = (content: Uint8Array) => new TextDecoder().decode(content);
 
 /** A state machine that records the applied commands by index. */
@@ -28,7 +28,8 @@ class Recorder implements StateMachine<string> {
 	}
 }
 
-// A generator would copy the state only when it is first read. The contract is the state at the time of the call.
+// Copies the state when `snapshot` is called, as the contract requires. A generator alone would copy it only on the
+// first read.
 export class Machine extends Recorder {
 	override snapshot(): Generator<Uint8Array> {
 		const frozen = new Recorder();
@@ -69,14 +70,15 @@ export const foreign = (content: string, newestIndex: number): ForeignSnapshot =
 /** An implementation of the log that must pass the same tests as the others. */
 export interface TestedEngine {
 	readonly name: string;
-	/** Creates a log that was not started, with no earlier data. */
+	/** Creates an empty log that has not been started. */
 	readonly make: <Result>(machine: StateMachine<Result>) => ReplicatedLog<Result>;
 	/** Resolves when a started log accepts proposals. */
 	readonly ready?: (log: ReplicatedLog<unknown>) => Promise<void>;
-	/** Whether a snapshot that the state machine refuses uses an index. */
+	/** Whether a snapshot that the state machine rejects still advances the index. */
 	readonly refusedUsesIndex: boolean;
 }
 
+/** Defines the tests that every implementation of `ReplicatedLog` must pass. */
 export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine): void {
 	async function started<Result>(machine: StateMachine<Result>): Promise<ReplicatedLog<Result>> {
 		const log = make(machine);
@@ -86,11 +88,12 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 	}
 
 	describe(name, () => {
-		it("applies in order and answers with index and result", async () => {
+		it("applies commands in order and returns their index and result", async () => {
 			const log = await started(new Machine());
 			const replies = await Promise.all(["a", "b", "c"].map((command) => log.propose(bytes(command))));
 			expect(replies.map(({ result }) => result)).toEqual(["did a", "did b", "did c"]);
 			expect(replies.map(({ index }) => index)).toEqual([2, 3, 4]);
+
 			expect(await log.barrier()).toBe(4);
 			expect(log.state()).toMatchObject({
 				role: "leader",
@@ -100,19 +103,22 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 				pendingCount: 0,
 			});
 			await log.verifyLeader();
+
 			await log.close();
 			await log.close();
 			await expect(log.propose(bytes("late"))).rejects.toMatchObject({ code: "LOG_CLOSED", retryable: true });
 		});
 
-		it("refuses before the start, what is too large, and everything once a command could not be applied", async () => {
+		it("rejects commands before it starts, oversized commands, and every command after one fails to apply", async () => {
 			const log = make(new Machine());
 			await expect(log.propose(bytes("early"))).rejects.toMatchObject({ code: "LOG_CLOSED" });
+
 			await log.start();
 			await ready?.(log);
 			await expect(log.propose(new Uint8Array(entrySizeBytesMax + 1))).rejects.toMatchObject({
 				code: "ENTRY_TOO_LARGE",
 			});
+
 			await log.propose(bytes("fine"));
 			await expect(log.propose(bytes("poison"))).rejects.toMatchObject({ code: "LOG_FAILED" });
 			await expect(log.propose(bytes("fine"))).rejects.toMatchObject({ code: "LOG_FAILED" });
@@ -127,8 +133,10 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 			const machine = new List();
 			const log = await started(machine);
 			for (const command of ["a", "b", "c"]) await log.propose(bytes(command));
+
 			expect(await log.restore(foreign('["x"]', given.newestIndex))).toBe(given.expected);
 			expect(machine.items).toEqual(["x"]);
+
 			expect(await log.propose(bytes("d"))).toEqual({ index: given.expected + 1, result: 2 });
 			await log.close();
 		});
@@ -137,6 +145,7 @@ export function testEngine({ name, make, ready, refusedUsesIndex }: TestedEngine
 			const machine = new List();
 			const log = await started(machine);
 			await log.propose(bytes("a"));
+
 			await expect(log.restore(foreign("[", 900))).rejects.toMatchObject({ code: "SNAPSHOT_INVALID" });
 			expect(machine.items).toEqual(["a"]);
 			expect((await log.propose(bytes("b"))).index).toBe(refusedUsesIndex ? 902 : 3);

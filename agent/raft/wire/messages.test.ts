@@ -85,7 +85,9 @@ describe("the recorded bytes", () => {
 		expect(reader.leftBytes).toBe(0);
 		expect(hexOf(encode(string, input["error"] as string)) + hexOf(encode(codec, value))).toBe(hex);
 		if (input["error"] !== "") {
-			expect(decodeResponse(kind, new Reader(bytesOf(hex)))).toMatchObject({ message: "the peer refused: boom" });
+			expect(decodeResponse(kind, new Reader(bytesOf(hex)))).toMatchObject({
+				message: "the peer rejected the request: boom",
+			});
 			return;
 		}
 		const response = decodeResponse(kind, new Reader(bytesOf(hex))) as Response;

@@ -15,9 +15,9 @@ import {
 	wireVoteResponse,
 } from "./structs.ts";
 
-/** The first byte of a request is the index in this list. */
+/** The first byte of a request is its index in this list. */
 const requestTypes = ["append", "vote", "snapshot", "timeout-now", "pre-vote"] as const;
-/** Numbers of the entry types. 2 and 3 belong to an old protocol, and 64 exists only in disco. */
+/** The wire numbers of the entry types. 2 and 3 belong to an old protocol version, and 64 exists only in disco. */
 const entryTypeNumbers: Readonly<Record<EntryType, number>> = {
 	command: 0,
 	"no-op": 1,
@@ -28,8 +28,8 @@ const entryTypeNumbers: Readonly<Record<EntryType, number>> = {
 const entryTypes = new Map(Object.entries(entryTypeNumbers).map(([type, number]) => [number, type as EntryType]));
 
 /**
- * Follows the ID in the votes of a server that is catching up. Version 0.3.0 would ignore a new field, but it treats an unknown ID as that of a
- * server without data.
+ * Appended to the ID in the votes of a server that is catching up. Version 0.3.0 would ignore a new field, but it
+ * treats an unknown ID as a server without data.
  */
 const catchingUpSuffix = "/catching-up";
 
@@ -46,10 +46,14 @@ export interface ReceivedRequest {
 	readonly stateSizeBytes: number;
 }
 
-/** Encodes a request as a type byte and a struct. `stateSizeBytes` is the size of the state that follows a snapshot request. */
+/**
+ * Encodes a request as a type byte and a struct. `stateSizeBytes` is the size of the state that follows a snapshot
+ * request.
+ */
 export function encodeRequest(request: Request, stateSizeBytes = 0): Uint8Array {
 	const header = headerOf(request.from);
 	const type = requestTypes.indexOf(request.kind);
+
 	switch (request.kind) {
 		case "append":
 			return encode(
@@ -107,13 +111,14 @@ export function encodeRequest(request: Request, stateSizeBytes = 0): Uint8Array 
 }
 
 /**
- * Decodes a request. Fails with `MSGPACK_TRUNCATED` (more bytes are needed), `MSGPACK_INVALID` or `RAFT_REQUEST_UNKNOWN` (unknown type
- * byte).
+ * Decodes a request. Fails with `MSGPACK_TRUNCATED` (more bytes are needed), `MSGPACK_INVALID` or
+ * `RAFT_REQUEST_UNKNOWN` (unknown type byte).
  */
 export function decodeRequest(type: number, reader: Reader): ReceivedRequest {
 	const kind = requestTypes[type];
 	if (kind === undefined)
 		throw new DiscoError("RAFT_REQUEST_UNKNOWN", `unexpected command: Raft request of unknown type ${type}`);
+
 	switch (kind) {
 		case "append": {
 			const wire = wireAppendRequest.read(reader);
@@ -148,8 +153,9 @@ export function decodeRequest(type: number, reader: Reader): ReceivedRequest {
 function snapshotRequest(reader: Reader): ReceivedRequest {
 	const wire = wireSnapshotRequest.read(reader);
 	if (wire.SnapshotVersion !== snapshotVersion)
-		throw invalid(`snapshot version ${wire.SnapshotVersion}; this disco knows ${snapshotVersion}`);
-	if (wire.Size < 0) throw invalid(`a snapshot of ${wire.Size} bytes`);
+		throw invalid(`unsupported snapshot version ${wire.SnapshotVersion}; expected ${snapshotVersion}`);
+	if (wire.Size < 0) throw invalid(`negative snapshot size ${wire.Size}`);
+
 	const request: SnapshotRequest = {
 		kind: "snapshot",
 		term: wire.Term,
@@ -164,12 +170,13 @@ function snapshotRequest(reader: Reader): ReceivedRequest {
 	return { request, stateSizeBytes: wire.Size };
 }
 
-/** Encodes a response as an error text (empty if there is no error) and a struct. */
+/** Encodes a response as an error message (empty on success) and a struct. */
 export function encodeResponse(kind: Request["kind"], self: Peer, response: Response, error = ""): Uint8Array {
 	const header = headerOf(response.isCatchingUp ? { ...self, id: self.id + catchingUpSuffix } : self);
 	const { term: Term, success, lastIndex, noRetryBackoff } = response;
 	const writer = new Writer();
 	writer.string(error);
+
 	switch (kind) {
 		case "append":
 			wireAppendResponse.write(writer, {
@@ -196,13 +203,15 @@ export function encodeResponse(kind: Request["kind"], self: Peer, response: Resp
 }
 
 /**
- * Decodes a response. Returns `RAFT_PEER_ERROR` with the peer's text if the peer reports an error. Fails with `MSGPACK_TRUNCATED` or
- * `MSGPACK_INVALID`.
+ * Decodes a response. If the peer reports an error, returns `RAFT_PEER_ERROR` with the peer's message. Fails with
+ * `MSGPACK_TRUNCATED` or `MSGPACK_INVALID`.
  */
 export function decodeResponse(kind: Request["kind"], reader: Reader): Response | DiscoError {
 	const error = string.read(reader);
 	const response = responseOf(kind, reader);
-	return error === "" ? response : new DiscoError("RAFT_PEER_ERROR", `the peer refused: ${error}`, { retryable: true });
+	return error === ""
+		? response
+		: new DiscoError("RAFT_PEER_ERROR", `the peer rejected the request: ${error}`, { retryable: true });
 }
 
 function responseOf(kind: Request["kind"], reader: Reader): Response {
@@ -239,7 +248,7 @@ function voteResponse(
 	return { term: wire.Term, success: wire.Granted, lastIndex: 0, noRetryBackoff: false, ...senderOf(wire) };
 }
 
-/** Returns the ID of the server that answered. Older versions of Consul do not send it. */
+/** Decodes the ID of the server that replied. Older versions of Consul do not send it. */
 function senderOf({ ID }: { readonly ID: Uint8Array | null }): Pick<Response, "from" | "isCatchingUp"> {
 	if (ID === null || ID.length === 0) return {};
 	const from = decoder.decode(ID);
@@ -278,9 +287,9 @@ function wireLogOf({ index, term, type, data, configuration }: Entry): WireLog {
 /** Decodes an entry. Copies its data, because the entry outlives the buffer that it came in. */
 function entryOf({ Index: index, Term: term, Type, Data, Extensions }: WireLog): Entry {
 	const type = entryTypes.get(Type);
-	if (type === undefined) throw invalid(`entry ${index} is of unknown type ${Type}`);
+	if (type === undefined) throw invalid(`entry ${index} has unknown type ${Type}`);
 	if (Extensions !== null && Extensions.length > 0)
-		throw invalid(`entry ${index} is a part of a larger one (extensions), which disco never writes`);
+		throw invalid(`entry ${index} is a chunk of a larger entry (it has extensions), which disco never writes`);
 	if (type === "configuration") return { index, term, type, data: empty, configuration: decodeConfiguration(Data) };
 	return { index, term, type, data: Data?.slice() ?? empty };
 }
@@ -290,7 +299,7 @@ function headerOf({ id, address }: Peer) {
 }
 
 function peerOf({ ID, Addr }: { readonly ID: Uint8Array | null; readonly Addr: Uint8Array | null }): Peer {
-	if (ID === null || Addr === null) throw invalid("id or address of the sender is missing");
+	if (ID === null || Addr === null) throw invalid("the sender's ID or address is missing");
 	return { id: decoder.decode(ID), address: decoder.decode(Addr) };
 }
 

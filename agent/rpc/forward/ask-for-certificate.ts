@@ -6,14 +6,20 @@ import { RpcStream } from "../wire/rpc-stream.ts";
 
 const replyMsMax = 10_000;
 
-/** The first certificate of a client agent (`auto_encrypt`), and how to recognise servers. Certificates are PEM. */
+/**
+ * A client agent's first certificate (`auto_encrypt`), and what it needs to verify servers. Certificates are in PEM
+ * format.
+ */
 export interface FirstCertificate {
 	readonly certificate: string;
 	readonly authorities: readonly string[];
 	readonly verifyServerHostname: boolean;
 }
 
-/** Sends a certificate signing request on a connection that began with `firstBytes.tlsWithoutCertificate`. Fails as `RpcStream.call` does. */
+/**
+ * Sends a certificate signing request on a connection that began with `firstBytes.tlsWithoutCertificate`. Fails as
+ * `RpcStream.call` does.
+ */
 export async function askForCertificate(
 	connection: Connection,
 	request: { readonly csr: string; readonly datacenter: string; readonly token: string },
@@ -22,6 +28,7 @@ export async function askForCertificate(
 	const stream = new RpcStream(new ConnectionStream(connection), createDeadlines(clock));
 	const argument = { CSR: request.csr, Datacenter: request.datacenter, Token: request.token };
 	const reply = await stream.call(methods.autoEncryptSign, argument, { timeoutMs: replyMsMax });
+
 	const roots = (reply.ConnectCARoots.Roots ?? []).map(({ RootCert: root }) => root);
 	return {
 		certificate: reply.IssuedCert.CertPEM,

@@ -9,35 +9,40 @@ import { readReply } from "../wire/message-parser.ts";
 import type { CalledMethod, Method, ServedCall, ServedMethod } from "../wire/rpc.ts";
 import type { ReplyCache } from "./reply-cache.ts";
 
-/** The wait of a blocking query that does not name one, and the longest wait. */
+/** The default and maximum wait time of a blocking query. */
 const waitDefaultMs = 300_000;
 const waitMaxMs = 600_000;
 const nanosecondsPerMs = 1e6;
-/** A reply up to this size is a short list. */
+/** A reply up to this size counts as a short list, which servers do not filter. */
 const shortBytesMax = 64 * 1024;
 
 export interface CallKind {
-	/** A read may be repeated after its connection was lost. */
+	/** A read may be retried after its connection is lost. */
 	readonly isRead: boolean;
-	/** How long the server may wait before it answers. */
+	/** How long the server may wait before it replies. */
 	readonly waitMs: number;
 	readonly signal?: EndSignal | undefined;
-	/** Only the leader can answer, so any other server would forward the call. */
+	/** Whether only the leader can handle the call, so that any other server would have to forward it. */
 	readonly isForLeader?: boolean;
 }
 
-/** Sends a call to the server that should answer it. */
+/** Sends a call to the server that should handle it. */
 export interface Caller {
 	/**
-	 * Requests that do not name a datacenter are sent with this one, because Consul's servers store the name in a registration as it
-	 * is.
+	 * The datacenter to send in requests that do not specify one. It cannot be left empty, because Consul's servers store
+	 * the value verbatim in registrations.
 	 */
 	readonly datacenter: string;
-	/** The last answers to earlier requests; without it, none are cached. */
+	/** Caches the replies to earlier requests. Without it, nothing is cached. */
 	readonly cache?: ReplyCache;
-	/** Returns `host:port` of the server that would be asked now. Fails with `NO_LEADER` or `SERVERS_UNKNOWN`. */
+	/**
+	 * Returns the `host:port` of the server that the next call would go to. Fails with `NO_LEADER` or `SERVERS_UNKNOWN`.
+	 */
 	address(): string;
-	/** Fails with the server's error, or with `NO_LEADER`, `SERVERS_UNKNOWN`, `CALL_TIMEOUT`, `WAIT_ABORTED`, `CONNECTION_LOST`. */
+	/**
+	 * Fails with the server's error, or with `NO_LEADER`, `SERVERS_UNKNOWN`, `CALL_TIMEOUT`, `WAIT_ABORTED`,
+	 * `CONNECTION_LOST`.
+	 */
 	call<Argument, Reply>(method: CalledMethod<Argument, Reply>, argument: Argument, kind: CallKind): Promise<Reply>;
 }
 
@@ -50,13 +55,17 @@ type Question<Argument, Reply, Value> = Asked<Argument> &
 interface Asked<Argument> {
 	readonly fields: Partial<Argument>;
 	readonly options: ReadOptions;
-	/** Given for lists, so that the same bytes result in the same object. It says what `take` does in addition to what the fields say. */
+	/**
+	 * Set for lists, so that identical reply bytes yield the same object. It must identify anything that `take` depends
+	 * on beyond `fields`.
+	 */
 	readonly cacheKey?: string;
 }
 
 /**
- * Sends a read to a server; `take` extracts the value from the reply, or `takeInSteps` if that can take long. If the answer is
- * older than the options allow, the leader is asked instead, because Consul's servers leave this check to the caller.
+ * Sends a read to a server. `take` extracts the value from the reply, or `takeInSteps` if that can take long. If the
+ * result is staler than the options allow, the read is retried on the leader, because Consul's servers leave this check
+ * to the caller.
  */
 export async function ask<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
@@ -66,16 +75,17 @@ export async function ask<Argument extends ReadArgument, Reply extends QueryMeta
 	const { options } = question;
 	const reply = await askOnce(caller, method, question);
 	if (options.consistency !== "stale" || !isTooOld(reply, options.maxStaleMs)) return reply;
-	// A blocking query has already waited.
+
+	// Do not block again, because the first attempt has already waited.
 	return askOnce(caller, method, { ...question, options: { ...options, minIndex: 0, consistency: "default" } });
 }
 
-/** Returns the argument of a call for an attempt that may wait this long. */
+/** Sets the wait time in the argument of a blocking query. */
 export function withWait<Argument>(argument: Argument, waitMs: number): Argument {
 	return waitMs === 0 ? argument : { ...argument, MaxQueryTime: Math.round(waitMs * nanosecondsPerMs) };
 }
 
-/** Returns whether the answering server had not heard from the leader for longer than allowed. */
+/** Returns whether the server that replied had been out of contact with the leader for longer than allowed. */
 export function isTooOld(reply: unknown, maxStaleMs: number | undefined): boolean {
 	if (maxStaleMs === undefined || typeof reply !== "object" || reply === null) return false;
 	return "lastContactMs" in reply && Number(reply.lastContactMs) > maxStaleMs;
@@ -84,20 +94,24 @@ export function isTooOld(reply: unknown, maxStaleMs: number | undefined): boolea
 async function askOnce<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	caller: Caller,
 	method: Method<Argument, Reply>,
-	asked: Question<Argument, Reply, Value>,
+	question: Question<Argument, Reply, Value>,
 ): Promise<Result<Value>> {
-	const { fields, options, cacheKey } = asked;
+	const { fields, options, cacheKey } = question;
 	const { cache } = caller;
 	if (cacheKey === undefined || cache === undefined)
-		return inSlices(answerOf(asked, await askRaw(caller, method, fields, options)), nodeClock);
-	// Tokens with different rights get different answers. If they shared a place, each would replace the other's.
-	const question = JSON.stringify([method.name, cacheKey, fields, options.token]);
-	// Servers leave short lists unfiltered, so all filters share a place for them.
-	const placeOf = ({ length }: Uint8Array) => (length > shortBytesMax ? question + (options.filter ?? "") : question);
-	function* decoded(encoded: Uint8Array): Steps<Result<Value>> {
-		return yield* answerOf(asked, yield* readReply(method.reply, encoded));
+		return inSlices(answerOf(question, await askRaw(caller, method, fields, options)), nodeClock);
+
+	// The key includes the token, because tokens with different permissions get different replies and would evict each
+	// other's.
+	const baseKey = JSON.stringify([method.name, cacheKey, fields, options.token]);
+	// Servers do not filter short lists, so all filters share one cache entry for them.
+	const keyFor = ({ length }: Uint8Array) => (length > shortBytesMax ? baseKey + (options.filter ?? "") : baseKey);
+
+	function* decode(encoded: Uint8Array): Steps<Result<Value>> {
+		return yield* answerOf(question, yield* readReply(method.reply, encoded));
 	}
-	const reply = { readEncoded: (encoded: Uint8Array) => cache.answerTo(placeOf(encoded), encoded, decoded) };
+
+	const reply = { readEncoded: (encoded: Uint8Array) => cache.getOrDecode(keyFor(encoded), encoded, decode) };
 	return askRaw(caller, { name: method.name, argument: method.argument, reply }, fields, options);
 }
 
@@ -114,7 +128,7 @@ function* answerOf<Argument, Reply extends QueryMeta, Value>(
 	};
 }
 
-/** Like `ask`, for replies without the metadata that other answers to reads have. */
+/** Like `sendRead`, for replies that lack the usual query metadata. */
 export function askRaw<Argument extends ReadArgument, Reply>(
 	caller: Caller,
 	method: CalledMethod<Argument, Reply>,
@@ -127,6 +141,7 @@ export function askRaw<Argument extends ReadArgument, Reply>(
 	return caller.call(method, argument, { isRead: true, waitMs: minIndex === 0 ? 0 : maxWaitMs, signal, isForLeader });
 }
 
+/** Sends a write to a server, preferably straight to the leader. */
 export function command<Argument extends WriteArgument, Reply>(
 	caller: Caller,
 	method: Method<Argument, Reply>,
@@ -137,7 +152,7 @@ export function command<Argument extends WriteArgument, Reply>(
 	return caller.call(method, argument, { isRead: false, waitMs: 0, isForLeader: isOwn(caller, datacenter) });
 }
 
-/** Returns whether a call is for this datacenter. The leader of another one is found by the server that receives the call. */
+/** Returns whether a call is for this datacenter. For another datacenter, the receiving server finds the leader. */
 function isOwn(caller: Caller, datacenter: string): boolean {
 	return datacenter === "" || datacenter === caller.datacenter;
 }
@@ -156,7 +171,7 @@ function queryFields(options: ReadOptions, own: string): Partial<ReadArgument> {
 	};
 }
 
-/** Returns a method that answers the requests of `ask`. */
+/** Creates the server side of a read method, which handles the requests from `sendRead`. */
 export function servedRead<Argument extends ReadArgument, Reply extends QueryMeta, Value>(
 	method: Method<Argument, Reply>,
 	act: (argument: Argument, options: ReadOptions) => Promise<Result<Value>>,
@@ -164,13 +179,16 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 ): ServedMethod<Argument> {
 	const encodedLists = new WeakMap<object, EncodedList>();
 
-	/** The metadata and the other fields are the complete reply. */
-	const replyOf = (reply: Result<Value>) => Object.assign(metaOf(reply), fieldsOf(reply.value)) as unknown as Reply;
+	/** A complete reply consists of the query metadata and the value's fields. */
+	const replyOf = (result: Result<Value>) => Object.assign(metaOf(result), fieldsOf(result.value)) as unknown as Reply;
 	const partsOf = (reply: Reply) => inSlices(allParts(encodeInParts(method.reply, reply)), nodeClock);
 
-	/** Encodes an answer. A list that is the same object as before is not encoded again. */
-	function encodedList(reply: Result<Value>, list: object): EncodedList["parts"] {
-		const { index, knownLeader, lastContactMs, filteredByAcls } = reply;
+	/**
+	 * Encodes the reply for a list. Reuses the previous encoding if the list is the same object and the metadata is
+	 * unchanged.
+	 */
+	function encodedList(result: Result<Value>, list: object): EncodedList["parts"] {
+		const { index, knownLeader, lastContactMs, filteredByAcls } = result;
 		const cached = encodedLists.get(list);
 		if (
 			cached?.index === index &&
@@ -179,7 +197,8 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 			cached.filteredByAcls === filteredByAcls
 		)
 			return cached.parts;
-		const parts = partsOf(replyOf(reply));
+
+		const parts = partsOf(replyOf(result));
 		encodedLists.set(list, { index, knownLeader, lastContactMs, filteredByAcls, parts });
 		if (parts instanceof Promise) parts.catch(() => encodedLists.delete(list));
 		return parts;
@@ -192,11 +211,13 @@ export function servedRead<Argument extends ReadArgument, Reply extends QueryMet
 		async answer(argument, call) {
 			const response = await act(argument, readOptionsOf(argument, call));
 			const { value } = response;
+
 			if (!Array.isArray(value) && !(value instanceof Map)) {
 				const reply = replyOf(response);
 				if (method.reply.long?.is(reply) === true) return partsOf(reply);
 				return (writer) => method.reply.write(writer, reply);
 			}
+
 			const parts = await encodedList(response, value);
 			const [only] = parts;
 			// The header and a short reply are sent together.
@@ -245,10 +266,12 @@ export function readOptionsOf(argument: ReadArgument, { signal }: ServedCall): R
 	const { Datacenter, Token, AllowStale, RequireConsistent, MaxStaleDuration, MinQueryIndex, MaxQueryTime, Filter } =
 		argument;
 	const waitMs = MaxQueryTime / nanosecondsPerMs;
+	const staleOrDefault = AllowStale ? "stale" : "default";
+
 	return {
 		datacenter: Datacenter,
 		token: Token,
-		consistency: RequireConsistent ? "consistent" : AllowStale ? "stale" : "default",
+		consistency: RequireConsistent ? "consistent" : staleOrDefault,
 		maxStaleMs: AllowStale && MaxStaleDuration > 0 ? MaxStaleDuration / nanosecondsPerMs : undefined,
 		minIndex: MinQueryIndex,
 		maxWaitMs: waitMs <= 0 ? waitDefaultMs : Math.min(waitMs, waitMaxMs),

@@ -9,12 +9,15 @@ import { createLeaderChoice } from "./leader-choice.ts";
 import { createReplyCache } from "./reply-cache.ts";
 import type { Servers } from "./servers.ts";
 
-/** Limits a call without a wait. A call with a wait may take the wait, a sixteenth of it (the server's jitter) and the grace period. */
+/**
+ * The timeout for a non-blocking call. A blocking query gets its wait time, plus a sixteenth of it (the server's
+ * jitter), plus the grace period.
+ */
 const callTimeoutMs = 60_000;
 const waitGraceMs = 7_000;
 /**
- * A client chooses another server every two to three minutes. In large datacenters it does so less often, so that about 64 agents a
- * second choose each server.
+ * A client switches to another server every two to three minutes. In large datacenters it does so less often, so that
+ * each server gets about 64 switching agents per second.
  */
 const rebalanceMsMin = 120_000;
 const rebalancesPerSecond = 64;
@@ -33,7 +36,7 @@ export interface ChoosingDependencies {
 	readonly clock: Clock;
 	readonly random: Random;
 	readonly logger: Logger;
-	/** Returns `host:port` of every server that gossip reports as alive. */
+	/** Returns the `host:port` of every server that gossip reports as alive. */
 	readonly servers: () => readonly string[];
 	/** Returns the number of agents in the datacenter. */
 	readonly memberCount?: () => number;
@@ -45,11 +48,12 @@ export interface ChoosingCaller extends Caller {
 }
 
 /**
- * Returns the caller of a client agent. Calls go to the first server of a shuffled list. A server that cannot be reached, or that
- * knows no leader, moves to the end. The list is shuffled again from time to time, so that agents also use servers that joined later.
+ * Creates the caller for a client agent. Calls go to the first server in a shuffled list. A server that is unreachable
+ * or has no leader moves to the end. The list is reshuffled periodically, so that agents also use servers that joined
+ * later.
  *
- * Calls that only the leader can answer go to the leader itself while it is known and answers, because any other server would forward
- * them.
+ * Calls that only the leader can handle go straight to the leader as long as it is known and reachable, because any
+ * other server would have to forward them.
  */
 export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller {
 	const { connections, clock, random, logger } = deps;
@@ -61,33 +65,37 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 	let orderedMs = Number.NEGATIVE_INFINITY;
 	let timer = clock.after(nextRebalanceMs(), rebalance);
 
-	/** Returns the known servers in the order of preference. Earlier ones keep their order, and new ones follow in random order. */
+	/**
+	 * Returns the known servers in order of preference. Existing servers keep their order, and new ones follow in random
+	 * order.
+	 */
 	function current(): readonly string[] {
 		const nowMs = clock.monotonicMs();
 		if (nowMs - orderedMs < serversAgeMsMax && order.length > 0) return order;
 		orderedMs = nowMs;
+
 		const known = deps.servers();
 		if (known.length === order.length && order.every((each) => known.includes(each))) return order;
-		const stayed = order.filter((each) => known.includes(each));
-		order = [
-			...stayed,
-			...shuffle(
-				known.filter((each) => !stayed.includes(each)),
-				random,
-			),
-		];
+
+		const retained = order.filter((each) => known.includes(each));
+		const added = known.filter((each) => !retained.includes(each));
+		order = [...retained, ...shuffle(added, random)];
+
 		connections.keepOnly(order);
 		for (const each of warnedMs.keys()) if (!order.includes(each)) warnedMs.delete(each);
 		return order;
 	}
 
-	/** Warns at most once in a while about each server, because every waiting request tries it again and again. */
+	/**
+	 * Logs an unreachable server. Warnings are rate-limited per server, because every waiting request keeps retrying it.
+	 */
 	function noteUnreachable(address: string, method: string, error: unknown): void {
 		const nowMs = clock.monotonicMs();
 		const isQuiet = nowMs - (warnedMs.get(address) ?? Number.NEGATIVE_INFINITY) < quietMs;
 		if (!isQuiet) warnedMs.set(address, nowMs);
+
 		const fields = { server: address, method, error: errorMessage(error) };
-		logger[isQuiet ? "debug" : "warn"]("a server does not answer; trying the next one", fields);
+		logger[isQuiet ? "debug" : "warn"]("a server is not responding; trying the next one", fields);
 	}
 
 	function moveToEnd(address: string): void {
@@ -105,7 +113,7 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 		void chooseAnew();
 	}
 
-	/** Shuffles the servers, and puts the first one that answers a ping in front. */
+	/** Shuffles the servers, and moves the first one that responds to a ping to the front. */
 	async function chooseAnew(): Promise<void> {
 		const shuffled = shuffle(current(), random);
 		for (const address of shuffled) {
@@ -114,12 +122,12 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 				order = [address, ...shuffled.filter((each) => each !== address)];
 				return;
 			} catch (error) {
-				logger.debug("a server does not answer a ping", { server: address, error: errorMessage(error) });
+				logger.debug("a server did not respond to a ping", { server: address, error: errorMessage(error) });
 			}
 		}
 	}
 
-	/** Fails with `SERVERS_UNKNOWN`. */
+	/** Returns the server to call next. Fails with `SERVERS_UNKNOWN`. */
 	function chosen(): string {
 		const [address] = current();
 		if (address !== undefined) return address;
@@ -140,7 +148,7 @@ export function createChoosingCaller(deps: ChoosingDependencies): ChoosingCaller
 					return await connections.call(address, method, withWait(argument, waitMs), options);
 				} catch (error) {
 					if (isUnreachable(error)) noteUnreachable(address, method.name, error);
-					// A server without a leader may be cut off from other servers that have one.
+					// A server without a leader may be partitioned from other servers that have one.
 					if (isUnreachable(error) || errorCode(error) === "NO_LEADER") moveToEnd(address);
 					throw error;
 				}

@@ -21,39 +21,46 @@ export interface ForwardingOptions {
 	readonly logger: Logger;
 	/** This agent's datacenter. */
 	readonly datacenter: string;
-	/** A server's own endpoints, which fail with `NO_LEADER` if only the leader may answer. Undefined on a client agent. */
+	/**
+	 * A server's own endpoints, which fail with `NO_LEADER` for calls that only the leader may handle. Undefined on a
+	 * client agent.
+	 */
 	readonly own: GuardedEndpoints | undefined;
-	/** Returns whether this server leads and its state is complete. Then `own` answers everything. */
+	/** Returns whether this server is the leader and its state is up to date. If so, `own` handles every call. */
 	readonly leads: () => boolean;
-	/** Returns `host:port` of the leader's server port, or an empty string if it is unknown. Called only on a server. */
+	/**
+	 * Returns the `host:port` of the leader's server port, or an empty string if it is unknown. Called only on a server.
+	 */
 	readonly leaderAddress: () => string;
-	/** Returns `host:port` of every server that gossip reports as alive, without this one. A client chooses one of them. */
+	/** Returns the `host:port` of every other server that gossip reports as alive. A client chooses one of them. */
 	readonly servers: () => readonly string[];
 	/** Returns the number of agents in the datacenter, which determines how often a client chooses another server. */
 	readonly memberCount?: () => number;
-	/** A client agent's own endpoints for user events, because gossip carries these. Those of a server are in `own`. */
+	/** A client agent's own endpoints for user events, which travel by gossip. On a server they are part of `own`. */
 	readonly event: GuardedEvents | undefined;
-	/** Time during which a call is repeated while the datacenter has no leader. */
+	/** How long a call is retried while the datacenter has no leader. */
 	readonly holdTimeoutMs?: number;
-	/** Resolves when this server has the policies, roles and tokens up to an index. Given only on servers. */
+	/** Resolves once this server has stored the policies, roles and tokens up to `index`. Set only on servers. */
 	readonly untilAclStored?: (index: number) => Promise<void>;
 }
 
 export interface ForwardingEndpoints extends GuardedEndpoints {
-	/** Asks a server to spread a user event in the named datacenter. Only client agents have this. */
+	/** Asks a server to broadcast a user event in the given datacenter. Only client agents have this. */
 	readonly spreadEvent?: (datacenter: string, event: EncodedEvent) => Promise<void>;
 	/** Closes the connections. Calls in progress fail with `CONNECTION_LOST`. */
 	close(): Promise<void>;
 }
 
 /**
- * Returns the endpoints of an agent that does not answer everything itself: a client's calls go to a server, and a follower's to the
- * leader. They answer as `createServerEndpoints` does, except for the fields that are not sent between agents (see `endpoints.ts`).
+ * Creates the endpoints for an agent that forwards calls: a client sends them to a server, and a follower to the
+ * leader. They behave like those from `createServerEndpoints`, except for the fields that are not sent between agents
+ * (see `endpoints.ts`).
  */
 export function createForwardingEndpoints(options: ForwardingOptions): ForwardingEndpoints {
 	const { own, event } = options;
 	const holdTimeoutMs = options.holdTimeoutMs ?? holdTimeoutMsDefault;
 	const connections = createServers(options);
+
 	if (own === undefined) {
 		const caller = createChoosingCaller({ ...options, holdTimeoutMs, connections });
 		return {
@@ -66,11 +73,13 @@ export function createForwardingEndpoints(options: ForwardingOptions): Forwardin
 			},
 		};
 	}
+
 	const remote = remoteEndpoints(createLeaderCaller({ ...options, connections }), options);
 	const { untilAclStored } = options;
 	const acl = untilAclStored === undefined ? remote.acl : answerWhenStored(remote.acl, untilAclStored);
 	const leader = { ...remote, acl };
 	const hold = createHold({ ...options, holdTimeoutMs });
+
 	return {
 		...routeToLeader({ own, leader, leads: options.leads, hold, clock: options.clock }),
 		...(event === undefined ? {} : { event }),

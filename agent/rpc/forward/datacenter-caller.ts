@@ -8,12 +8,12 @@ import { isUnreachable, mayTryAgain, restOfWait } from "./hold.ts";
 import { createReplyCache } from "./reply-cache.ts";
 import type { Servers } from "./servers.ts";
 
-/** No other server is tried after this time, because the caller has waited long enough. */
+/** After this long, no more servers are tried, because the caller has waited long enough. */
 const tryMsMax = 10_000;
 
 /**
- * Returns a caller for another datacenter. It calls one of the servers there, which finds its leader and, if necessary, waits for
- * one. If a server cannot be reached, the next one is tried immediately. If none is left, the call fails with
+ * Creates a caller for another datacenter. It calls one of the servers there, which finds its leader or waits for one.
+ * If a server is unreachable, the next one is tried immediately. When no servers are left, the call fails with
  * `DATACENTER_UNREACHABLE`.
  */
 export function createDatacenterCaller(parts: {
@@ -25,10 +25,16 @@ export function createDatacenterCaller(parts: {
 	readonly logger: Logger;
 }): Caller {
 	const { datacenter, router, connections, clock, logger } = parts;
-	/** The last logged failure of each server. A datacenter may be away for days, and is asked again and again. */
+	/**
+	 * The last failure logged for each server, to avoid repeating warnings: a datacenter may be unavailable for days
+	 * while calls keep coming.
+	 */
 	const logged = new Map<string, string>();
 
-	/** Repeats a read that waited while this agent replaced its connection: the server may be the only one of its datacenter. */
+	/**
+	 * Retries a read that was interrupted because this agent replaced its connection. The same server is used, because it
+	 * may be the only one in its datacenter.
+	 */
 	async function repeated<Reply>(read: () => Promise<Reply>): Promise<Reply> {
 		for (;;) {
 			try {
@@ -50,6 +56,7 @@ export function createDatacenterCaller(parts: {
 		async call(method, argument, { isRead, waitMs, signal }) {
 			const beganMs = clock.monotonicMs();
 			const untilMs = beganMs + tryMsMax;
+
 			const ask = (address: string) => {
 				const restMs = restOfWait(waitMs, clock.monotonicMs() - beganMs);
 				return connections.call(address, method, withWait(argument, restMs), {
@@ -57,6 +64,7 @@ export function createDatacenterCaller(parts: {
 					signal,
 				});
 			};
+
 			let failure: unknown;
 			for (const address of router.route(datacenter)) {
 				try {
@@ -64,23 +72,26 @@ export function createDatacenterCaller(parts: {
 					logged.delete(address);
 					return reply;
 				} catch (error) {
-					// The server answered with an error, or the caller cancelled: do not try another server.
+					// The server replied with an error, or the caller cancelled: do not try another server.
 					if (!isUnreachable(error)) throw error;
 					router.failed(datacenter, address);
+
 					const text = errorMessage(error);
 					const level = logged.get(address) === text ? "debug" : "warn";
 					logged.set(address, text);
-					logger[level]("a server of another datacenter does not answer", {
+					logger[level]("a server in another datacenter is not responding", {
 						datacenter,
 						server: address,
 						method: method.name,
 						error: text,
 					});
+
 					failure = error;
 					if (!mayTryAgain(error, isRead) || clock.monotonicMs() >= untilMs) break;
 				}
 			}
-			// The connection's own error code is not passed on, because it would tell the caller that this server cannot be reached.
+
+			// Hide the connection's error code, because the caller would take it to mean that this server is unreachable.
 			throw datacenterUnreachable(datacenter, errorMessage(failure), failure);
 		},
 	};

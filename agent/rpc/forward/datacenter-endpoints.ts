@@ -12,13 +12,16 @@ import { createServers, type Servers } from "./servers.ts";
 /** If a server does not accept a connection within this time, the next one is tried. */
 const connectTimeoutMs = 3_000;
 
-/** Other datacenters, and how a server reaches them. */
+/** Gives a server access to other datacenters. */
 export interface DatacenterEndpoints extends Datacenters {
 	/** Fails with `DATACENTER_UNKNOWN`. */
 	endpointsOf(datacenter: string): RemoteEndpoints;
 	/** Sends a user event to the agents of a datacenter. */
 	spreadEvent(datacenter: string, event: EncodedEvent): Promise<void>;
-	/** Called when the servers have changed. Closes connections to servers that are no longer alive, so that calls on them fail. */
+	/**
+	 * Called when the servers have changed. Closes connections to servers that are no longer alive, so that calls on them
+	 * fail.
+	 */
 	serversChanged(): void;
 	close(): Promise<void>;
 }
@@ -32,13 +35,13 @@ interface Other {
 
 export function createDatacenterEndpoints(parts: {
 	readonly datacenter: string;
-	/** Returns all known servers that have not left, including those of this datacenter. */
+	/** Returns all known servers that have not left, including those in this datacenter. */
 	readonly servers: () => readonly WanServer[];
 	/** Returns this server's own coordinate. */
 	readonly coordinate: () => Coordinate | undefined;
 	/** Returns the network for connections to that datacenter's servers. */
 	readonly networkTo: (datacenter: string) => Network;
-	/** Returns the token to send to other datacenters for one that a request has here. */
+	/** Maps a request's token to the token that is sent to other datacenters. */
 	readonly tokenElsewhere?: (token: string) => string;
 	readonly clock: Clock;
 	readonly random: Random;
@@ -51,6 +54,7 @@ export function createDatacenterEndpoints(parts: {
 	function other(datacenter: string): Other {
 		// Throws for unknown datacenters, so that requests cannot grow this map.
 		if (!others.has(datacenter)) router.route(datacenter);
+
 		let found = others.get(datacenter);
 		if (found === undefined) {
 			const { clock } = parts;
@@ -63,6 +67,7 @@ export function createDatacenterEndpoints(parts: {
 			found = { connections, caller, endpoints: remoteEndpoints(caller, { network, clock }) };
 			others.set(datacenter, found);
 		}
+
 		return found;
 	}
 

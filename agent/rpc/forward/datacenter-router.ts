@@ -5,14 +5,14 @@ import { type DatacenterCoordinates, datacenterUnknown } from "../../endpoints/i
 import type { Coordinate } from "../../state/index.ts";
 
 /**
- * The servers of a datacenter are shuffled again after this time (up to half of it longer), so that servers that joined later are
- * used, too.
+ * A datacenter's servers are reshuffled after 1 to 1.5 times this interval, so that servers that joined later are used
+ * too.
  */
 const orderMsMin = 120_000;
-/** Consul's name for the pool that has the servers of all datacenters. */
+/** Consul's name for the gossip pool that contains the servers of all datacenters. */
 const area = "wan";
 
-/** A server of any datacenter, including this one, as the WAN pool shows it. */
+/** A server in any datacenter, including this one, as the WAN pool reports it. */
 export interface WanServer {
 	/** Node name in its datacenter. */
 	readonly node: string;
@@ -20,21 +20,21 @@ export interface WanServer {
 	/** `host:port` of its server port. */
 	readonly address: string;
 	readonly isAlive: boolean;
-	/** Undefined until something was measured. */
+	/** Undefined until a round-trip time has been measured. */
 	readonly coordinate: Coordinate | undefined;
 }
 
-/** Knows the datacenters, their distances, and which of their servers to ask. It opens no connections. */
+/** Tracks the datacenters, their distances, and which of their servers to call. It opens no connections. */
 export interface DatacenterRouter {
-	/** Returns this datacenter first, then the others by the median of the distances to their servers, then by name. */
+	/** Returns this datacenter first, then the others sorted by the median distance to their servers, then by name. */
 	names(): readonly string[];
 	coordinates(): readonly DatacenterCoordinates[];
 	/**
-	 * Returns `host:port` of the servers to ask, one after the other. Fails with `DATACENTER_UNKNOWN`, or with
-	 * `DATACENTER_UNREACHABLE` if all servers of the datacenter have failed.
+	 * Returns the `host:port` of the servers to try, in order. Fails with `DATACENTER_UNKNOWN`, or with
+	 * `DATACENTER_UNREACHABLE` if all of the datacenter's servers have failed.
 	 */
 	route(datacenter: string): readonly string[];
-	/** Called when a server did not answer. It is asked last from now on. */
+	/** Called when a server did not respond. From now on it is tried last. */
 	failed(datacenter: string, address: string): void;
 }
 
@@ -65,23 +65,29 @@ export function createDatacenterRouter(parts: {
 		const from = parts.coordinate();
 		const all = byDatacenter();
 		if (!all.has(own)) all.set(own, []);
+
 		return [...all]
 			.map(([name, list]) => ({ name, seconds: name === own ? -1 : medianSeconds(from, list) }))
 			.sort((a, b) => (a.seconds === b.seconds ? (a.name < b.name ? -1 : 1) : a.seconds - b.seconds))
 			.map(({ name }) => name);
 	}
 
-	/** Returns the servers that are alive. Those that were listed before keep their order, and new ones follow in random order. */
+	/**
+	 * Returns the live servers in the order in which to try them. Existing servers keep their order, and new ones follow
+	 * in random order.
+	 */
 	function ordered(datacenter: string, alive: readonly string[]): readonly string[] {
 		const nowMs = clock.monotonicMs();
 		const before = orders.get(datacenter);
 		const isCurrent = before !== undefined && nowMs < before.untilMs;
+
 		const stayed = isCurrent ? before.addresses.filter((each) => alive.includes(each)) : [];
 		const come = shuffle(
 			alive.filter((each) => !stayed.includes(each)),
 			random,
 		);
 		const addresses = [...stayed, ...come];
+
 		const untilMs = isCurrent ? before.untilMs : nowMs + orderMsMin * (1 + random.next() / 2);
 		orders.set(datacenter, { addresses, untilMs });
 		return addresses;
@@ -105,8 +111,10 @@ export function createDatacenterRouter(parts: {
 				orders.delete(datacenter);
 				throw datacenterUnknown(datacenter);
 			}
+
 			const alive = known.filter(({ isAlive }) => isAlive).map(({ address }) => address);
 			if (alive.length > 0) return ordered(datacenter, alive);
+
 			orders.delete(datacenter);
 			throw datacenterUnreachable(datacenter, "all its servers have failed");
 		},
@@ -119,13 +127,16 @@ export function createDatacenterRouter(parts: {
 	};
 }
 
-/** Returns an error whose text begins like Consul's, because callers look for it. */
+/** Returns an error whose message begins like Consul's, because callers match on it. */
 export function datacenterUnreachable(datacenter: string, why: string, cause?: unknown): DiscoError {
 	const text = `Remote DC has no server currently reachable: ${datacenter}: ${why}`;
 	return new DiscoError("DATACENTER_UNREACHABLE", text, { retryable: true, cause });
 }
 
-/** Returns the median of the distances, or the upper of the two middle ones. A server without a coordinate is infinitely far away. */
+/**
+ * Returns the median distance (the upper middle value if the count is even). A server without a coordinate is
+ * infinitely far away.
+ */
 function medianSeconds(from: Coordinate | undefined, servers: readonly WanServer[]): number {
 	const distances = servers
 		.map(({ coordinate }) =>

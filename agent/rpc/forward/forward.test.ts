@@ -356,7 +356,8 @@ describe("the same answer", () => {
 			yield;
 			return {};
 		}
-		const answerTo = (question: string, encoded: Uint8Array) => withoutPause(cache.answerTo(question, encoded, make));
+		const answerTo = (question: string, encoded: Uint8Array) =>
+			withoutPause(cache.getOrDecode(question, encoded, make));
 		const small = answerTo("small", bytesOf(10, 1));
 		expect(answerTo("small", bytesOf(10, 1))).toBe(small);
 		const changed = answerTo("small", bytesOf(10, 2));

@@ -2,39 +2,44 @@ import type { Clock, Random } from "../../../lib/env/index.ts";
 import { DiscoError, errorCode } from "../../../lib/errors.ts";
 import type { EndSignal } from "../../endpoints/index.ts";
 
-/** A pause lasts at most the hold time divided by this, as in Consul. */
+/** A pause between attempts lasts at most the hold timeout divided by this, as in Consul. */
 const pauseParts = 16;
 
-/** With these errors nothing was sent, so the call was not executed. */
+/** These errors mean that nothing was sent, so the call was not executed. */
 const unsent: ReadonlySet<string> = new Set(["CONNECTION_REFUSED", "CONNECT_TIMEOUT"]);
-/** With these errors a server that does not lead (any more) refused the call before it did anything. */
+/** These errors mean that a server that is not (or no longer) the leader rejected the call before doing anything. */
 const refused: ReadonlySet<string> = new Set(["NO_LEADER", "LEADERSHIP_TRANSFERRING"]);
 const lost: ReadonlySet<string> = new Set(["CONNECTION_LOST", "CONNECTION_REPLACED", "STREAM_ENDED"]);
 
-/** Returns whether the call can be repeated without the risk that a write is executed twice. */
+/** Returns whether the call can be retried without the risk of executing a write twice. */
 export function mayTryAgain(error: unknown, isRead: boolean): boolean {
 	const code = errorCode(error) ?? "";
 	return refused.has(code) || unsent.has(code) || (isRead && lost.has(code));
 }
 
-/** Returns whether the server could not be reached or did not answer. */
+/** Returns whether the server could not be reached or did not reply. */
 export function isUnreachable(error: unknown): boolean {
 	const code = errorCode(error) ?? "";
 	return unsent.has(code) || lost.has(code) || code === "CALL_TIMEOUT";
 }
 
 /**
- * Returns the part of a blocking query's wait that is left for another attempt, because the client gives up soon after the wait that it asked
- * for. The rest is never 0, which means "the default" between agents.
+ * Returns how much of a blocking query's wait time is left for another attempt. A retry must not start the wait over,
+ * because the client gives up soon after the time that it asked for. For a blocking query the result is never 0, which
+ * between agents means "use the default".
  */
 export function restOfWait(waitMs: number, passedMs: number): number {
 	return waitMs === 0 ? 0 : Math.max(1, waitMs - passedMs);
 }
 
+/**
+ * Holds on to a call and retries it while there is no leader or the server is unreachable (Consul's
+ * `rpc_hold_timeout`).
+ */
 export interface Hold {
 	/**
-	 * Makes the attempt, and repeats it after pauses while that is safe and the time (`holdTimeoutMs` plus `waitMs`) is not over.
-	 * Fails with the error of the last attempt, or with `WAIT_ABORTED`.
+	 * Runs `attempt`, and retries it after a pause as long as that is safe and the time (`holdTimeoutMs` plus `waitMs`)
+	 * has not run out. Fails with the error of the last attempt, or with `WAIT_ABORTED`.
 	 */
 	run<Value>(
 		attempt: () => Promise<Value>,
@@ -49,7 +54,7 @@ export function createHold(parts: {
 }): Hold {
 	const { clock, random, holdTimeoutMs } = parts;
 
-	/** Resolves after a random time of up to a sixteenth of the hold time, or immediately when the caller has gone. */
+	/** Resolves after a random time of up to a sixteenth of the hold timeout, or as soon as the caller aborts. */
 	function pause(signal: EndSignal | undefined): Promise<void> {
 		return new Promise((resolve) => {
 			const done = () => {
@@ -71,8 +76,9 @@ export function createHold(parts: {
 				} catch (error) {
 					if (!mayTryAgain(error, isRead) || clock.monotonicMs() >= untilMs) throw error;
 				}
+
 				await pause(signal);
-				if (signal?.aborted === true) throw new DiscoError("WAIT_ABORTED", "the wait was ended", { retryable: true });
+				if (signal?.aborted === true) throw new DiscoError("WAIT_ABORTED", "the wait was aborted", { retryable: true });
 			}
 		},
 	};

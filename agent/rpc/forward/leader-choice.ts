@@ -4,25 +4,31 @@ import type { Logger } from "../../../lib/log/index.ts";
 import { methods } from "../wire/methods.ts";
 import type { Servers } from "./servers.ts";
 
-/** While it makes calls for the leader, a client asks a server this often which one leads. An idle client does not ask. */
+/**
+ * How often a client asks a server who the leader is, as long as it is making calls for the leader. An idle client does
+ * not ask.
+ */
 const askEachMs = 5_000;
 const askTimeoutMs = 5_000;
 
-/** Chooses the server for the calls that only the leader can answer, because any other server would forward them. */
+/** Tracks the leader, so that calls that only it can handle do not have to be forwarded by another server. */
 export interface LeaderChoice {
-	/** Returns `host:port` of the leader, or undefined if it is unknown or did not answer a ping. Then any server is asked. */
+	/**
+	 * Returns the leader's `host:port`, or undefined if it is unknown or did not respond to a ping. In that case, any
+	 * server is used.
+	 */
 	current(): string | undefined;
-	/** Called when the chosen server did not answer or no longer leads. */
+	/** Called when the tracked server did not respond or is no longer the leader. */
 	failed(): void;
 }
 
-/** Returns a choice that may be out of date. That does no harm, because a former leader forwards the calls. */
+/** Creates a tracker. Its result may be out of date, which is harmless because a previous leader forwards the calls. */
 export function createLeaderChoice(parts: {
 	readonly datacenter: string;
 	readonly connections: Servers;
 	readonly clock: Clock;
 	readonly logger: Logger;
-	/** Returns `host:port` of the servers that can be asked. */
+	/** Returns the `host:port` of each available server. */
 	readonly servers: () => readonly string[];
 }): LeaderChoice {
 	const { datacenter, connections, clock, logger, servers } = parts;
@@ -33,14 +39,16 @@ export function createLeaderChoice(parts: {
 	async function ask(server: string): Promise<void> {
 		isAsking = true;
 		askAtMs = clock.monotonicMs() + askEachMs;
+
 		try {
 			const question = { ...methods.leader.argument.zero, Datacenter: datacenter };
 			const told = await connections.call(server, methods.leader, question, { timeoutMs: askTimeoutMs });
 			leader = servers().includes(told) ? await reachable(told) : undefined;
 		} catch (error) {
 			leader = undefined;
-			logger.debug("a server does not say which server leads", { server, error: errorMessage(error) });
+			logger.debug("failed to look up the leader", { server, error: errorMessage(error) });
 		}
+
 		isAsking = false;
 	}
 

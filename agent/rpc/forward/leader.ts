@@ -5,14 +5,15 @@ import { timeoutMsOf } from "./choice.ts";
 import { createReplyCache } from "./reply-cache.ts";
 import type { Servers } from "./servers.ts";
 
-/** How often the leader is looked up while blocking queries wait at one. */
+/** How often to check for a new leader while blocking queries are waiting. */
 const lookMs = 1_000;
 
 /**
- * Returns a caller for a server's calls to the leader. It makes each call only once; `route.ts` repeats it, because this server may
- * lead by then.
+ * Creates the caller that a server uses to reach the leader. It makes each call only once; `route.ts` does the retries,
+ * because this server may be the leader by then.
  *
- * Blocking queries fail with `NO_LEADER` when another server takes over, because a leader that has lost its power does not end them.
+ * Blocking queries are aborted with `NO_LEADER` when another server takes over, because a leader that has lost power
+ * cannot end them itself.
  */
 export function createLeaderCaller(parts: {
 	readonly datacenter: string;
@@ -20,17 +21,17 @@ export function createLeaderCaller(parts: {
 	readonly clock: Clock;
 	/** Returns `host:port`, or an empty string if the leader is unknown. */
 	readonly leaderAddress: () => string;
-	/** Returns whether this server leads. */
+	/** Returns whether this server is the leader. */
 	readonly leads: () => boolean;
 }): Caller {
 	const { connections, clock } = parts;
 	let waitCount = 0;
-	/** Runs while blocking queries wait. */
+	/** Runs while blocking queries are waiting. */
 	let timer: Timer | undefined;
 
 	function endWaitsAtPreviousLeaders(): void {
 		const address = parts.leaderAddress();
-		// A server that knows no leader may just have missed heartbeats.
+		// If no leader is known, keep waiting, because this server may only have missed some heartbeats.
 		if (address !== "") connections.endWaitsExcept(address);
 		timer = afterAbout(lookMs, clock, endWaitsAtPreviousLeaders);
 	}
@@ -49,6 +50,7 @@ export function createLeaderCaller(parts: {
 			const options = { timeoutMs: timeoutMsOf(waitMs), signal, isWait: waitMs > 0 };
 			const reply = connections.call(leader(), method, argument, options);
 			if (!options.isWait) return reply;
+
 			if (waitCount++ === 0) timer = afterAbout(lookMs, clock, endWaitsAtPreviousLeaders);
 			try {
 				return await reply;

@@ -19,7 +19,7 @@ import { statusClient } from "./families/status.ts";
 import { timelineClient } from "./families/timeline.ts";
 import { txnClient } from "./families/txn.ts";
 
-/** The endpoints of all families that are called by RPC. User events are missing, because gossip carries them. */
+/** All endpoint families that are called over RPC. User events are not included, because they travel by gossip. */
 export type RemoteEndpoints = Required<Omit<Endpoints, "event">>;
 
 export function remoteEndpoints(

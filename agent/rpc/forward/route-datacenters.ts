@@ -1,8 +1,8 @@
 import { type Endpoints, type WriteOptions, wrapMethods } from "../../endpoints/index.ts";
 
 /**
- * Returns the endpoints of a server that knows other datacenters. A call whose options name one of them is made there, with the same
- * parameters. `own` answers all others.
+ * Wraps a server's endpoints so that calls can reach other datacenters. A call whose options specify another datacenter
+ * is forwarded there with the same parameters. `own` handles all other calls.
  */
 export function routeToDatacenters<Own extends Endpoints>(parts: {
 	readonly own: Own;
@@ -14,16 +14,19 @@ export function routeToDatacenters<Own extends Endpoints>(parts: {
 	const { own, datacenter, endpointsOf } = parts;
 	const isElsewhere = (name: string) => name !== "" && name !== datacenter;
 	const { status } = own;
+
 	return {
 		...wrapMethods(own, (method, _, find) => {
-			// An async function, so that an unknown datacenter rejects the call like every other error.
+			// This function is async so that an unknown datacenter rejects the promise like any other error, instead of
+			// throwing.
 			const elsewhere = async (wanted: string, parameters: unknown[]) => find(endpointsOf(wanted))?.(...parameters);
 			return (...parameters) => {
 				const wanted = (parameters.at(-1) as Partial<WriteOptions>).datacenter ?? "";
 				return isElsewhere(wanted) ? elsewhere(wanted, parameters) : method(...parameters);
 			};
 		}),
-		// Events of other datacenters are sent by `EventEndpoints.fire`, and each agent has its own list of events.
+		// Events need no routing here: `EventEndpoints.fire` sends them to other datacenters, and each agent keeps its own
+		// event list.
 		status: {
 			leader: async (wanted = "") =>
 				isElsewhere(wanted) ? endpointsOf(wanted).status.leader(wanted) : status.leader(wanted),

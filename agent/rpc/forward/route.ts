@@ -13,18 +13,19 @@ import { isTooOld } from "./caller.ts";
 import { type Hold, mayTryAgain, restOfWait } from "./hold.ts";
 
 export interface RouteDependencies<Own extends Endpoints> {
-	/** This server's endpoints. Methods that only the leader may answer fail there with `NO_LEADER`. */
+	/** This server's endpoints. On a follower, methods that only the leader may handle fail with `NO_LEADER`. */
 	readonly own: Own;
 	readonly leader: Endpoints;
-	/** Returns whether this server leads and its state is complete. */
+	/** Returns whether this server is the leader and its state is up to date. */
 	readonly leads: () => boolean;
 	readonly hold: Hold;
 	readonly clock: Clock;
 }
 
 /**
- * Returns the endpoints of a server in a cluster. The leader and stale reads use this server's own methods, everything else asks the
- * leader. Because the leader may change at any moment, a call that finds none is repeated for a while.
+ * Returns the endpoints for a server in a cluster. The leader handles all calls itself. A follower handles stale reads
+ * and forwards everything else to the leader. Because leadership can change at any moment, a call that finds no leader
+ * is retried for a while.
  */
 export function routeToLeader<Own extends Endpoints>(deps: RouteDependencies<Own>): Own {
 	return wrapMethods(deps.own, (method, kind, find) => {
@@ -33,6 +34,7 @@ export function routeToLeader<Own extends Endpoints>(deps: RouteDependencies<Own
 	});
 }
 
+/** A stale read that fails locally with one of these codes is retried on the leader. */
 const leaderKnowsMore: ReadonlySet<string> = new Set(["NO_LEADER", "ACL_NOT_FOUND"]);
 
 function routeMethod(
@@ -44,23 +46,26 @@ function routeMethod(
 	async function attempt(parameters: unknown[], options: Partial<ReadOptions>): Promise<unknown> {
 		if (leads()) return own(...parameters);
 		if (options.consistency !== "stale") return leader(...parameters);
+
 		let { minIndex } = options;
 		try {
 			const reply = await own(...parameters);
 			if (!isTooOld(reply, options.maxStaleMs)) return reply;
-			// The query has already waited.
+			// Do not block again on the leader, because the query has already waited.
 			minIndex = 0;
 		} catch (error) {
-			// Some methods need the leader even if the caller accepts stale data, and this server may not know a new token yet.
+			// Some methods need the leader even if the caller accepts stale data, and this server may not have received a new
+			// token yet.
 			if (!leaderKnowsMore.has(errorCode(error) ?? "")) throw error;
 		}
+
 		return leader(...parameters.slice(0, -1), { ...options, minIndex, consistency: "default" });
 	}
 
 	const reads = (parameters: unknown[]) =>
 		kind === "read" || (kind === "transaction" && isReadOnlyTxn(parameters[0] as readonly TxnOperation[]));
 
-	/** `beganMs` is when the call arrived. It matters only for blocking queries. */
+	/** Makes the call with retries. `beganMs` is when the call arrived, which matters only for blocking queries. */
 	function held(parameters: unknown[], options: Partial<ReadOptions>, beganMs: number): Promise<unknown> {
 		const restMs = () => restOfWait(waitMsOf(options), clock.monotonicMs() - beganMs);
 		const attemptForRest = () => {
@@ -68,15 +73,17 @@ function routeMethod(
 			const shorter = { ...options, maxWaitMs: restMs() };
 			return attempt(parameters.with(-1, shorter), shorter);
 		};
+
 		return hold.run(attemptForRest, { isRead: reads(parameters), waitMs: restMs(), signal: options.signal });
 	}
 
 	return (...parameters) => {
 		const options = parameters.at(-1) as Partial<ReadOptions>;
 		if (kind === "write once") return attempt(parameters, options);
+
 		const beganMs = waitMsOf(options) === 0 ? 0 : clock.monotonicMs();
 		if (!leads()) return held(parameters, options, beganMs);
-		// Most calls end here. Going through `hold` costs as much processor time as a small read.
+		// Fast path for most calls: use `hold` only after a failure, because it costs as much CPU time as a small read.
 		return (own(...parameters) as Promise<unknown>).catch((error: unknown) => {
 			if (!mayTryAgain(error, reads(parameters))) throw error;
 			return held(parameters, options, beganMs);

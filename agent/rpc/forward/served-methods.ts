@@ -29,25 +29,28 @@ export interface ServedOptions {
 	readonly datacenter: string;
 	/** Filters lists for Consul's clients, which leave that to the server. Without it, nothing is filtered. */
 	readonly filters?: ResultFilters;
-	/** Spreads a user event of another agent in the named datacenter. It has to check the event's token. */
+	/** Broadcasts another agent's user event in the given datacenter. It must check the event's token. */
 	readonly fireEvent?: FireEvent | undefined;
 	/** Returns the state of this server's log. */
 	readonly logState?: () => LogState;
 	/** Returns the IDs of the servers in this server's Raft configuration. */
 	readonly raftServers?: () => readonly string[];
-	/** Returns the IDs of the agents that this datacenter has removed, for the servers of other datacenters. */
+	/** Returns the IDs of the agents that this datacenter has removed. Servers in other datacenters request this list. */
 	readonly removedAgents?: () => readonly string[];
-	/** Returns the time of this server's own clock, with which others compare theirs. */
+	/** Returns this server's own time, which other agents compare with theirs. */
 	readonly nowMs?: () => number;
-	/** Explains requests for client agents. It has to check the token. */
+	/** Explains requests on behalf of client agents. It must check the token. */
 	readonly explain?: Explain;
-	/** Returns undefined if Consul's client agents get no certificate at their start. */
+	/**
+	 * Returns the `auto_encrypt` settings, or undefined if Consul's client agents are not issued a certificate at
+	 * startup.
+	 */
 	readonly autoEncrypt?: () => AutoEncryptSettings | undefined;
 }
 
 /**
- * Returns all methods that the server port answers by RPC. On a follower, `endpoints` forward the calls that only the leader may
- * answer.
+ * Returns all RPC methods that the server port serves. On a follower, `endpoints` forwards the calls that only the
+ * leader may handle.
  */
 export function createServedMethods(
 	endpoints: GuardedEndpoints,
@@ -70,7 +73,7 @@ export function createServedMethods(
 		...keyringServed(endpoints, options),
 		...consumersServed(endpoints),
 		...refusedMethods,
-		// These replace the refusals of methods that are off.
+		// These come last, so that they override the entries in `refusedMethods` for features that are enabled.
 		...caServed(endpoints, options),
 		...aclServed(endpoints, options),
 		...explainServed(options.explain),

@@ -5,7 +5,7 @@ import type { CalledMethod, Method } from "../wire/rpc.ts";
 import { RpcClient } from "../wire/rpc-client.ts";
 import type { CallOptions } from "../wire/rpc-stream.ts";
 
-/** Keeps one connection to each server, which is opened when it is first needed. Addresses are `host:port`. */
+/** Keeps one connection to each server, opened on first use. Addresses are `host:port`. */
 export interface Servers {
 	/** Fails as `RpcClient.call` does. */
 	call<Argument, Reply>(
@@ -14,9 +14,12 @@ export interface Servers {
 		argument: Argument,
 		options: CallOptions,
 	): Promise<Reply>;
-	/** Makes the blocking queries at all servers but the leader fail with `NO_LEADER`. Writes continue, because they cannot be repeated. */
+	/**
+	 * Aborts blocking queries with `NO_LEADER` on all servers except the leader. Writes continue, because they cannot be
+	 * retried.
+	 */
 	endWaitsExcept(leader: string): void;
-	/** Closes the connections to all other servers. */
+	/** Closes the connections to all servers that are not listed. */
 	keepOnly(addresses: readonly string[]): void;
 	close(): Promise<void>;
 }
@@ -86,6 +89,6 @@ export async function callServer<Argument, Reply>(
 export function parseAddress(text: string): Address {
 	const [, host, port] = /^\[?(.*?)\]?:(\d{1,5})$/.exec(text) ?? [];
 	if (host === undefined)
-		throw new DiscoError("ADDRESS_INVALID", `"${text}" is not the address of a server; write HOST:PORT`);
+		throw new DiscoError("ADDRESS_INVALID", `"${text}" is not a valid server address; expected HOST:PORT`);
 	return { host, port: Number(port) };
 }

@@ -28,7 +28,7 @@ const bugs: readonly {
 	{
 		name: "term and vote are not stored (figure 2, persistent state)",
 		sabotage: { disk: (disk) => ({ ...forwarded(disk), writeAtomic: forgetful(disk) }) },
-		found: /election safety|no entry of a later term/,
+		found: /election safety|no entry from a later term/,
 	},
 	{
 		name: "entries are acknowledged before they are synced",

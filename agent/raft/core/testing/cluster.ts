@@ -16,7 +16,6 @@ import {
 	type SnapshotMeta,
 } from "../index.ts";
 
-/** A simulated cluster for tests, which move the messages, disks and clocks by hand. It writes a transcript of what happens. */
 export const timings = {
 	heartbeatTimeoutMs: 1000,
 	electionTimeoutMs: 1000,
@@ -36,7 +35,7 @@ interface StoredState {
 
 export interface Node {
 	readonly id: string;
-	/** The ID that the server answers with. It differs from `id` after `wipe`. */
+	/** The ID that the server reports in its replies. It differs from `id` after `wipe`. */
 	readonly ownId: string;
 	raft: Raft;
 	stored: StoredState;
@@ -60,6 +59,10 @@ type Message =
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
 
+/**
+ * A simulated cluster in which tests advance the messages, disks and clocks by hand. It keeps a transcript of what
+ * happens.
+ */
 export class Cluster {
 	readonly nodes = new Map<string, Node>();
 	readonly transcript: string[] = [];
@@ -68,9 +71,9 @@ export class Cluster {
 	readonly #limits: RaftOptions["limits"];
 	readonly #cut = new Set<string>();
 	#travelling: Message[] = [];
-	/** Requests that a server has received and not answered yet. If the server crashes, their callers are notified. */
+	/** Requests that a server has received but not yet replied to. If the server crashes, their callers are notified. */
 	#unanswered: { readonly at: string; readonly message: Message }[] = [];
-	/** Leaves heartbeats and their answers out of the transcript. */
+	/** Leaves heartbeats and their replies out of the transcript. */
 	quietHeartbeats = true;
 
 	constructor(options: { readonly rules?: Rules; readonly limits?: Partial<RaftOptions["limits"]> } = {}) {
@@ -78,7 +81,7 @@ export class Cluster {
 		this.#limits = { ...limits, ...options.limits };
 	}
 
-	/** Starts servers with this configuration as entry 1 of term 1. The servers in `more` start without a log. */
+	/** Starts servers with this configuration as entry 1 of term 1. The servers in `emptyIds` start without a log. */
 	bootstrap(configuration: Configuration, more: readonly string[] = []): void {
 		const entry: Entry = { index: 1, term: 1, type: "configuration", data: new Uint8Array(), configuration };
 		for (const { id } of configuration.servers)
@@ -87,7 +90,7 @@ export class Cluster {
 			this.boot(id, { hardState: { term: 0, votedFor: undefined }, entries: [], snapshot: undefined });
 	}
 
-	/** Starts a server at the address of `id` without its data, by default with another ID. */
+	/** Restarts the server at the address of `id` without its data, by default with a new ID. */
 	wipe(id: string, ownId = `${id}'`): void {
 		this.crash(id);
 		this.boot(id, { hardState: { term: 0, votedFor: undefined }, entries: [], snapshot: undefined }, ownId);
@@ -103,6 +106,7 @@ export class Cluster {
 			random: this.#random,
 			rules: this.#rules,
 		};
+
 		const node: Node = {
 			id,
 			ownId,
@@ -115,13 +119,14 @@ export class Cluster {
 			appliedIndex: stored.snapshot?.index ?? 0,
 			applied: stored.snapshot === undefined ? [] : (this.#snapshots.get(stored.snapshot.index) ?? []),
 		};
+
 		this.nodes.set(id, node);
 		return node;
 	}
 
 	/**
-	 * The state at each snapshot, by the snapshot's index. All servers share it, because the state at an index must be the same on each of
-	 * them.
+	 * The state at each snapshot, by the snapshot's index. All servers share it, because the state at an index must be
+	 * the same on each of them.
 	 */
 	readonly #snapshots = new Map<number, string[]>();
 
@@ -140,6 +145,7 @@ export class Cluster {
 	crash(id: string): void {
 		this.node(id).running = false;
 		this.#travelling = this.#travelling.filter((message) => message.from !== id);
+
 		const broken = this.#unanswered.filter(({ at }) => at === id);
 		this.#unanswered = this.#unanswered.filter(({ at }) => at !== id);
 		for (const { message } of broken) this.#fail(message);
@@ -160,7 +166,7 @@ export class Cluster {
 		this.settle(node);
 	}
 
-	/** Advances the clock of a follower or candidate to its election time-out. */
+	/** Advances the clock of a follower or candidate to its election timeout. */
 	timeout(id: string): void {
 		this.tick(id);
 	}
@@ -178,6 +184,7 @@ export class Cluster {
 			this.#act(node, node.raft.takeOutputs());
 			if (node.batch === undefined) node.batch = node.raft.takeBatch();
 			if (node.batch === undefined || node.diskHeld) break;
+
 			const { batch } = node;
 			node.batch = undefined;
 			keep(node.stored, batch);
@@ -186,10 +193,11 @@ export class Cluster {
 			if (before !== "leader" && node.raft.role === "leader") this.say(`${node.id} leads term ${node.raft.term}`);
 			this.#act(node, batch.outputs);
 		}
+
 		this.#apply(node);
 	}
 
-	/** Delivers up to `countMax` messages in order, including those that they cause, until none is left. */
+	/** Delivers messages in order, including any that they cause, until none are left or `countMax` is reached. */
 	deliver(countMax = 100_000, only: (message: Message) => boolean = () => true): number {
 		let count = 0;
 		while (count < countMax) {
@@ -202,7 +210,7 @@ export class Cluster {
 		return count;
 	}
 
-	/** Drops messages. With `tell`, their senders learn that no answer will come. */
+	/** Drops messages. With `notifySenders`, their senders learn that no reply will come. */
 	drop(tell = true, only: (message: Message) => boolean = () => true): void {
 		const lost = this.#travelling.filter(only);
 		this.#travelling = this.#travelling.filter((message) => !only(message));
@@ -231,14 +239,17 @@ export class Cluster {
 		const node = this.node(id);
 		const index = node.appliedIndex;
 		const { raft } = node;
+
 		const term = raft.termAt(index) ?? 0;
 		const { configuration, index: configurationIndex } = raft.committedConfiguration;
 		const meta = { index, term, configuration, configurationIndex };
 		this.#snapshots.set(index, [...node.applied]);
+
 		const compactIndex = Math.max(raft.compactedIndex, index - keepEntries);
 		raft.snapshotTaken(meta, compactIndex);
 		node.stored.snapshot = meta;
 		node.stored.entries = node.stored.entries.filter((entry) => entry.index > compactIndex);
+
 		this.say(`${id} snapshots ${index}/${term}, log from ${compactIndex + 1}`);
 	}
 
@@ -276,16 +287,19 @@ export class Cluster {
 			this.#fail(message);
 			return;
 		}
+
 		const { request } = message.call;
 		if (!(this.quietHeartbeats && request.kind === "append" && isHeartbeat(request)))
 			this.say(
 				`${message.from}->${to.id} ${message.kind === "request" ? told(request) : answered(request, message.response)}`,
 			);
+
 		const before = to.raft.role;
 		if (message.kind === "request") {
 			this.#unanswered.push({ at: to.id, message });
 			to.raft.receive(request, message);
 		} else to.raft.answered(message.call.id, message.response);
+
 		if (before === "leader" && to.raft.role !== "leader") this.say(`${to.id} steps down`);
 		if (before !== "leader" && to.raft.role === "leader") this.say(`${to.id} leads term ${to.raft.term}`);
 		this.settle(to);

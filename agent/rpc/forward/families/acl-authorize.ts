@@ -12,7 +12,7 @@ import {
 
 interface Question {
 	readonly Resource: string;
-	/** The name that the permission is for. */
+	/** The name of the resource, such as a key or a service. */
 	readonly Segment: string;
 	readonly Access: string;
 }
@@ -20,7 +20,10 @@ interface Question {
 const accesses: readonly string[] = ["read", "list", "write"] satisfies readonly Access[];
 const resources: readonly string[] = [...namedResources, ...wholeResources];
 
-/** Answers for each question whether a token has the permission. Fails for unknown resources and accesses, as in Consul. */
+/**
+ * Checks, for each query, whether the token has the permission. Fails for unknown resources and access levels, as
+ * Consul does.
+ */
 export async function authorizations(
 	{ policies, defaultPolicy }: AclExpandedToken,
 	datacenter: string,
@@ -31,9 +34,11 @@ export async function authorizations(
 		defaultPolicy: defaultPolicy === "allow" ? "allow" : "deny",
 		countMax: policies.length + 1,
 	});
-	// Policies of identities and templates are already among the token's.
+
+	// The token's policies already include those generated from its identities and templates.
 	const granted = { policies, serviceIdentities: [], nodeIdentities: [], templatedPolicies: [] };
 	const permissions = await inSlices(cache.permissionsInSteps(granted), nodeClock);
+
 	return questions.map(({ Resource: resource, Segment, Access: access }) => {
 		if (!resources.includes(resource)) {
 			throw new DiscoError("ACL_INVALID", `Invalid ACL resource requested: ${JSON.stringify(resource)}`);
@@ -41,6 +46,7 @@ export async function authorizations(
 		if (!accesses.includes(access)) {
 			throw new DiscoError("ACL_INVALID", `Invalid access level for ${resource} resource: ${access}`);
 		}
+
 		const permission = { resource: resource as Resource, access: access as Access };
 		return { Resource: resource, Segment, Access: access, Allow: permissions.allows(permission, Segment) };
 	});

@@ -21,7 +21,7 @@ import { methods } from "../../wire/methods.ts";
 import { ask, askRaw, type Caller, command } from "../caller.ts";
 import { roleOf, tokenOf, usesOf, wireReferences, wireUses } from "./acl-convert.ts";
 
-/** Returns endpoints that ask a server. */
+/** Returns ACL endpoints that forward each call to a server. */
 export function aclClient(caller: Caller): AclEndpoints {
 	return {
 		async bootstrap(secretId, { datacenter, token }) {
@@ -115,6 +115,7 @@ type TokenMethods = "token" | "ownToken" | "expandedToken" | "tokens" | "setToke
 function tokenClient(caller: Caller): Pick<AclEndpoints, TokenMethods> {
 	const byAccessor = (accessorId: string) => ({ TokenID: accessorId, TokenIDType: "accessor" });
 	const bySecret = (secretId: string) => ({ TokenID: secretId, TokenIDType: "secret" });
+
 	return {
 		token: (accessorId, options) =>
 			ask(caller, methods.tokenRead, {
@@ -233,7 +234,7 @@ function loginClient(caller: Caller): Pick<AclEndpoints, LoginMethods> {
 		},
 		async login({ authMethod, bearerToken, meta }, options) {
 			const Auth = { AuthMethod: authMethod, BearerToken: bearerToken, Meta: meta };
-			// Consul's servers refuse a login with a token.
+			// Consul's servers reject a login request that carries a token.
 			return tokenOf(await command(caller, methods.login, { Auth }, { ...options, token: "" }));
 		},
 		async logout(options) {

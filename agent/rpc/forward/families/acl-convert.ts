@@ -12,12 +12,15 @@ import type { AclGrants, AclRoleRecord, AclTokenRecord } from "../../../state/in
 import { type LinksMessage, type RoleMessage, type TokenMessage, withoutHash } from "../../../structs/index.ts";
 import type { WireTokenUses } from "../../wire/acl-structs.ts";
 
-/** Returns a role for an agent that resolves it. Its templates are also linked as policies, because Consul 1.14 does not know templates. */
+/**
+ * Encodes a role for an agent that resolves it. Its templates are also linked as policies, because Consul 1.14 does not
+ * support templates.
+ */
 export function roleForAgents(role: AclRole): RoleMessage {
 	return roleMessage(role, templateLinks(role));
 }
 
-/** Works like `roleForAgents`. */
+/** Like `roleForAgents`, for a token. */
 export function tokenForAgents(token: AclToken): TokenMessage {
 	return tokenMessage(token, templateLinks(token));
 }
@@ -32,17 +35,17 @@ export function tokenOf(message: TokenMessage): AclToken {
 	return { ...content, ...(expiresMs === undefined ? {} : { expiresMs }), createIndex, modifyIndex };
 }
 
-/** Returns a role as the state has it, from a snapshot of Consul. */
+/** Converts a role from a Consul snapshot to the form that the state stores. */
 export function storedRole(role: RoleMessage): AclRoleRecord {
 	return { ...roleOf(role), policies: idsOf(role.policies) };
 }
 
-/** Works like `storedRole`, for a token. */
+/** Like `storedRole`, for a token. */
 export function storedToken(token: TokenMessage): AclTokenRecord {
 	return { ...tokenOf(token), policies: idsOf(token.policies), roles: idsOf(token.roles) };
 }
 
-/** Encodes references in a request: those by name have no ID. */
+/** Encodes references for a request. References by name have an empty ID. */
 export function wireReferences(references: readonly AclReference[]): LinksMessage {
 	return references.map((each) => ("id" in each ? { id: each.id, name: "" } : { id: "", name: each.name }));
 }
@@ -51,7 +54,7 @@ function templateLinks({ templatedPolicies }: Pick<AclGrants, "templatedPolicies
 	return generatedPolicies({ serviceIdentities: [], nodeIdentities: [], templatedPolicies });
 }
 
-/** Returns the links without those to generated policies, whose IDs are longer than a UUID. */
+/** Drops the links to generated policies, whose IDs are longer than a UUID. */
 function linksOf(links: LinksMessage): readonly AclLink[] {
 	return (links ?? []).filter(({ id }) => id.length <= 36);
 }
