@@ -114,7 +114,7 @@ function keysOf({ parse, largeBlocks }: Program, block: string): readonly string
 		"no_such_key = 1",
 	);
 	const message = errorMessage(thrownBy(() => parse(hcl)));
-	const known = largeBlocks[block] ?? /; known are (.*)/.exec(message)?.[1]?.split(", ");
+	const known = largeBlocks[block] ?? /; known keys are (.*)/.exec(message)?.[1]?.split(", ");
 	if (known === undefined) throw new Error(`failed to list the keys of "${block}": ${message}`);
 	return known.map((key) => [...path, key].join("."));
 }

@@ -13,8 +13,8 @@ export interface NodeCoordinate {
 }
 
 /**
- * Returns the round trip time that Vivaldi coordinates predict: the distance of the vectors plus both heights, plus both adjustments
- * unless the sum is then negative.
+ * Returns the round-trip time that two Vivaldi coordinates predict: the distance between the vectors plus both heights.
+ * Both adjustments are added too, unless that would make the sum negative.
  */
 export function roundTripSeconds(a: Coordinate, b: Coordinate): number {
 	const squares = a.Vec.reduce((sum, x, index) => sum + (x - (b.Vec[index] ?? 0)) ** 2, 0);

@@ -1,21 +1,21 @@
-/** The answer of the agent's DNS server to a question. Only disco has this. */
+/** The result of a query to the agent's DNS server. Consul has no equivalent. */
 export interface DnsAnswer {
-	/** The name with the domain. */
+	/** The full name, including the domain. */
 	readonly Name: string;
 	readonly Type: DnsQuestionType;
 	readonly Code: "NOERROR" | "NXDOMAIN" | "SERVFAIL";
 	readonly Answers: readonly DnsAnswerRecord[];
 	readonly Additional: readonly DnsAnswerRecord[];
-	/** Number of answers that clients without EDNS get over UDP. */
+	/** The maximum number of answers that a client without EDNS receives over UDP. */
 	readonly UDPAnswerLimit: number;
 }
 
 export interface DnsAnswerRecord {
 	readonly Name: string;
-	/** Seconds for which clients may remember the record. */
+	/** How many seconds clients may cache the record. */
 	readonly TTL: number;
 	readonly Type: string;
-	/** The content as in a zone file, such as `1 1 8080 web.service.consul.`. */
+	/** The record's data in zone file format, such as `1 1 8080 web.service.consul.`. */
 	readonly Data: string;
 }
 

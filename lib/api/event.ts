@@ -3,11 +3,11 @@ export interface UserEvent {
 	readonly ID: string;
 	readonly Name: string;
 	readonly Payload: string | null;
-	/** Regular expressions; empty: no restriction. */
+	/** The filters are regular expressions. An empty filter matches everything. */
 	readonly NodeFilter: string;
 	readonly ServiceFilter: string;
 	readonly TagFilter: string;
 	readonly Version: number;
-	/** Lamport time; 0 in the answer to `fire`. */
+	/** The Lamport time. It is 0 in the response to `fire`. */
 	readonly LTime: number;
 }

@@ -1,12 +1,13 @@
 /**
- * A cluster that is restored with the keys of a former one is a new incarnation of it. Agents of both understand each other, although the servers
- * have different data. An incarnation is the time of its restore in milliseconds; a cluster that was never restored has 0.
+ * A cluster that is restored with the keys of a previous cluster is a new incarnation of that cluster. Agents of both
+ * can talk to each other, although their servers have different data. An incarnation is identified by the time of its
+ * restore in milliseconds, or by 0 if the cluster was never restored.
  */
 
-/** The gossip tag with the incarnation that an agent belongs to. It is absent for 0. */
+/** The gossip tag that holds an agent's incarnation. It is omitted for incarnation 0. */
 export const incarnationTag = "disco_inc";
 
-/** The parts of a member of a gossip pool that matter here. */
+/** The fields of a gossip pool member that this module needs. */
 export interface TaggedMember {
 	readonly name: string;
 	readonly status: string;
@@ -22,7 +23,7 @@ export function incarnationTags(incarnation = 0): TaggedMember["tags"] {
 	return incarnation === 0 ? {} : { [incarnationTag]: String(incarnation) };
 }
 
-/** Returns a phrase that names an incarnation in messages. */
+/** Returns a phrase that describes an incarnation in messages. */
 export function incarnationName(incarnation: number): string {
 	if (incarnation === 0) return "the original cluster";
 	return `the cluster restored at ${new Date(incarnation).toISOString().slice(0, 19)}Z`;
@@ -35,6 +36,7 @@ function isServer({ tags }: TaggedMember): boolean {
 /** Returns the names of the servers that are alive, by incarnation. */
 export function aliveIncarnations(members: readonly TaggedMember[]): ReadonlyMap<number, readonly string[]> {
 	const servers = members.filter((member) => member.status === "alive" && isServer(member));
+
 	const found = new Map<number, readonly string[]>();
 	for (const { name, tags } of servers)
 		found.set(incarnationOf(tags), [...(found.get(incarnationOf(tags)) ?? []), name]);
@@ -42,16 +44,19 @@ export function aliveIncarnations(members: readonly TaggedMember[]): ReadonlyMap
 }
 
 /**
- * Returns the members without the servers that this agent must not use. The first member is the agent itself. In its own datacenter it uses only
- * its own incarnation, and in each other one only the newest that has not left.
+ * Filters out the servers that this agent must not use. The first member is the agent itself. In its own datacenter, it
+ * uses only servers of its own incarnation. In every other datacenter, it uses the newest incarnation among the servers
+ * that have not left.
  */
 export function withoutOtherIncarnations<Member extends TaggedMember>(members: readonly Member[]): readonly Member[] {
 	const [self] = members;
 	if (self === undefined || !members.some(({ tags }) => tags[incarnationTag] !== undefined)) return members;
+
 	const used = new Map<string | undefined, number>();
 	for (const { tags } of members.filter((member) => member.status !== "left" && isServer(member)))
 		used.set(tags["dc"], Math.max(used.get(tags["dc"]) ?? 0, incarnationOf(tags)));
 	used.set(self.tags["dc"], incarnationOf(self.tags));
+
 	return members.filter(
 		(member) => !isServer(member) || incarnationOf(member.tags) === (used.get(member.tags["dc"]) ?? 0),
 	);

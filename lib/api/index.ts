@@ -1,6 +1,6 @@
 /**
- * Types and names of the HTTP API's JSON (Consul 1.14), shared by the client and the agent. Their fields have the same order as in the
- * answers.
+ * Types and names for the JSON of the HTTP API (Consul 1.14), shared by the client and the agent. Fields are declared
+ * in the order in which they appear in responses.
  */
 export type {
 	AclAuthMethod,

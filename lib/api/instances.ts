@@ -1,11 +1,11 @@
 import type { ServiceEntry } from "./catalog.ts";
 
-/** An element of `/v1/disco/instances`: the answer of `/v1/health/service/NAME` for one of the services. */
+/** An element of `/v1/disco/instances`: the response of `/v1/health/service/NAME` for one of the services. */
 export interface ServiceInstances {
 	readonly Service: string;
-	/** The `X-Consul-Index` of that answer, for a blocking query that waits for the next change. */
+	/** The `X-Consul-Index` of that response, for a blocking query that waits for the next change. */
 	readonly Index: number;
-	/** Set if instances are missing because of the token. */
+	/** Set if instances were omitted because the token may not read them. */
 	readonly Filtered?: true;
 	readonly Instances: readonly ServiceEntry[];
 }
@@ -13,16 +13,16 @@ export interface ServiceInstances {
 /** A service that has instances. */
 export interface ChangedService {
 	readonly Service: string;
-	/** The index of the last change of its instances, their nodes or their checks. */
+	/** The index of the last change to its instances, their nodes or their checks. */
 	readonly Index: number;
-	/** Whether an instance has one of `routeMetaKeys`. */
+	/** Whether any instance has one of the `routeMetaKeys` in its metadata. */
 	readonly HasRoutes: boolean;
 	readonly HasTags: boolean;
 }
 
-/** The answer of `/v1/disco/service-changes`. */
+/** The response of `/v1/disco/service-changes`. */
 export interface ServiceChanges {
-	/** Whether it also lists the unchanged services, so that a missing one has no instance. */
+	/** Whether unchanged services are listed too. If so, a service that is not listed has no instances. */
 	readonly IsWhole: boolean;
 	readonly Services: readonly ChangedService[];
 }

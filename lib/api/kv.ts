@@ -1,8 +1,13 @@
-/** An entry of `GET /v1/kv/KEY`. `Value` is base64, or null if it is empty; `Session` is absent if the key is not locked. */
+/**
+ * An entry of `GET /v1/kv/KEY`. `Value` is base64, or null if it is empty; `Session` is absent if the key is not
+ * locked.
+ */
 export interface KvPair {
 	readonly LockIndex: number;
 	readonly Key: string;
-	/** Unsigned 64-bit number. A JavaScript number would lose digits above 2^53, so the client then returns a bigint. */
+	/**
+	 * An unsigned 64-bit number. Above 2^53, where a JavaScript number would lose precision, the client returns a bigint.
+	 */
 	readonly Flags: number | bigint;
 	readonly Value: string | null;
 	readonly Session?: string;
@@ -10,7 +15,7 @@ export interface KvPair {
 	readonly ModifyIndex: number;
 }
 
-/** An element of `GET /v1/kv-history/KEY`, which only disco has: a former or the current state of a key. */
+/** An element of `GET /v1/kv-history/KEY` (disco only): a previous or the current state of a key. */
 export interface KvRevision {
 	readonly Key: string;
 	/** The index of this change. */
@@ -22,29 +27,36 @@ export interface KvRevision {
 	/** RFC 3339. The year is 1970 if the time is unknown. */
 	readonly Time: string;
 	/**
-	 * Description of the token that wrote it; empty if unknown. Without access control it is the name that the user entered, followed by
-	 * ` (unverified)`.
+	 * The description of the token that made the change; empty if unknown. Without ACLs, it is the name that the user
+	 * entered, followed by ` (unverified)`.
 	 */
 	readonly Author: string;
 	/** The reason that the author gave (`?note=`), or empty. Older servers omit the field. */
 	readonly Note?: string;
 }
 
-/** An answer of `GET /v1/disco/keys/PREFIX`. */
+/** The response of `GET /v1/disco/keys/PREFIX`. */
 export interface KvPage {
-	/** Keys and folders directly below the prefix, or with `?search=` the matching keys at any depth, in byte order. */
+	/**
+	 * The keys and directories directly below the prefix, in byte order. With `?search=`, the matching keys at any depth.
+	 */
 	readonly Entries: readonly KvPageEntry[];
-	/** Value of `?after=` for the next page, or null on the last one. A page of a search may be short or empty and still have it. */
+	/**
+	 * The value of `?after=` for the next page, or null on the last page. In a search, even a short or empty page may
+	 * have a next page.
+	 */
 	readonly Next: string | null;
-	/** Number of keys below the prefix at any depth, without the prefix's own folder mark. */
+	/** Number of keys below the prefix at any depth, excluding the prefix's own directory marker. */
 	readonly Total: number;
 }
 
-/** A key, or a folder, which has only `Name` and `Count`. */
+/** A key or a directory. A directory has only `Name` and `Count`. */
 export interface KvPageEntry {
-	/** The whole key. The name of a folder ends in `/`. */
+	/** The full key. A directory's name ends in `/`. */
 	readonly Name: string;
-	/** Number of keys below a folder, without its folder mark (a key that is equal to the folder's name). Absent for keys. */
+	/**
+	 * Number of keys below a directory, excluding its marker (a key that equals the directory's name). Absent for keys.
+	 */
 	readonly Count?: number;
 	/** Size of the value in bytes. */
 	readonly Size?: number;
@@ -52,34 +64,37 @@ export interface KvPageEntry {
 	/** The session that locks the key. */
 	readonly Session?: string;
 	readonly ModifyIndex?: number;
-	/** The first line of the value that contains one of the words, at most 200 characters. Only with `?search=&values`. */
+	/**
+	 * The first line of the value that contains a search word, truncated to 200 characters. Present only with
+	 * `?search=&values`.
+	 */
 	readonly Line?: string;
 }
 
 /**
- * The answer of `PUT /v1/disco/kv-copy`, `kv-import`, `kv-delete` and `kv-undo`, which change all keys or none. With `?dry` it says what
- * the request would change.
+ * The response of `PUT /v1/disco/kv-copy`, `kv-import`, `kv-delete` and `kv-undo`, which are atomic. With `?dry`, it
+ * describes what the request would change.
  */
 export interface KvChanges {
-	/** The index of the change, for `kv-undo`. 0 with `?dry`, and if nothing had to be changed. */
+	/** The index of the change, for `kv-undo`. It is 0 with `?dry`, or if nothing needed to change. */
 	readonly Index: number;
 	/** Names of keys that did not exist. */
 	readonly New: readonly string[];
-	/** Names of keys that had another value or other flags. */
+	/** Names of keys that had a different value or different flags. */
 	readonly Changed: readonly string[];
-	/** Names of keys that were the same already. */
+	/** Names of keys that were already identical. */
 	readonly Equal: readonly string[];
 	readonly Deleted: readonly string[];
 }
 
-/** The answer of `PUT /v1/disco/kv-check`. */
+/** The response of `PUT /v1/disco/kv-check`. */
 export interface KvCheck {
 	/** Empty if the text is valid. */
 	readonly Errors: readonly KvSyntaxError[];
 }
 
 export interface KvSyntaxError {
-	/** Counted from 1, like `Column`. */
+	/** `Line` and `Column` start at 1. */
 	readonly Line: number;
 	readonly Column: number;
 	readonly Message: string;

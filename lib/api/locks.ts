@@ -5,13 +5,13 @@ export interface SessionLocks {
 	readonly Node: string;
 	/** Whether the keys are released or deleted when the session ends. */
 	readonly Behavior: "release" | "delete";
-	/** Such as `15s`; empty if the session does not expire. */
+	/** A duration such as `15s`; empty if the session does not expire. */
 	readonly TTL: string;
-	/** Nanoseconds for which nobody gets the lock after the session has ended. */
+	/** How long the lock cannot be acquired after the session ends, in nanoseconds. */
 	readonly LockDelay: number;
 	/** RFC 3339; empty if it is unknown. */
 	readonly CreatedAt: string;
-	/** The time at which the session ends unless it is renewed; empty if it has no TTL or if the time is unknown. */
+	/** When the session expires unless it is renewed; empty if it has no TTL or if the time is unknown. */
 	readonly ExpiresAt: string;
 	/** The first 1,000 keys. */
 	readonly Keys: readonly string[];

@@ -7,7 +7,7 @@ export interface RaftServer {
 	readonly Leader: boolean;
 	readonly ProtocolVersion: string;
 	readonly Voter: boolean;
-	/** Newest entry in its log; 0 if unknown, and missing in Consul before 1.14.8. */
+	/** The index of the last entry in its log; 0 if unknown. Consul before 1.14.8 omits it. */
 	readonly LastIndex?: number;
 }
 
@@ -17,7 +17,7 @@ export interface RaftConfiguration {
 	readonly Index: number;
 }
 
-/** Settings for the automatic care of servers. Durations are texts such as `10s`. */
+/** Settings for the automatic management of servers. Durations are strings such as `10s`. */
 export interface AutopilotConfiguration {
 	readonly CleanupDeadServers: boolean;
 	readonly LastContactThreshold: string;
@@ -75,11 +75,11 @@ export interface AutopilotState {
 	/** ID of the leader. */
 	readonly Leader: string;
 	readonly Voters: readonly string[];
-	/** Present only with `?lost`, and not in Consul. */
+	/** Present only with `?lost`, which Consul does not support. */
 	readonly LostServers?: readonly LostServer[];
 }
 
-/** A server that failed and that autopilot removed. It is listed until it returns or an operator forgets it. */
+/** A failed server that autopilot has removed. It stays listed until it returns or an operator dismisses it. */
 export interface LostServer {
 	readonly ID: string;
 	readonly Name: string;
@@ -88,19 +88,19 @@ export interface LostServer {
 	readonly Removed: string;
 	/** Names of the services that ran on it: at most 50, and only those that the token may read. */
 	readonly Services: readonly string[];
-	/** Number of all service instances that were removed with it. */
+	/** The total number of service instances that were removed with it. */
 	readonly Instances: number;
 }
 
-/** Sizes of the catalog of a datacenter. */
+/** Usage counts for a datacenter's catalog. */
 export interface CatalogUsage {
 	readonly Nodes: number;
-	/** Number of different services. */
+	/** Number of distinct services. */
 	readonly Services: number;
 	readonly ServiceInstances: number;
 	/** Number of mesh instances by kind. */
 	readonly ConnectServiceInstances: Readonly<Record<string, number>>;
-	/** Number of instances without the mesh and the servers. */
+	/** Number of instances, excluding mesh instances and the servers. */
 	readonly BillableServiceInstances: number;
 }
 

@@ -8,7 +8,10 @@ export interface PreparedQuery {
 	readonly Token?: string;
 	readonly Service: {
 		readonly Service: string;
-		/** Other datacenters to query if this one has no healthy instance. `Targets` cannot be combined with the other fields. */
+		/**
+		 * Other datacenters to query if this one has no healthy instance. `Targets` cannot be combined with the other
+		 * fields.
+		 */
 		readonly Failover?: {
 			readonly NearestN?: number;
 			readonly Datacenters?: readonly string[];
@@ -29,7 +32,7 @@ export interface PreparedQueryAnswer {
 	readonly Nodes: readonly ServiceEntry[];
 	readonly DNS: { readonly TTL: string };
 	readonly Datacenter: string;
-	/** Number of datacenters that had no answer before this one. */
+	/** Number of datacenters that were tried without success before this one. */
 	readonly Failovers: number;
 }
 

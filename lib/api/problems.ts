@@ -2,13 +2,13 @@ import { toolProblemCodes } from "./consumers.ts";
 import type { LostServer } from "./operator.ts";
 import type { MergedRoute } from "./routes.ts";
 
-/** These codes say that something could not be read, so that other problems may be missing. */
+/** These codes mean that something could not be read, so other problems may have gone undetected. */
 export const unknownCodes = [
 	...(["starting", "token-limited", "datacenter-remote", "servers-unknown", "services-unknown"] as const),
 	...(["nodes-unknown", "routes-unknown", "gossip-keys-unknown", "route-missing"] as const),
 ];
 
-/** These codes say that the command cannot query the agent, so no agent reports them. */
+/** These codes mean that the CLI cannot query the agent. An agent never reports them. */
 export const noAgentCodes = [
 	"agent-unreachable",
 	"agent-silent",
@@ -17,15 +17,15 @@ export const noAgentCodes = [
 	"port-taken",
 ] as const;
 
-/** These codes say why an agent cannot join others. */
+/** These codes explain why an agent cannot join other agents. */
 export const joinCodes = [
 	...(["datacenter-differs", "discovery-failed", "gossip-key-differs", "join-failed", "join-unreachable"] as const),
 	"node-id-double",
 ] as const;
 
 /**
- * All codes of problems. docs/reference/problems.md explains them, and they stay the same between versions. Unlike
- * spreads, a pure call lets the bundler leave the list out of the web UI.
+ * All problem codes. They are stable across versions, and docs/reference/problems.md explains them. The list is built
+ * with a pure call instead of spreads, so that the bundler can drop it from the web UI.
  */
 export const problemCodes = /* @__PURE__ */ [
 	unknownCodes,
@@ -50,10 +50,10 @@ export const problemCodes = /* @__PURE__ */ [
 	["certificate-expired", "certificate-early", "certificate-expires"] as const,
 ].flat();
 
-/** A newer agent may send further codes. */
+/** A newer agent may send additional codes. */
 export type ProblemCode = (typeof problemCodes)[number];
 
-/** These codes say that the routes of a balancer may not work, or may not be known. */
+/** These codes mean that a balancer's routes may be broken or unknown. */
 export const balancerCodes: readonly ProblemCode[] = [
 	...(["starting", "routes-unknown", "route-missing", "balancer-missing", "balancer-not-ready"] as const),
 	...(["dns-record-foreign", "dns-records-failed", "public-address-unknown"] as const),
@@ -65,7 +65,10 @@ export const balancerCodes: readonly ProblemCode[] = [
 /** Something that is wrong, or that could not be read. */
 export interface Problem {
 	readonly Code: ProblemCode;
-	/** `failure`: clients notice it, or data is in danger. `warning`: it may become a failure, or something is useless or unknown. */
+	/**
+	 * `failure`: clients are affected, or data is at risk. `warning`: it may become a failure, or something has no effect
+	 * or is unknown.
+	 */
 	readonly Severity: "warning" | "failure";
 	readonly Subject: { readonly Kind: "route" | "service" | "node" | "cluster" | "tool"; readonly Name: string };
 	/** When it began. If that is not recorded, this is the time at which the agent first noticed it. */
@@ -74,11 +77,11 @@ export interface Problem {
 	readonly Text: string;
 	/** The next step for the operator. It may have several lines. */
 	readonly Advice?: string;
-	/** Only the cause, for tables that name the subject in another column. */
+	/** The cause alone, for tables that show the subject in another column. */
 	readonly Reason?: string;
-	/** For services and routes: the number of instances that get requests, and of all instances. */
+	/** For services and routes: how many instances receive requests, and how many there are in total. */
 	readonly Instances?: Share;
-	/** Set if another problem of the list covers this one, so that a short list can leave it out. */
+	/** Set if another problem in the list covers this one, so that a short list can omit it. */
 	readonly IsDetail?: true;
 }
 
@@ -87,23 +90,23 @@ interface Share {
 	readonly Total: number;
 }
 
-/** The answer of `/v1/disco/verdict`. */
+/** The response of `/v1/disco/verdict`. */
 export interface Verdict {
-	/** `unknown`: no fault was found, but something could not be read. */
+	/** `unknown` means that no problem was found, but something could not be read. */
 	readonly Status: "ok" | "unknown" | "warning" | "failure";
 	/** One sentence about the two worst kinds of problems, without a full stop. */
 	readonly Headline: string;
-	/** Failures come first. The number for each code is limited. */
+	/** Failures come first. The number of problems per code is capped. */
 	readonly Problems: readonly Problem[];
 	/** The number of problems for each code, including those that are not listed. */
 	readonly Counts: Readonly<Partial<Record<ProblemCode, number>>>;
-	/** The things that cannot be checked from this machine, although nothing has failed. */
+	/** The things that cannot be checked from this machine. They are not failures. */
 	readonly Unchecked: readonly string[];
 	/** Absent if the token may not read the agent, and for other datacenters. */
 	readonly Overview?: VerdictOverview;
 	/** The routes of all balancers. Present only with `?routes`. */
 	readonly Routes?: readonly MergedRoute[];
-	/** The balancers that report. Present only with `?routes`. */
+	/** The balancers that are reporting. Present only with `?routes`. */
 	readonly Balancers?: readonly {
 		readonly Host: string;
 		readonly RoutesLeftOut: number;
@@ -119,7 +122,7 @@ export interface VerdictOverview {
 	readonly Datacenter: string;
 	readonly Revision: string;
 	readonly ApiVersion: string;
-	/** `address:port` of the leader; empty if no server leads. */
+	/** `address:port` of the leader; empty if there is no leader. */
 	readonly Leader: string;
 	readonly FailureTolerance: number;
 	/** Empty if they could not be read. */
@@ -143,7 +146,7 @@ export interface VerdictOverview {
 		readonly NoSpace: boolean;
 	};
 	readonly Agents: Readonly<Record<"Alive" | "Failed" | "Left", readonly string[]>>;
-	/** Whether a server that is alive makes backups. */
+	/** Whether any live server makes backups. */
 	readonly MakesBackups: boolean;
 	/** The newest backup; null if no server has one. */
 	readonly Backup: { readonly Node: string; readonly Time: string; readonly AgeSeconds: number } | null;
@@ -154,8 +157,8 @@ export interface VerdictOverview {
 
 /** The result of `/v1/disco/notify/test` for one receiver. */
 export interface NotifyResult {
-	/** Its place in `DISCO_NOTIFY` and its format, without the URL. */
+	/** The receiver's position in `DISCO_NOTIFY` and its format, without the URL. */
 	readonly Receiver: string;
-	/** Empty if it has accepted the message. */
+	/** Empty if the receiver accepted the message. */
 	readonly Error: string;
 }

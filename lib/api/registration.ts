@@ -1,7 +1,7 @@
 import type { CheckDefinition, CheckStatus, Locality, ServiceAddress, ServicePort, ServiceWeights } from "./catalog.ts";
 import type { CheckOptions } from "./check-options.ts";
 
-/** Optional fields of a service in every kind of registration. */
+/** Optional service fields that all kinds of registration share. */
 interface ServiceDetails {
 	/** Several ports instead of `Port`; one of them is the default. */
 	readonly Ports?: readonly (Omit<ServicePort, "Default"> & { readonly Default?: boolean })[];
@@ -71,7 +71,7 @@ interface CatalogCheck {
 	readonly Definition?: CheckDefinition;
 }
 
-/** The body of `PUT /v1/catalog/deregister`: the node, or only one service or check of it. */
+/** The body of `PUT /v1/catalog/deregister`. It removes the node, or just one of its services or checks. */
 export interface CatalogDeregistration {
 	readonly Node: string;
 	readonly Datacenter?: string;

@@ -7,12 +7,12 @@ export interface LoggedRequest {
 	/** The node of the balancer that received it. */
 	readonly Node: string;
 	readonly Client: string;
-	/** Empty for a connection. */
+	/** Empty for a TCP connection. */
 	readonly Method: string;
 	readonly Host: string;
 	/** The path without the query string. */
 	readonly Path: string;
-	/** 0 if the client got no status. */
+	/** 0 if no status was sent to the client. */
 	readonly Status: number;
 	readonly DurationMs: number;
 	/** The address of the route, and its service. Both are empty if no route matched. */
@@ -22,16 +22,16 @@ export interface LoggedRequest {
 	readonly Instance: string;
 	/** HAProxy's termination state, such as `SH`. */
 	readonly Termination: string;
-	/** The reason for the failure or refusal; empty for a successful request. */
+	/** Why the request failed or was rejected; empty for a successful request. */
 	readonly Cause: string;
 }
 
 export interface RequestLogQuestion {
-	/** Selects the requests to a host or wildcard, and below its path; all if empty. */
+	/** Selects requests by host (or wildcard) and path prefix. If empty, it selects all requests. */
 	readonly Address: string;
-	/** Selects the requests of the route with exactly this address; all if empty. */
+	/** Selects the requests of the route with exactly this address. If empty, it selects all requests. */
 	readonly Route: string;
-	/** The `Cursor` of an earlier answer, which selects the requests since then. */
+	/** The `Cursor` of an earlier response. Only requests logged since then are returned. */
 	readonly After: string;
 	/** Makes the balancers log successful requests for a few seconds. They are returned only with `After`. */
 	readonly Follow: boolean;
@@ -42,13 +42,13 @@ export interface RequestLogQuestion {
 /** The properties of a balancer that matter for its log and its bans. */
 export interface LoggingBalancer {
 	readonly Node: string;
-	/** Both are false for nginx, and for a template without the lines for them. */
+	/** `Logs` and `Bans` are false for nginx, and for a template that lacks the necessary lines. */
 	readonly Logs: boolean;
 	readonly Bans: boolean;
 	readonly TrustedProxies: readonly string[];
 }
 
-/** The answer of `GET /v1/disco/requests`. */
+/** The response of `GET /v1/disco/requests`. */
 export interface RequestLog {
 	/** The oldest request comes first. */
 	readonly Requests: readonly LoggedRequest[];
@@ -56,37 +56,37 @@ export interface RequestLog {
 	/** Whether requests since `After` may be missing, because there were too many. */
 	readonly HasGap: boolean;
 	readonly Balancers: readonly LoggingBalancer[];
-	/** The nodes whose balancers did not answer. */
+	/** The nodes whose balancers did not respond. */
 	readonly Silent: readonly string[];
 }
 
 /** One balancer's part of a `RequestLog`. */
 export interface BalancerLog extends Omit<LoggingBalancer, "Node"> {
 	readonly Requests: readonly Omit<LoggedRequest, "Node">[];
-	/** The number of its newest request. */
+	/** The sequence number of the balancer's newest request. */
 	readonly Last: number;
 	readonly HasGap: boolean;
-	/** The response to a question about traffic; absent if the traffic is unknown. */
+	/** The result of a traffic query; absent if the traffic is unknown. */
 	readonly Traffic?: readonly RouteTrafficDetail[];
 }
 
-/** A question as the leader passes it to a balancer. */
+/** A query as the leader forwards it to a balancer. */
 export interface BalancerQuestion extends Omit<RequestLogQuestion, "After"> {
 	readonly ID: number;
-	/** The `Last` of an earlier answer, or -1. */
+	/** The `Last` of an earlier response, or -1. */
 	readonly After: number;
-	/** Makes it a question about traffic. Balancers up to 0.4.0 ignore this, and send an empty log. */
+	/** Turns this into a traffic query. Balancers up to 0.4.0 ignore it and send an empty log. */
 	readonly Traffic?: TrafficQuestion;
 }
 
-/** The body of `PUT /v1/disco/requests`, with which a balancer answers one question and waits for the next. */
+/** The body of `PUT /v1/disco/requests`, with which a balancer responds to one query and waits for the next. */
 export interface BalancerTurn {
 	/** Identifies the balancer's process, with up to 32 letters and digits. */
 	readonly Balancer: string;
-	/** The `ID` of the question that `Log` answers. */
+	/** The `ID` of the query that `Log` responds to. */
 	readonly Question?: number;
 	readonly Log?: BalancerLog;
 }
 
-/** Number of failed requests that a balancer keeps, and of requests in its answer. */
+/** The maximum number of failed requests that a balancer keeps, and of requests in one response. */
 export const loggedRequestsMax = 1_000;

@@ -1,57 +1,68 @@
-/** A route as one balancer serves it, or a claim of a service that the balancer has refused. */
+/** A route as one balancer serves it, or a service's claim to an address that the balancer has rejected. */
 export interface RouteReport {
-	/** As in the label, without `https://`: `shop.example.com/api`, `http://old.example.com`, `tcp://:5432`. Empty if the label has none. */
+	/**
+	 * As in the label, without `https://`: `shop.example.com/api`, `http://old.example.com`, `tcp://:5432`. Empty if the
+	 * label has none.
+	 */
 	readonly Address: string;
 	readonly Service: string;
-	/** The Compose project of a route with callers, or `-` for none. Several projects can have the same address. */
+	/**
+	 * The Compose project of a route that restricts its callers, or `-` if it has no project. Several projects can use
+	 * the same address.
+	 */
 	readonly Project?: string;
-	/** The only path of a route for Traefik's `Path`. Longer paths reach other routes. */
+	/** The exact path that the route matches, as set by Traefik's `Path`. Longer paths go to other routes. */
 	readonly WholePath?: string;
-	/** `degraded`: it answers, but has a problem. `refused`: this service gets no requests for the address. */
+	/**
+	 * `degraded`: the route responds, but has a problem. `refused`: this service receives no requests for the address.
+	 */
 	readonly State: "ok" | "degraded" | "down" | "refused";
-	/** Number of instances that get requests, and of all instances. */
+	/** How many instances receive requests, and how many there are in total. */
 	readonly Ready: number;
 	readonly Total: number;
 	/** The first problem is the most important one. */
 	readonly Problems: readonly string[];
 	/** The kind of the first problem. Absent if there is no problem, and in the reports of balancers up to 0.3.0. */
 	readonly Cause?: RouteCause;
-	/** The start of the problem. It is absent if the route has none, and balancers up to 0.5.0 never send it. */
+	/** When the problem began. Absent if the route has no problem. Balancers up to 0.5.0 never send it. */
 	readonly Since?: string;
-	/** When requests last succeeded, which a few 4xx responses do not show. Absent if none has since the balancer started, and up to 0.5.0. */
+	/**
+	 * When requests last succeeded; a few 4xx responses do not count as success. Absent if no request has succeeded since
+	 * the balancer started. Balancers up to 0.5.0 never send it.
+	 */
 	readonly ServedAt?: string;
-	/** The differences from its labels that weaken no protection. Warnings do not change `State`. */
+	/** Where the route deviates from its labels without weakening any protection. Warnings do not affect `State`. */
 	readonly Warnings?: readonly string[];
-	/** The options in words, such as "limit 100/10s". They contain no secrets. */
+	/** Readable descriptions of the options, such as "limit 100/10s". They contain no secrets. */
 	readonly Options: readonly string[];
-	/** Only routes with HTTPS have this. `Source` and `NotAfter` are empty while the certificate is missing. */
+	/** Present only for HTTPS routes. `Source` and `NotAfter` are empty while the certificate is missing. */
 	readonly Certificate?: { readonly Source: "file" | "local" | "acme" | ""; readonly NotAfter: string };
 	readonly Traffic: RouteTraffic;
 	readonly Instances: readonly RouteInstanceReport[];
 }
 
 export const routeCauses = [
-	/** A label, a partial or a list of users is wrong or missing. */
+	/** A label, a partial or a user list is invalid or missing. */
 	"invalid",
-	/** Another service has the address. */
+	/** Another service already uses the address. */
 	"taken",
 	/** The host is reserved for other services. */
 	"reserved",
-	/** The route has no instance any more, or all of them are draining. */
+	/** The route has no instances left, or all of them are draining. */
 	"no-instance",
 	"check-failing",
 	/** The balancer cannot connect to an instance. */
 	"unreachable",
 	"certificate",
-	/** The service of `ROUTE_FORWARD_AUTH` has no instance. */
+	/** The forward auth service (`ROUTE_FORWARD_AUTH`) has no instances. */
 	"login-service",
-	/** HAProxy does not run, or has not loaded the route's rules. */
+	/** HAProxy is not running, or has not loaded the route's rules. */
 	"not-loaded",
 	/** The instances fail their probes. */
 	"probes-failing",
-	/** Most requests fail, and no probe shows it. */
+	/** Most requests fail, although no probe detects a failure. */
 	"requests-failing",
-	/** An instance gets no requests for a while, because it did worse than the others. */
+	/** An instance temporarily receives no requests, because it performed worse than the others. */
 	"ejected",
 	/** Docker keeps restarting a container of the service. */
 	"crash-loop",
@@ -66,13 +77,16 @@ export interface RouteInstanceReport {
 	readonly Node: string;
 	/** `ADDRESS:PORT` */
 	readonly Address: string;
-	/** `invalid`: its labels or its address are wrong. */
+	/** `invalid` means that its labels or its address are invalid. */
 	readonly State: "ready" | "draining" | "critical" | "invalid";
 	/** Whether the balancer can connect to it; absent if it has not tried. */
 	readonly Reachable?: boolean;
-	/** Set while outlier ejection keeps requests from it. Its state is then `draining`. */
+	/** Set while outlier ejection keeps the instance out of rotation. Its state is then `draining`. */
 	readonly Ejected?: true;
-	/** How a balancer of disco-edge in a cluster reaches a container: on its machine, across the link, at a published port, or not at all. */
+	/**
+	 * How a disco-edge balancer in a cluster reaches a container: on the same machine, over the mTLS link, through a
+	 * published port, or not at all.
+	 */
 	readonly Way?: "local" | "linked" | "published" | "down";
 	/** Replaces `Way` in a merged route, with an element for each balancer. */
 	readonly Ways?: readonly { readonly Host: string; readonly Way: NonNullable<RouteInstanceReport["Way"]> }[];
@@ -80,27 +94,33 @@ export interface RouteInstanceReport {
 	readonly Traffic: RouteTraffic;
 }
 
-/** From HAProxy's counters. Errors are 5xx responses, resets and time-outs, or failed connections of a TCP route. */
+/**
+ * Traffic figures from HAProxy's counters. Errors are 5xx responses, resets and timeouts, or failed connections for a
+ * TCP route.
+ */
 export interface RouteTraffic {
-	/** Since the balancer started. */
+	/** Totals since the balancer started. */
 	readonly Requests: number;
 	readonly Errors: number;
-	/** During the last few seconds. */
+	/** Rates over the last few seconds. */
 	readonly RequestsPerSecond: number;
 	readonly ErrorsPerSecond: number;
 	/** Responses with a 4xx status since the balancer started, and requests in progress. Each is absent if it is 0. */
 	readonly ClientErrors?: number;
 	readonly Open?: number;
-	/** The mean time until the response headers, during the last few seconds that had a response. */
+	/** The mean time until the response headers arrived, over the last few seconds in which there was a response. */
 	readonly MeanMs?: number;
 }
 
 /**
- * A route as all balancers together serve it. It has the sum of their traffic, and the worst of their states, but it is
- * only degraded while a balancer serves its visitors.
+ * A route as all balancers together serve it. Its traffic is the sum of theirs, and its state is the worst of theirs.
+ * However, it is no worse than degraded as long as some balancer is serving its visitors.
  */
 export interface MergedRoute extends RouteReport {
-	/** Set if the balancers that found its problem have restarted or are silent, and no success has ended it. */
+	/**
+	 * Set if the balancers that detected the problem have restarted or stopped reporting, and no successful request has
+	 * cleared it since.
+	 */
 	readonly IsUnconfirmed?: true;
 	/** The balancers that report it. */
 	readonly Balancers: readonly {

@@ -4,7 +4,10 @@ import type { HealthState } from "./health.ts";
 export interface SearchResults {
 	readonly Services: readonly { readonly Name: string; readonly Status: HealthState }[];
 	readonly Nodes: readonly { readonly Node: string; readonly Address: string; readonly Status: HealthState }[];
-	/** Instances that have the address, or whose service's name begins the text. `Address` has the port, if there is one. */
+	/**
+	 * Instances with a matching address, or whose service name is a prefix of the search text. `Address` includes the
+	 * port, if any.
+	 */
 	readonly Instances: readonly {
 		readonly ID: string;
 		readonly Service: string;

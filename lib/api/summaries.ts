@@ -3,7 +3,7 @@ import type { HealthState } from "./health.ts";
 
 /** An element of `/v1/internal/ui/services`. The fields about the service mesh are always empty. */
 export interface ServiceSummary {
-	/** Absent for usual services. */
+	/** Absent for ordinary services. */
 	readonly Kind?: string;
 	readonly Name: string;
 	readonly Datacenter: string;
@@ -24,7 +24,7 @@ export interface ServiceSummary {
 	readonly ConnectedWithGateway: boolean;
 }
 
-/** An element of `/v1/internal/ui/services?brief`, which only disco has. */
+/** An element of `/v1/internal/ui/services?brief` (disco only). */
 export interface BriefServiceSummary
 	extends Pick<
 		ServiceSummary,
@@ -38,32 +38,32 @@ export interface BriefServiceSummary
 		| "ChecksCritical"
 	> {
 	/**
-	 * `critical` if more instances are down than work, `warning` if some are down, otherwise `passing`. `maintenance` and `none` (no checks)
-	 * mean that this is true of all instances.
+	 * `critical` if more instances are down than up, `warning` if some are down, otherwise `passing`. `maintenance` and
+	 * `none` (no checks) mean that all instances are in that state.
 	 */
 	readonly Status: HealthState;
 	/** When a status last changed, or something was added or removed. Absent if that is not known. */
 	readonly ChangedAt?: string;
 	/** Why the worst check fails, on one line. Empty if all checks pass. */
 	readonly Reason: string;
-	/** Number of different nodes. */
+	/** Number of distinct nodes. */
 	readonly NodeCount: number;
 	/**
-	 * An instance has the worst status of its own checks and its node's, and counts in one of these fields. Instances without checks of
-	 * their own are unchecked while their node works.
+	 * Each instance is counted in one of these fields, by the worst status of its own checks and its node's checks. An
+	 * instance without checks of its own counts as unchecked while its node is healthy.
 	 */
 	readonly InstancesPassing: number;
 	readonly InstancesWarning: number;
 	readonly InstancesCritical: number;
 	readonly InstancesMaintenance: number;
 	readonly InstancesUnchecked: number;
-	/** Set if an instance asks for a route in its metadata. Servers up to 0.3.0 do not report this. */
+	/** Set if any instance declares a route in its metadata. Servers up to 0.3.0 do not report this. */
 	readonly HasRoutes?: true;
 }
 
-/** An element of `/v1/internal/ui/nodes?brief`, which only disco has. */
+/** An element of `/v1/internal/ui/nodes?brief` (disco only). */
 export interface BriefNodeSummary extends Pick<NodeRecord, "ID" | "Node" | "Address" | "Meta"> {
-	/** The worst status of the node's own checks, without those of its services. */
+	/** The worst status of the node's own checks, excluding its services' checks. */
 	readonly Status: HealthState;
 	/** When a status last changed, or something was added or removed. Absent if that is not known. */
 	readonly ChangedAt?: string;
@@ -82,7 +82,7 @@ export interface NodeSummary extends Pick<NodeRecord, "ID" | "Node" | "Address" 
 
 /** Counts nodes, instances or checks by their health. */
 export interface HealthSummary {
-	/** Absent in the count of all nodes. */
+	/** Absent in the summary of all nodes. */
 	readonly Name?: string;
 	readonly Total: number;
 	readonly Passing: number;
@@ -90,12 +90,12 @@ export interface HealthSummary {
 	readonly Critical: number;
 }
 
-/** The answer of `/v1/internal/ui/catalog-overview`. */
+/** The response of `/v1/internal/ui/catalog-overview`. */
 export interface CatalogOverview {
-	/** One count of all nodes. */
+	/** A single summary that covers all nodes. */
 	readonly Nodes: readonly HealthSummary[];
-	/** The instances of each service, by their own checks only. */
+	/** One summary per service. It counts the instances by their own checks only. */
 	readonly Services: readonly HealthSummary[];
-	/** The checks of each name. */
+	/** One summary per check name. */
 	readonly Checks: readonly HealthSummary[];
 }

@@ -2,12 +2,15 @@
 export type TimelineKind = "check" | "service" | "node" | "key" | "lock" | "session" | "leader";
 
 /**
- * One change in the answer of `/v1/disco/timeline`. `Before` is absent if the object was new, and `After` if it was removed. They are the
- * status of a check, the address and tags of a service, the address of a node, the value of a key, the session that holds a lock, the name of
- * a session, or the node of the leader. The value of a key is null if its history is not kept, or if it is not a text of at most 1 KiB.
+ * One change in the response of `/v1/disco/timeline`. `Before` is absent if the object was created, and `After` is
+ * absent if it was removed. Depending on `Kind`, they hold a check's status, a service's address and tags, a node's
+ * address, a key's value, the session that holds a lock, a session's name, or the leader's node. A key's value is null
+ * if its history is not kept, if it is not text, or if it exceeds 1 KiB.
  */
 export interface TimelineEntry {
-	/** Identifies the entry and sorts it: the log index, a dot, and its position among the changes of the same write. */
+	/**
+	 * The entry's ID and sort key: the log index, a dot, and the entry's position among the changes of the same write.
+	 */
 	readonly ID: string;
 	/** RFC 3339 in UTC, with milliseconds. */
 	readonly Time: string;
@@ -18,7 +21,7 @@ export interface TimelineEntry {
 	readonly ServiceID?: string;
 	readonly CheckID?: string;
 	readonly CheckName?: string;
-	/** If one write changed many keys, it is their folder followed by `*`, and `Changes` counts them. */
+	/** If one write changed many keys, this is their directory followed by `*`, and `Changes` is their number. */
 	readonly Key?: string;
 	readonly Session?: string;
 	readonly Before?: string | null;
@@ -27,15 +30,15 @@ export interface TimelineEntry {
 	readonly Output?: string;
 	/** Who made the change, if known. */
 	readonly Author?: string;
-	/** The text that the author gave with the change. */
+	/** The note that the author attached to the change. */
 	readonly Note?: string;
-	/** Set if the entry stands for many changes of an object that changes all the time ("flapping"). `Time` is that of the last one. */
+	/** Set if the entry summarizes many changes to a flapping object. `Time` is then the time of the last change. */
 	readonly Changes?: number;
 	/** Time of the first of these changes. */
 	readonly FirstTime?: string;
 }
 
-/** The answer of `/v1/disco/timeline`. */
+/** The response of `/v1/disco/timeline`. */
 export interface Timeline {
 	/** The list has no changes from before this time. Absent if the server has not recorded any change yet. */
 	readonly HistorySince?: string;

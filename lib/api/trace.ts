@@ -1,14 +1,20 @@
-/** A part of the way of a change, in the order in which they happen. */
+/** The steps that a change goes through, in order. */
 export type TraceStepName = "event" | "register" | "raft" | "watch" | "render" | "command" | "runtime";
 
-/** What one of disco's tools did because of a change of a service. It reports this with its announcement. Times are by its own clock. */
+/**
+ * The steps that one of disco's tools took in response to a service change. The tool reports them in its announcement,
+ * with times from its own clock.
+ */
 export interface ToolChange {
 	readonly Service: string;
-	/** ID of the instance that the tool registered; empty if the tool follows the service. */
+	/** ID of the instance that the tool registered; empty if the tool watches the service. */
 	readonly Instance: string;
 	/** The file or backend that the tool updated; empty if it registered the instance. */
 	readonly Target: string;
-	/** The tool got the changes with indexes above `Since` and up to `Index`. Both are 0 if it registered the instance. */
+	/**
+	 * The tool received the changes with indexes above `Since` and up to `Index`. Both are 0 if it registered the
+	 * instance.
+	 */
 	readonly Since: number;
 	readonly Index: number;
 	readonly Steps: readonly {
@@ -19,11 +25,16 @@ export interface ToolChange {
 	}[];
 }
 
-/** A step with the program that made it. */
+/** A step of a trace, with the program that performed it. */
 export interface TraceStep {
 	/**
-	 * `event`: the registrator inspected a container. `register`: it wrote the service. `raft`: the servers stored the change. `watch`: the
-	 * change reached a program. `render`: its files were written. `command`: its command has ended. `runtime`: HAProxy has the servers.
+	 * - `event`: the registrator inspected a container.
+	 * - `register`: the registrator registered the service.
+	 * - `raft`: the servers stored the change.
+	 * - `watch`: the change reached a program.
+	 * - `render`: the program wrote its files.
+	 * - `command`: the program's command finished.
+	 * - `runtime`: HAProxy's server list was updated.
 	 */
 	readonly Name: TraceStepName;
 	readonly Program: string;
@@ -37,7 +48,7 @@ export interface TraceStep {
 	readonly DurationMs: number;
 }
 
-/** The way of one change of a service: an element of `/v1/disco/traces`. */
+/** The path of one service change through the system: an element of `/v1/disco/traces`. */
 export interface Trace {
 	/** The log index of the change, which identifies it. Clients see it as `ModifyIndex` and `X-Consul-Index`. */
 	readonly Index: number;
@@ -55,7 +66,7 @@ export interface Trace {
 	readonly Before?: string;
 	/** Absent if the instance was removed. */
 	readonly After?: string;
-	/** Time from the first step until the last one has ended. */
+	/** Time from the start of the first step to the end of the last. */
 	readonly TotalMs: number;
 	readonly Steps: readonly TraceStep[];
 }

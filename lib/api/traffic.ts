@@ -1,18 +1,18 @@
-/** The requests of one instance during some period. TCP routes count connections, and have no responses. */
+/** The request counts of one instance over a period. TCP routes count connections, and have no responses. */
 export interface TrafficCounts {
 	/** Requests that were sent to the instance. */
 	readonly Requests: number;
-	/** Responses whose headers have arrived, with any status. An open WebSocket or event stream is among them. */
+	/** Responses whose headers have arrived, with any status. This includes open WebSockets and event streams. */
 	readonly Responses: number;
 	/** Responses with a 4xx status, which are not failures. */
 	readonly ClientErrors: number;
 	/** Responses with a 5xx status or a gRPC failure, and truncated responses to a GET. */
 	readonly ServerErrors: number;
-	/** Resets, time-outs, invalid responses, and failed connections that were not retried. */
+	/** Resets, timeouts, invalid responses, and failed connections that were not retried. */
 	readonly Broken: number;
-	/** The estimated sum of the times until the headers of `Responses` arrived. */
+	/** The estimated total time spent waiting for the headers of `Responses`. */
 	readonly ResponseMs: number;
-	/** The longest such time that HAProxy's process has seen, also before the period. */
+	/** The longest such wait that the HAProxy process has seen, even before the period. */
 	readonly SlowestMs: number;
 	/** Requests that are in progress at the end of the period, including streams. */
 	readonly Open: number;
@@ -20,7 +20,7 @@ export interface TrafficCounts {
 	readonly Waiting: number;
 }
 
-/** Maximum number of routes and services in a question. */
+/** Maximum number of routes and services in a query. */
 export const trafficSubjectsMax = 100;
 export const probeTokenLengthMax = 64;
 
@@ -28,21 +28,27 @@ export interface TrafficQuestion {
 	/** Selects the routes with these addresses, and those of these services. */
 	readonly Routes: readonly string[];
 	readonly Services: readonly string[];
-	/** `counts` reads HAProxy's counters now. `summary` returns the last hour by minute, and `history` adds the instances and marks. */
+	/**
+	 * `counts` reads HAProxy's current counters. `summary` returns the last hour, minute by minute. `history` adds the
+	 * instances and marks.
+	 */
 	readonly View: "counts" | "summary" | "history";
 	/**
-	 * A token of the caller, only with `counts`. Each balancer probes each instance once for it. The question does not wait,
-	 * so repeat it with the same token until no probe is pending.
+	 * A token chosen by the caller, allowed only with `counts`. Each balancer probes each instance once per token. The
+	 * query does not wait for the probes, so poll with the same token until none is pending.
 	 */
 	readonly Probe?: string;
 }
 
-/** A request of the balancer's own to an instance. `responds` is a response that says nothing about the rest, such as 404. */
+/**
+ * A test request from the balancer to an instance. `responds` means that the response, such as a 404, does not show
+ * whether the instance works.
+ */
 export interface InstanceProbe {
 	/** The probe of a critical instance stays pending. */
 	readonly State: "pending" | "works" | "responds" | "fails";
 	readonly Status?: number;
-	/** Such as `GET / returns 500`. */
+	/** A description, such as `GET / returns 500`. */
 	readonly Text: string;
 	readonly DurationMs?: number;
 }
@@ -54,19 +60,31 @@ export interface InstanceTraffic {
 	/** Whether the running HAProxy would send it a new request. */
 	readonly InRotation: boolean;
 	readonly Ejected: boolean;
-	/** Set if it is healthy, but is meant to get no requests from this balancer, as with the weight 0. */
+	/**
+	 * Set if the instance is healthy but deliberately receives no requests from this balancer, for example because its
+	 * weight is 0.
+	 */
 	readonly StandsBy?: boolean;
-	/** Whether the balancer can connect to it; absent if it has not tried, as across the link. */
+	/**
+	 * Whether the balancer can connect to the instance. Absent if it has not tried, for example for an instance behind
+	 * the mTLS link.
+	 */
 	readonly Reachable?: boolean;
-	/** Since the balancer has known the instance. `Open` includes the previous HAProxy processes. */
+	/** Totals since the balancer first saw the instance. `Open` includes the requests in previous HAProxy processes. */
 	readonly Counts: TrafficCounts;
-	/** Absent without a token, and if this balancer does not probe it: TCP, redirects, `ROUTE_PROBE=false`, across the link. */
+	/**
+	 * Absent if the query has no probe token. Also absent if this balancer does not probe the instance: for TCP routes,
+	 * redirects, `ROUTE_PROBE=false`, and instances behind the mTLS link.
+	 */
 	readonly Probe?: InstanceProbe;
-	/** Its part in a deployment, as far as this balancer knows. Balancers of 0.5.0 have no standby, and leave it out. */
+	/**
+	 * The instance's role in a deployment, as far as this balancer knows. Balancers of version 0.5.0 do not support
+	 * standby and omit it.
+	 */
 	readonly Role?: "none" | "serves" | "waits" | "held";
 }
 
-/** Columns with one value for each step. */
+/** Time series, each with one value per step. */
 export interface TrafficSeries {
 	readonly Requests: readonly number[];
 	readonly ClientErrors: readonly number[];
@@ -102,13 +120,13 @@ export interface RouteTrafficDetail {
 	readonly Address: string;
 	readonly Project?: string;
 	readonly Service: string;
-	/** Only in the view `counts`. */
+	/** Present only in the `counts` view. */
 	readonly Instances?: readonly InstanceTraffic[];
-	/** Only in the view `counts`. They include the balancer's own responses, such as 503. */
+	/** Present only in the `counts` view. Includes the balancer's own responses, such as 503. */
 	readonly Counts?: TrafficCounts;
-	/** Set in the view `counts` while the route waits for a reload of HAProxy. */
+	/** Set in the `counts` view while the route is waiting for HAProxy to reload. */
 	readonly IsLoading?: boolean;
-	/** Only in the other views, and only if the route has had traffic. */
+	/** Present only in the other views, and only if the route has had traffic. */
 	readonly History?: TrafficHistory;
 }
 

@@ -6,16 +6,22 @@ export interface BackoffLimits {
 	readonly maxMs: number;
 }
 
-/** Keeps the factor finite, because 0 times infinity is not a number. */
+/** Keeps the factor finite, because 0 times infinity is NaN. */
 const doublingsMax = 50;
 
-/** Returns the delay after this many failures in a row, for callers that count them. Fewer than one count as one. */
+/**
+ * Returns the delay after this many consecutive failures, for callers that keep their own count. A count below 1 is
+ * treated as 1.
+ */
 export function backoffMs({ firstMs, maxMs }: BackoffLimits, failures: number): number {
 	const doublings = Math.min(Math.max(0, failures - 1), doublingsMax);
 	return Math.min(maxMs, firstMs * 2 ** doublings);
 }
 
-/** Shortens a delay by a random part of up to `share` (0 to 1), so that many clients do not retry together. */
+/**
+ * Shortens a delay by a random fraction of at most `share` (0 to 1), so that many clients do not retry at the same
+ * time.
+ */
 export function withJitter(delayMs: number, share: number, random: Pick<Random, "next">): number {
 	return delayMs * (1 - share * random.next());
 }

@@ -1,4 +1,4 @@
-/** Runs tasks one at a time, in the order in which they were given. */
+/** Runs tasks one at a time, in the order in which they were submitted. */
 export class InOrder {
 	#last: Promise<void> = Promise.resolve();
 
@@ -9,7 +9,7 @@ export class InOrder {
 		return result;
 	}
 
-	/** Resolves when the tasks that were given so far have ended. Never rejects. */
+	/** Resolves when all tasks submitted so far have finished. Never rejects. */
 	idle(): Promise<void> {
 		return this.#last;
 	}

@@ -1,10 +1,10 @@
 import type { Clock } from "../env/clock.ts";
 import type { Steps } from "./steps.ts";
 
-/** A value, or a promise for it if computing it takes long. */
+/** A value, or a promise for it if it takes a long time to compute. */
 export type MaybeLater<Value> = Value | Promise<Value>;
 
-/** Continues with a value that may be there already. */
+/** Passes a value to `next`: synchronously if it is already available, otherwise when its promise resolves. */
 export function andThen<Value, Next>(
 	value: MaybeLater<Value>,
 	next: (value: Value) => MaybeLater<Next>,
@@ -12,35 +12,43 @@ export function andThen<Value, Next>(
 	return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** Long work runs for this long before the event loop gets its turn. */
+/** How long a long-running job may run before it yields to the event loop. */
 const sliceMs = 2;
-/** The first slice runs in the caller's turn, so the fair queue counts it against the client. It is long enough for most requests. */
+/**
+ * The first slice runs synchronously in the caller's turn, so the fair queue charges it to the client. It is long
+ * enough for most requests.
+ */
 const firstSliceMs = 4;
-/** Limits the first slices of one turn while jobs wait, because one change can wake many readers. */
+/**
+ * Caps the total time of first slices in one turn while other jobs are waiting, because one change can wake many
+ * readers.
+ */
 const firstSlicesMsMax = 20;
 
 interface Job {
-	/** Runs steps until this time, and returns whether the job has ended. */
+	/** Runs steps until `endMs`, and returns whether the job has finished. */
 	readonly proceed: (endMs: number) => boolean;
 	usedMs: number;
 }
 
 interface Waiting {
 	readonly jobs: Set<Job>;
-	/** Time of the first slices in this turn of the event loop. */
+	/** The time spent on first slices in this turn of the event loop. */
 	firstSlicesMs: number;
 }
 
-/** The jobs that wait for a slice. Each simulated machine has its own clock, and so its own jobs. */
+/** The jobs that are waiting for a slice. Each simulated machine has its own clock, and therefore its own queue. */
 const waitingOf = new WeakMap<Clock, Waiting>();
 
 /**
- * Runs steps so that they do not block the event loop. Returns their result immediately if one slice is enough, and otherwise a promise. Each turn of
- * the loop runs one slice, of the job that has had the least time, so that neither many jobs nor long ones delay the short ones.
+ * Runs steps in short time slices, so that they do not block the event loop. Returns the result synchronously if one
+ * slice is enough, and otherwise a promise. Each turn of the event loop runs one slice of the job that has used the
+ * least time, so that short jobs are not held up by many jobs or by long ones.
  */
 export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybeLater<Result> {
 	const first = steps.next();
 	if (first.done === true) return first.value;
+
 	const waiting = waitingOf.get(clock);
 	if (waiting === undefined || waiting.firstSlicesMs < firstSlicesMsMax) {
 		const startMs = clock.monotonicMs();
@@ -48,6 +56,7 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybeLater
 		if (waiting !== undefined) waiting.firstSlicesMs += clock.monotonicMs() - startMs;
 		if (step.done === true) return step.value;
 	}
+
 	return new Promise((resolve, reject) => {
 		const proceed = (endMs: number) => {
 			try {
@@ -63,7 +72,10 @@ export function inSlices<Result>(steps: Steps<Result>, clock: Clock): MaybeLater
 	});
 }
 
-/** Returns a function for loops that await, and so cannot be steps. They await it in each round, and it pauses when a slice is used up. */
+/**
+ * Returns a pause function for async loops, which cannot be written as steps. The loop awaits it on every iteration,
+ * and it yields to the event loop whenever a slice is used up.
+ */
 export function slicePauses(clock: Clock): () => MaybeLater<void> {
 	let endMs = clock.monotonicMs() + sliceMs;
 	return () => {
@@ -93,10 +105,11 @@ function schedule(job: Job, clock: Clock): void {
 	waiting.jobs.add(job);
 }
 
-/** Runs one slice. If a job ends early, the next one gets the rest. */
+/** Runs one slice. If a job finishes early, the next job gets the remaining time. */
 function runSlice(waiting: Waiting, clock: Clock): void {
 	const { jobs } = waiting;
 	waiting.firstSlicesMs = 0;
+
 	let nowMs = clock.monotonicMs();
 	const endMs = nowMs + sliceMs;
 	while (nowMs < endMs) {
@@ -107,6 +120,7 @@ function runSlice(waiting: Waiting, clock: Clock): void {
 		nowMs = clock.monotonicMs();
 		job.usedMs += nowMs - startMs;
 	}
+
 	if (jobs.size > 0) clock.after(0, () => runSlice(waiting, clock));
 	else waitingOf.delete(clock);
 }

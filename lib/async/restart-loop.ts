@@ -9,11 +9,13 @@ export interface RestartLoop<Failure> {
 	readonly backoff: Backoff;
 	/** A run that lasts this long resets the backoff. */
 	readonly stableMs: number;
-	/** Says when a run counts as working again, so that work that fails after each start does not look healthy. */
+	/** Defines when a run counts as recovered, so that work that fails after every start does not look healthy. */
 	readonly recovery?: { readonly afterMs: number; readonly onRecovered: () => void };
 }
 
-/** Restarts work with backoff whenever it fails. Resolves after the signal has been aborted and the last run has ended. */
+/**
+ * Restarts work with backoff whenever it fails. Resolves after the signal has been aborted and the last run has ended.
+ */
 export async function keepRunning<Failure>(
 	{ run, onFailure, backoff, stableMs, recovery }: RestartLoop<Failure>,
 	clock: Clock,

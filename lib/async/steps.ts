@@ -1,6 +1,6 @@
 /**
- * Work that can be interrupted: it yields where other tasks may have a turn, and returns its result. The caller runs it with pauses
- * (`inSlices`) or in one piece (`withoutPause`).
+ * Interruptible work: a generator that yields wherever other tasks may run, and then returns its result. The caller
+ * runs it with pauses (`inSlices`) or in one go (`withoutPause`).
  */
 export type Steps<Result> = Generator<undefined, Result, undefined>;
 
@@ -12,9 +12,12 @@ export function withoutPause<Result>(steps: Steps<Result>): Result {
 	}
 }
 
-/** Returns a function whose callers share the work of the steps: each continues where another one has paused, and all get the same result or error. */
+/**
+ * Returns a function whose callers share one run of the steps. Each caller continues where another has paused, and all
+ * receive the same result or error.
+ */
 export function sharedSteps<Result>(steps: Steps<Result>): () => Steps<Result> {
-	// The outcome replaces the steps, because a generator keeps its variables in memory even after its end.
+	// The outcome replaces the steps, because a generator keeps its variables in memory even after it has finished.
 	let state: Steps<Result> | (() => Result) = steps;
 	return function* () {
 		for (;;) {
@@ -40,7 +43,7 @@ function outcomeOfStep<Result>(steps: Steps<Result>): (() => Result) | undefined
 /** Number of items that are converted or merged between two pauses. */
 const itemsPerStep = 1_024;
 
-/** Returns a function that counts the items of a walk through nested values, and returns true when a pause is due. */
+/** Returns a function to call once per item while walking nested values. It returns true when a pause is due. */
 export function pauseCounter(): () => boolean {
 	let count = 0;
 	return () => ++count % itemsPerStep === 0;
@@ -54,7 +57,7 @@ export function* forEachInSteps<Item>(items: readonly Item[], visit: (item: Item
 	}
 }
 
-/** Works like `filter`. It can pause after each item, because a client's filter can be slow. */
+/** Works like `filter`, but can pause after each item, because a client's filter can be slow. */
 export function* filterInSteps<Item>(items: readonly Item[], test: (item: Item) => boolean): Steps<Item[]> {
 	const kept: Item[] = [];
 	for (let at = 0; at < items.length; at++) {
@@ -86,7 +89,7 @@ export function* someInSteps<Item>(items: Iterable<Item>, test: (item: Item) => 
 	return false;
 }
 
-/** Collects items that take long to make, one in each step. */
+/** Collects items that are slow to produce, one per step. */
 export function* collectInSteps<Item>(items: Iterable<Item>): Steps<Item[]> {
 	const all: Item[] = [];
 	for (const item of items) {
@@ -109,12 +112,16 @@ export function* flatMapInSteps<Item, Made>(
 	return all;
 }
 
-/** Returns the items in the order of `sort(compare)`. Texts need no `compare`. */
+/**
+ * Returns the items in the same order as `sort(compare)`, using a merge sort that can pause. Strings need no `compare`.
+ */
 export function* sortedInSteps<Item>(items: readonly Item[], compare?: (a: Item, b: Item) => number): Steps<Item[]> {
 	if (items.length <= itemsPerStep) return [...items].sort(compare);
+
 	const half = items.length >> 1;
 	const left = yield* sortedInSteps(items.slice(0, half), compare);
 	const right = yield* sortedInSteps(items.slice(half), compare);
+
 	const merged: Item[] = [];
 	let [l, r] = [0, 0];
 	while (l < left.length && r < right.length) {
@@ -123,5 +130,6 @@ export function* sortedInSteps<Item>(items: readonly Item[], compare?: (a: Item,
 		merged.push((isLeft ? left[l++] : right[r++]) as Item);
 		if (merged.length % itemsPerStep === 0) yield;
 	}
+
 	return merged.concat(left.slice(l), right.slice(r));
 }

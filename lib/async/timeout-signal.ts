@@ -1,19 +1,21 @@
-/** Maximum length of the steps in which the time-out is measured. */
+/** The maximum length of the steps in which the timeout is measured. */
 const stepMsMax = 500;
 
 /**
- * Returns a signal that is aborted together with `signal`, or after `timeoutMs`. Call `end` when the attempt is over.
+ * Returns a signal that is aborted when `signal` is, or after `timeoutMs`. Call `end` when the attempt is over.
  *
- * Only time in which this process could run is counted. If it was stopped for a while (by a machine that swaps, or a paused
- * container), the answer may have arrived long ago, and the peer is not to blame. So the time is measured in steps, and a step
- * that took too long still counts as one.
+ * Only time during which this process could run is counted. If it was suspended for a while (the machine was swapping,
+ * or the container was paused), the response may have arrived long ago, and the peer is not at fault. The time is
+ * therefore measured in steps, and a step that takes too long still counts as only one.
  *
- * `AbortSignal.any([signal, AbortSignal.timeout(...)])` cannot be used: Node 20 collects such signals as garbage although they
- * have listeners, so the time-out never happens. With a thousand hanging checks, no probe ended any more after some minutes.
+ * `AbortSignal.any([signal, AbortSignal.timeout(...)])` cannot be used: Node 20 garbage-collects such signals even if
+ * they have listeners, so the timeout never fires. With a thousand hanging checks, probes would stop timing out within
+ * minutes.
  */
 export function createLimit(signal: AbortSignal, timeoutMs: number): { readonly signal: AbortSignal; end(): void } {
 	const controller = new AbortController();
 	const abort = () => controller.abort(new Error("aborted"));
+
 	let leftMs = timeoutMs;
 	let timer: NodeJS.Timeout;
 	const step = () => {
@@ -25,8 +27,10 @@ export function createLimit(signal: AbortSignal, timeoutMs: number): { readonly 
 		}, stepMs);
 	};
 	step();
+
 	if (signal.aborted) abort();
 	signal.addEventListener("abort", abort, { once: true });
+
 	return {
 		signal: controller.signal,
 		end() {

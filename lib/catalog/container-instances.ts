@@ -1,15 +1,16 @@
 /**
- * Docker gives addresses and published ports to other containers after a restart, so an instance that came from a container is used only while
- * its registrator vouches for it. The agent, the registrator and the balancer share these names (docs/reference/registrator.md).
+ * Docker reassigns addresses and published ports to other containers after a restart, so an instance that came from a
+ * container is used only while its registrator vouches for it. The agent, the registrator and the balancer share these
+ * names (docs/reference/registrator.md).
  */
 
-/** The key in a service's Meta with which a running registrator marks it as a container. Its value is `OWNER:CONTAINER`. */
+/** The Meta key with which a running registrator marks a service as a container. Its value is `OWNER:CONTAINER`. */
 export const containerKey = "disco_container";
 
-/** The key with the Compose project of a container that has a name inside. */
+/** The Meta key that holds the Compose project of a container that has an internal name. */
 export const projectKey = "disco_project";
 
-/** The beginning of the ID of the critical check that a container's service has until it is registered again. */
+/** The ID prefix of the critical check that a container's service has until it is registered again. */
 export const unconfirmedPrefix = "_unconfirmed:";
 
 export const unconfirmedCheck = {
@@ -18,12 +19,12 @@ export const unconfirmedCheck = {
 		"Another container may have this address now. The check is removed when the registrator has compared the service with Docker.",
 } as const;
 
-/** The beginning of the ID of the check that has the state of a container's HEALTHCHECK. */
+/** The ID prefix of the check that mirrors a container's HEALTHCHECK. */
 export const healthCheckPrefix = "docker:";
 
 /**
- * Returns whether Docker has not decided yet if a container is healthy. The output begins with Docker's name for the state,
- * and is empty until the registrator first writes it.
+ * Returns whether Docker has yet to decide if a container is healthy. The check's output begins with Docker's name for
+ * the state, and is empty until the registrator first writes it.
  */
 export function isStartingCheck(check: Readonly<Record<"CheckID" | "Status" | "Output", string>>): boolean {
 	const { CheckID, Status, Output } = check;
@@ -33,25 +34,28 @@ export function isStartingCheck(check: Readonly<Record<"CheckID" | "Status" | "O
 type Meta = Readonly<Record<string, string>> | null | undefined;
 
 /**
- * Returns whether a service belongs to a container of the registrator with this owner name. Registrators up to 0.3.0 set no mark, so
- * their services are recognised by their IDs.
+ * Returns whether a service belongs to a container of the registrator with this owner name. Registrators up to 0.3.0 do
+ * not set `containerKey`, so their services are recognized by their IDs.
  */
 export function isContainerOf(owner: string, id: string, meta: Meta): boolean {
 	return (meta?.[containerKey] ?? id).startsWith(`${owner}:`);
 }
 
-/** The name of the file in the balancer's data folder in which disco-edge lists its containers for `disco routes`. */
+/** The file in the balancer's data directory in which disco-edge lists its containers for `disco routes`. */
 export const localContainersFile = "containers.json";
 
-/** The containers of this machine. The balancer gets them without the agent, which may be down or have no leader. */
+/**
+ * The containers on this machine. They reach the balancer without going through the agent, which may be down or have no
+ * leader.
+ */
 export interface LocalContainers {
 	/** The name of this node, which is also the registrator's owner name. */
 	readonly node: string;
 	readonly services: readonly ContainerService[];
 	readonly callers?: readonly Caller[];
-	/** The names of all containers, also of stopped ones. Undefined until Docker has listed them. */
+	/** The names of all containers, including stopped ones. Undefined until Docker has listed them. */
 	readonly existing?: readonly string[] | undefined;
-	/** The address that containers get for `host-gateway`. */
+	/** The address to which `host-gateway` resolves in containers. */
 	readonly gateway?: string | undefined;
 }
 
@@ -60,9 +64,12 @@ export interface Caller {
 	readonly name: string;
 	/** Empty outside of Compose. */
 	readonly project: string;
-	/** Its service in Compose. Outside of Compose, its own name and those of its registered services. */
+	/** The container's Compose service. Outside of Compose, its own name and the names of its registered services. */
 	readonly services: readonly string[];
-	/** Only those that this machine routes to a bridge of containers, so that nobody else gets the answers to them. */
+	/**
+	 * Only the addresses that this machine routes to a container bridge, so that no other host can receive the replies
+	 * sent to them.
+	 */
 	readonly addresses: readonly string[];
 }
 
@@ -76,7 +83,7 @@ export interface ContainerService {
 	readonly tags?: readonly string[];
 	/** Whether the agent runs a check for it. */
 	readonly hasCheck?: true;
-	/** `critical`: the container is paused, or its HEALTHCHECK does not pass. `maintenance`: it drains. */
+	/** `critical`: the container is paused, or its HEALTHCHECK is not passing. `maintenance`: it is draining. */
 	readonly status: "passing" | "critical" | "maintenance";
 	/** Whether it is critical only because its HEALTHCHECK says `starting`. */
 	readonly isStarting?: true;

@@ -1,12 +1,15 @@
 /** The keys that `disco deploy` shares with the status, the notifications and the web UI (docs/reference/deploy.md). */
 
-/** The token of every machine's balancer may write here. */
+/** Every machine's balancer token may write under this prefix. */
 export const deploymentPrefix = "disco/routes/state/deploy/";
 
-/** The status and the notifications read this many keys, which are two for each project. */
+/** The maximum number of keys that the status and the notifications read. Each project has two. */
 export const deploymentKeysMax = 2_000;
 
-/** `lock` is held during a deployment, and has its `DeploymentProgress`. `result` has the last `DeploymentResult`. */
+/**
+ * The `lock` key is held during a deployment and stores its `DeploymentProgress`. The `result` key stores the last
+ * `DeploymentResult`.
+ */
 type KeyKind = "lock" | "result";
 
 export interface DeploymentProgress {
@@ -15,39 +18,46 @@ export interface DeploymentProgress {
 	readonly Since: string;
 	/** For each unfinished `SERVICE@NODE`, the short IDs of the containers that a rollback keeps. */
 	readonly Pending: Readonly<Record<string, readonly string[]>>;
-	/** Absent in the records of 0.5.0. */
+	/** Absent in records written by 0.5.0. */
 	readonly Gates?: Gates;
-	/** The counts of each route from before the deployment. They stay after a failure, whose errors would spoil the next ones. */
+	/**
+	 * Each route's baseline traffic counts from before the deployment. They are kept after a failure, because its errors
+	 * would distort a new baseline.
+	 */
 	readonly Usual?: Readonly<Record<string, Readonly<Record<string, number>>>>;
 }
 
-/** Tells the balancers which of a project's containers may get requests. template/balancer/routes/deployment-gates.ts applies it. */
+/**
+ * Controls which of a project's containers may receive requests from the balancers.
+ * template/balancer/routes/deployment-gates.ts applies it.
+ */
 export interface Gates {
-	/** By `SERVICE@NODE`. */
+	/** Keyed by `SERVICE@NODE`. */
 	readonly Switches: Readonly<Record<string, Switch>>;
-	/** `NAME@NODE` of containers whose requests wait. This ends with the command's lock. */
+	/** `NAME@NODE` of containers whose requests are held back. The hold ends when the command loses its lock. */
 	readonly Held: readonly string[];
 	/** `CONTAINER@NODE` of containers whose health command has passed, while Docker still says `starting`. */
 	readonly Healthy: readonly string[];
 }
 
-/** Two versions of a service on one host. A name also stands for the numbered containers `NAME-1`, `NAME-2` and so on. */
+/** Two versions of a service on one host. A name also matches the numbered containers `NAME-1`, `NAME-2` and so on. */
 export interface Switch {
 	readonly Names: readonly string[];
-	/** The containers that get the requests. The others stand by for as long as one of these is usable. */
+	/** The containers that receive the requests. The others stay in standby as long as one of these is usable. */
 	readonly Serving: readonly string[];
 }
 
 export interface DeploymentResult {
 	readonly Outcome: "deployed" | "rolled-back" | "failed";
 	readonly Time: string;
-	/** Names services, images and containers, but has no variables or log lines. */
+	/** Mentions services, images and containers, but contains no variables or log lines. */
 	readonly Text: string;
 }
 
 /**
- * The reason of the maintenance of a container that is being replaced. Balancers then also move its sticky sessions.
- * It begins like the registrator's own reason, so that the registrator ends it when its TTL has expired.
+ * The maintenance reason for a container that is being replaced. It makes balancers move the container's sticky
+ * sessions too. It begins like the registrator's own reason, so that the registrator ends the maintenance when its TTL
+ * expires.
  */
 export const replacementReason = "draining until disco deploy has replaced it";
 
@@ -55,18 +65,21 @@ export function deploymentKey(project: string, kind: KeyKind): string {
 	return `${deploymentPrefix}${project}/${kind}`;
 }
 
-/** The releases have another prefix, because every balancer reads all keys of the deployments. */
+/**
+ * Returns the key that stores a project's releases. It has a different prefix, because every balancer reads all
+ * deployment keys.
+ */
 export function releasesKey(project: string): string {
 	return `disco/routes/state/releases/${project}`;
 }
 
-/** Returns undefined for all other keys. */
+/** Returns the project of a deployment key of the given kind, or undefined for any other key. */
 export function projectOfKey(key: string, kind: KeyKind): string | undefined {
 	const [project = ""] = key.slice(deploymentPrefix.length).split("/");
 	return key === deploymentKey(project, kind) ? project : undefined;
 }
 
-/** Returns undefined if another program wrote the value. */
+/** Parses the value of a `lock` key. Returns undefined if another program wrote it. */
 export function parseProgress(text: string): DeploymentProgress | undefined {
 	const { Author, Since, Pending, Gates, Usual } = parseObject(text);
 	if (typeof Author !== "string" || !isTime(Since) || typeof Pending !== "object" || Pending === null) return undefined;
@@ -107,7 +120,7 @@ function textsOf(value: unknown): readonly string[] {
 	return Array.isArray(value) ? value.filter((each) => typeof each === "string") : [];
 }
 
-/** Returns undefined if another program wrote the value. */
+/** Parses the value of a `result` key. Returns undefined if another program wrote it. */
 export function parseResult(text: string): DeploymentResult | undefined {
 	const { Outcome, Time, Text } = parseObject(text);
 	const isKnown = Outcome === "deployed" || Outcome === "rolled-back" || Outcome === "failed";

@@ -1,6 +1,6 @@
 /**
- * Returns the name under which people see an instance: `CONTAINER@NODE`, or `ID@NODE` unless the ID has the registrator's
- * form HOST:CONTAINER:PORT.
+ * Returns the display name of an instance: `CONTAINER@NODE` if its ID has the registrator's format HOST:CONTAINER:PORT,
+ * and otherwise `ID@NODE`.
  */
 export function shortInstanceName({ ID, Node }: { readonly ID: string; readonly Node: string }): string {
 	return `${/^[^:]+:([^:]+):\d+$/.exec(ID)?.[1] ?? ID}@${Node}`;

@@ -1,2 +1,5 @@
-/** A service needs one of these keys in its Meta to have a route. They are listed because a filter cannot match the beginning of a key. */
+/**
+ * A service needs one of these keys in its Meta to have a route. They are spelled out because a filter cannot match a
+ * key prefix.
+ */
 export const routeMetaKeys = ["route", "ROUTE", "Route", "route_1", "route_2", "route_3", "route_problem"] as const;

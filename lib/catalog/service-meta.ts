@@ -2,7 +2,7 @@ const pairsMax = 64;
 const keyLengthMax = 128;
 const valueLengthMax = 512;
 
-/** Returns what is wrong with a service's metadata, in the words of Consul's error; undefined if it is valid. */
+/** Validates a service's metadata. Returns Consul's error message, or undefined if the metadata is valid. */
 export function metaProblem(meta: Readonly<Record<string, string>>): string | undefined {
 	const pairs = Object.entries(meta);
 	if (pairs.length > pairsMax) return `Node metadata cannot contain more than ${pairsMax} key/value pairs`;

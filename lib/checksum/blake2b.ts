@@ -5,12 +5,15 @@ import type { Steps } from "../async/steps.ts";
 const stepBytes = 32 * 1024;
 const options = { dkLen: 32 };
 
-/** Returns the BLAKE2b hash with 256 bits, without a key (RFC 7693). Node's own always has 512 bits, which is a different hash. */
+/**
+ * Returns the unkeyed 256-bit BLAKE2b hash (RFC 7693). Node's built-in BLAKE2b always produces 512 bits, which is a
+ * different hash.
+ */
 export function blake2b256(data: Uint8Array): Uint8Array {
 	return blake2b(data, options);
 }
 
-/** Works like `blake2b256`. */
+/** Works like `blake2b256`, in steps. */
 export function* blake2b256InSteps(data: Uint8Array): Steps<Uint8Array> {
 	const hash = blake2b.create(options);
 	for (let at = 0; at < data.length; at += stepBytes) {

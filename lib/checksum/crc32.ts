@@ -1,14 +1,14 @@
 import * as zlib from "node:zlib";
 
 /**
- * Returns the CRC-32 of zlib, PNG and gzip (polynomial 0xEDB88320). To compute it in pieces, pass the previous result as
- * `previous`.
+ * Returns the CRC-32 that zlib, PNG and gzip use (polynomial 0xEDB88320). To compute it incrementally, pass the
+ * previous result as `previous`.
  */
 export function crc32(bytes: Uint8Array, previous = 0): number {
 	return zlib.crc32 === undefined ? crc32FromTable(bytes, previous) : zlib.crc32(bytes, previous);
 }
 
-/** Computes the same without zlib, whose function is missing in Node before 20.15 and 22.2. */
+/** Computes the same checksum without `zlib.crc32`, which Node lacks before 20.15 and 22.2. */
 export function crc32FromTable(bytes: Uint8Array, previous = 0): number {
 	let crc = ~previous;
 	for (const byte of bytes) crc = (table[(crc ^ byte) & 0xff] as number) ^ (crc >>> 8);

@@ -11,32 +11,41 @@ export interface AwsCredentials {
 	readonly sessionToken?: string;
 }
 
-/** The addresses at which AWS serves the metadata of an instance and the credentials of a task. */
+/** The addresses at which AWS serves instance metadata and task credentials. */
 const instanceMetadata = "http://169.254.169.254";
 const taskCredentials = "http://169.254.170.2";
-/** These services are on the same machine. Outside of AWS they never answer. */
+/** These services run on the same machine, so a short timeout is enough. Outside of AWS, they never respond. */
 const timeoutMs = 2_000;
 const fileBytesMax = 1024 * 1024;
 
-/** Returns the region in the settings, or else that of this ECS task or EC2 instance. Error: `CLOUD_REFUSED`. */
+/**
+ * Returns the region from the settings, or else the region of this ECS task or EC2 instance. Error: `CLOUD_REFUSED`.
+ */
 export async function awsRegion(settings: ProviderSettings, variables: Variables): Promise<string> {
 	try {
 		const region = settings.get("region") || (await ownRegion(variables));
-		if (region === undefined || !/^[a-z\d-]+$/.test(region)) throw new Error("it is not a name such as eu-west-1");
+		if (region === undefined || !/^[a-z\d-]+$/.test(region)) throw new Error("expected a name such as eu-west-1");
 		return region;
 	} catch (error) {
-		throw new DiscoError("CLOUD_REFUSED", `AWS's region is unknown (${errorMessage(error)}); write region=NAME`);
+		throw new DiscoError(
+			"CLOUD_REFUSED",
+			`failed to determine the AWS region (${errorMessage(error)}); specify region=NAME`,
+		);
 	}
 }
 
 async function ownRegion(variables: Variables): Promise<string | undefined> {
 	const task = variables["ECS_CONTAINER_METADATA_URI_V4"];
 	if (task) return jsonOf<{ TaskARN: string }>(await get(`${task}/task`), "the task's metadata").TaskARN?.split(":")[3];
+
 	const read = await openInstanceMetadata(variables);
 	return jsonOf<{ region: string }>(await read("dynamic/instance-identity/document"), "the instance's metadata").region;
 }
 
-/** Returns the first credentials in Consul's order: settings, variables, the shared file, the role of the task or instance. Error: `CLOUD_REFUSED`. */
+/**
+ * Returns the first credentials found, searching in Consul's order: the settings, environment variables, the shared
+ * credentials file, and the role of the task or instance. Error: `CLOUD_REFUSED`.
+ */
 export async function awsCredentials(settings: ProviderSettings, variables: Variables): Promise<AwsCredentials> {
 	try {
 		const found =
@@ -48,11 +57,12 @@ export async function awsCredentials(settings: ProviderSettings, variables: Vari
 			) ??
 			sharedCredentials(variables) ??
 			(await roleCredentials(variables));
+
 		if (found === undefined) throw new Error("the role has no keys");
 		return found;
 	} catch (error) {
-		const advice = "give this machine an IAM role, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
-		throw new DiscoError("CLOUD_REFUSED", `found no credentials for AWS (${errorMessage(error)}); ${advice}`);
+		const advice = "attach an IAM role to this machine, or set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY";
+		throw new DiscoError("CLOUD_REFUSED", `no AWS credentials found (${errorMessage(error)}); ${advice}`);
 	}
 }
 
@@ -68,6 +78,7 @@ function credentialsOf(
 function sharedCredentials(variables: Variables): AwsCredentials | undefined {
 	const path = variables["AWS_SHARED_CREDENTIALS_FILE"] || join(variables["HOME"] || homedir(), ".aws/credentials");
 	const wanted = variables["AWS_PROFILE"] || "default";
+
 	const values = new Map<string, string>();
 	let profile: string | undefined;
 	for (const line of optionalText(path).split("\n")) {
@@ -75,6 +86,7 @@ function sharedCredentials(variables: Variables): AwsCredentials | undefined {
 		const [, key, value = ""] = /^\s*(\w+)\s*[=:]\s*"?([^\s"]+)/.exec(line) ?? [];
 		if (profile === wanted && key !== undefined) values.set(key.toLowerCase(), value);
 	}
+
 	return credentialsOf(
 		values.get("aws_access_key_id"),
 		values.get("aws_secret_access_key"),
@@ -82,7 +94,10 @@ function sharedCredentials(variables: Variables): AwsCredentials | undefined {
 	);
 }
 
-/** A service often has a home folder that it may not read, and must then use its role. */
+/**
+ * Reads a file, or returns "" if it is missing or unreadable. A service often cannot read its home directory, and must
+ * then use its role.
+ */
 function optionalText(path: string): string {
 	try {
 		return readTextFileSync(path, { maxBytes: fileBytesMax });
@@ -96,7 +111,11 @@ async function roleCredentials(variables: Variables): Promise<AwsCredentials | u
 	const relative = variables["AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"];
 	const container = variables["AWS_CONTAINER_CREDENTIALS_FULL_URI"] || (relative && `${taskCredentials}${relative}`);
 	const response = container ? await get(container, containerHeaders(variables)) : await instanceRole(variables);
-	const keys = jsonOf<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(response, "the role");
+
+	const keys = jsonOf<{ AccessKeyId: string; SecretAccessKey: string; Token: string }>(
+		response,
+		"the role's credentials",
+	);
 	return credentialsOf(keys.AccessKeyId, keys.SecretAccessKey, keys.Token);
 }
 
@@ -114,15 +133,19 @@ async function instanceRole(variables: Variables): Promise<CloudResponse> {
 	return read(`meta-data/iam/security-credentials/${role.trim()}`);
 }
 
-/** Returns a function that reads a path of the instance's metadata, with a session (IMDSv2) if one can be opened. */
+/** Returns a function that reads a path of the instance metadata, using an IMDSv2 session if one can be opened. */
 async function openInstanceMetadata(variables: Variables): Promise<(path: string) => Promise<CloudResponse>> {
 	if (variables["AWS_EC2_METADATA_DISABLED"]?.toLowerCase() === "true")
 		throw new Error("AWS_EC2_METADATA_DISABLED is set");
+
 	const base = `${(variables["AWS_EC2_METADATA_SERVICE_ENDPOINT"] || instanceMetadata).replace(/\/$/, "")}/latest`;
 	const options = { method: "PUT", headers: { "x-aws-ec2-metadata-token-ttl-seconds": "60" }, timeoutMs };
-	// With AWS's default hop limit, this answer does not reach a container. The next request then works or reports the fault.
+
+	// With AWS's default hop limit, this response never reaches a container. The next request then either works without a
+	// session or reports the error.
 	const session = await request(new URL(`${base}/api/token`), options).catch(() => undefined);
 	const headers = session?.status === 200 ? { "x-aws-ec2-metadata-token": session.text.trim() } : {};
+
 	return (path) => get(`${base}/${path}`, headers);
 }
 
@@ -132,6 +155,6 @@ async function get(
 ): Promise<CloudResponse> {
 	const url = new URL(address);
 	const response = await request(url, { headers, timeoutMs });
-	if (response.status !== 200) throw new Error(`${url.host} answered with status ${response.status}`);
+	if (response.status !== 200) throw new Error(`${url.host} returned status ${response.status}`);
 	return response;
 }

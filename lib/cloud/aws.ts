@@ -7,16 +7,16 @@ import { type CloudResponse, jsonOf, request, type Variables } from "./request.t
 import { endpointUrl, type ProviderSettings } from "./settings.ts";
 
 const timeoutMs = 10_000;
-/** Number of items in one request. ECS allows no more. */
+/** Number of items per request, which is the maximum that ECS allows. */
 const pageSize = 100;
 const pagesMax = 100;
 
-/** Sends a signed request to one service of AWS, and returns its successful answer. */
+/** Sends a signed request to one AWS service and returns the response. Throws unless it is successful. */
 type Call = (headers: Readonly<Record<string, string>>, body: string) => Promise<CloudResponse>;
 
 /**
- * Returns the addresses of the running EC2 instances or ECS tasks that have a tag. The settings are those of Consul's `provider=aws`.
- * Errors: `CLOUD_UNREACHABLE`, `CLOUD_REFUSED`, and `CLOUD_EMPTY` if nothing has the tag.
+ * Returns the addresses of the running EC2 instances or ECS tasks that have a tag. The settings are those of Consul's
+ * `provider=aws`. Errors: `CLOUD_UNREACHABLE`, `CLOUD_REFUSED`, and `CLOUD_EMPTY` if nothing has the tag.
  */
 export async function awsAddresses(settings: ProviderSettings, variables: Variables): Promise<readonly string[]> {
 	const service = settings.get("service") === "ecs" ? "ecs" : "ec2";
@@ -24,6 +24,7 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 	const credentials = await awsCredentials(settings, variables);
 	const domain = region.startsWith("cn-") ? "amazonaws.com.cn" : "amazonaws.com";
 	const url = new URL(endpointUrl(settings.get("endpoint") || `${service}.${region}.${domain}`));
+
 	const call: Call = async (headers, body) => {
 		const unsigned = {
 			method: "POST",
@@ -35,31 +36,37 @@ export async function awsAddresses(settings: ProviderSettings, variables: Variab
 			body,
 		};
 		const signed = aws4.sign(unsigned, credentials).headers as Readonly<Record<string, string>>;
+
 		const response = await request(url, { method: "POST", headers: signed, body, timeoutMs, variables });
 		if (response.status !== 200) throw refusal(url, response);
 		return response;
 	};
+
 	const found = await (service === "ecs" ? taskAddresses : instanceAddresses)(settings, call);
 	const addresses = found.filter((address) => isIP(address) !== 0);
 	if (addresses.length > 0) return addresses;
+
 	const tag = `${settings.get("tag_key")}=${settings.get("tag_value")}`;
 	const kind = service === "ecs" ? "task" : "instance";
 	throw new DiscoError(
 		"CLOUD_EMPTY",
-		`no running ${kind} in ${region} has the tag ${tag} and an address of the wanted type`,
+		`no running ${kind} in ${region} has the tag ${tag} and an address of the requested type`,
 	);
 }
 
-/** Only the code of a refusal is shown, because the message about a wrong signature repeats the request with its session token. */
+/**
+ * Builds the error for a rejected request. It includes only AWS's error code, because the message about a wrong
+ * signature echoes the request with its session token.
+ */
 function refusal(url: URL, { status, text }: CloudResponse): DiscoError {
 	const code = /(?:<Code>|"__type"\s*:\s*")([^<"]+)/.exec(text)?.[1];
 	return new DiscoError(
 		"CLOUD_REFUSED",
-		`${url.host} answered with status ${status}${code === undefined ? "" : ` and ${quoteShort(code)}`}`,
+		`${url.host} returned status ${status}${code === undefined ? "" : ` and ${quoteShort(code)}`}`,
 	);
 }
 
-/** Collects the items of all pages. `read` gets the token of a page, which is undefined for the first one. */
+/** Collects the items of all pages. `read` receives the page token, which is undefined for the first page. */
 async function allPages(
 	read: (
 		token: string | undefined,
@@ -67,12 +74,14 @@ async function allPages(
 ): Promise<readonly string[]> {
 	const all: string[] = [];
 	let token: string | undefined;
+
 	for (let page = 0; page < pagesMax; page++) {
 		const { items, next } = await read(token);
 		all.push(...items);
 		if (!next) break;
 		token = next;
 	}
+
 	return all;
 }
 
@@ -95,6 +104,7 @@ function instanceAddresses(settings: ProviderSettings, call: Call): Promise<read
 			MaxResults: String(pageSize),
 			...(token === undefined ? {} : { NextToken: token }),
 		});
+
 		const { text } = await call(
 			{ "Content-Type": "application/x-www-form-urlencoded; charset=utf-8" },
 			form.toString(),
@@ -103,11 +113,15 @@ function instanceAddresses(settings: ProviderSettings, call: Call): Promise<read
 	});
 }
 
-/** Returns the texts of the elements at a path. EC2's XML has no comments or CDATA, and addresses and tokens have no entities. */
+/**
+ * Returns the text of each element at a path. A simple scan is enough, because EC2's XML has no comments or CDATA, and
+ * addresses and tokens contain no entities.
+ */
 function textsAt(xml: string, path: string): readonly string[] {
 	const texts: string[] = [];
 	const open: string[] = [];
 	const last = path.slice(path.lastIndexOf("/") + 1);
+
 	for (const [, slash, name = "", attributes = "", text = ""] of xml.matchAll(/<(\/?)(\w+)\b([^<>]*)>([^<]*)/g)) {
 		if (slash === "/") open.pop();
 		else if (!attributes.endsWith("/")) {
@@ -115,10 +129,11 @@ function textsAt(xml: string, path: string): readonly string[] {
 			if (name === last && open.join("/") === path) texts.push(text.trim());
 		}
 	}
+
 	return texts;
 }
 
-/** The fields of ECS's answers that we use. */
+/** The fields of ECS responses that we use. */
 interface EcsResponse {
 	readonly clusterArns: readonly string[];
 	readonly taskArns: readonly string[];
@@ -138,16 +153,19 @@ async function taskAddresses(settings: ProviderSettings, call: Call): Promise<re
 			"Content-Type": "application/x-amz-json-1.1",
 			"X-Amz-Target": `AmazonEC2ContainerServiceV20141113.${action}`,
 		};
-		return jsonOf<EcsResponse>(await call(headers, JSON.stringify(body)), "ECS");
+		return jsonOf<EcsResponse>(await call(headers, JSON.stringify(body)), "the data from ECS");
 	};
+
 	const list = (action: string, field: "clusterArns" | "taskArns", body: object) =>
 		allPages(async (nextToken) => {
 			const response = await ask(action, { ...body, nextToken });
 			return { items: response[field] ?? [], next: response.nextToken };
 		});
+
 	const named = settings.get("ecs_cluster");
 	const family = settings.get("ecs_family") || undefined;
 	const addresses: string[] = [];
+
 	for (const cluster of named ? [named] : await list("ListClusters", "clusterArns", {})) {
 		const names = await list("ListTasks", "taskArns", { cluster, family, desiredStatus: "RUNNING" });
 		for (let at = 0; at < names.length; at += pageSize) {
@@ -159,6 +177,7 @@ async function taskAddresses(settings: ProviderSettings, call: Call): Promise<re
 			addresses.push(...tasks.flatMap((task) => addressOfTask(task, settings) ?? []));
 		}
 	}
+
 	return addresses;
 }
 

@@ -4,8 +4,8 @@ import type { Variables } from "./request.ts";
 import { isProviderText, parseProviderSettings } from "./settings.ts";
 
 /**
- * Replaces the settings of cloud providers in a list of addresses by the addresses that they find. A provider that fails is only logged
- * if other addresses remain. Otherwise this fails with `DISCOVERY_FAILED`.
+ * Replaces each cloud provider entry in a list of addresses with the addresses that it discovers. If a provider fails
+ * but other addresses remain, the failure is only logged. Otherwise this function fails with `DISCOVERY_FAILED`.
  */
 export async function discoverAddresses(
 	texts: readonly string[],
@@ -13,6 +13,7 @@ export async function discoverAddresses(
 ): Promise<readonly string[]> {
 	const addresses = new Set(texts.filter((text) => !isProviderText(text)));
 	const faults: string[] = [];
+
 	for (const text of texts.filter(isProviderText)) {
 		try {
 			const settings = parseProviderSettings(text);
@@ -23,6 +24,7 @@ export async function discoverAddresses(
 			faults.push(errorMessage(error));
 		}
 	}
+
 	if (faults.length === 0) return [...addresses];
 	const message = `failed to discover agents: ${faults.join("; ")}`;
 	if (addresses.size === 0) throw new DiscoError("DISCOVERY_FAILED", message, { retryable: true });

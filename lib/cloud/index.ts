@@ -1,3 +1,3 @@
-/** Finds the agents to join by asking a cloud provider. The code for a provider is loaded when it is first used. */
+/** Finds the agents to join by querying a cloud provider. A provider's code is loaded on first use. */
 export { discoverAddresses } from "./discover.ts";
 export { isProviderText, parseProviderSettings } from "./settings.ts";

@@ -2,7 +2,7 @@ import type { OutgoingHttpHeaders } from "node:http";
 import { DiscoError, errorMessage } from "../errors.ts";
 import { exchange } from "../fetch/exchange.ts";
 
-/** The variables of the environment. */
+/** Environment variables. */
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 interface CloudRequest {
@@ -10,7 +10,7 @@ interface CloudRequest {
 	readonly headers?: OutgoingHttpHeaders;
 	readonly body?: string;
 	readonly timeoutMs: number;
-	/** Variables that can name a proxy for HTTPS (default: none). */
+	/** Environment variables that can specify an HTTPS proxy (default: none). */
 	readonly variables?: Variables;
 }
 
@@ -19,29 +19,30 @@ export interface CloudResponse {
 	readonly text: string;
 }
 
-/** A page of 100 instances has about a megabyte. */
+/** A page of 100 instances is about a megabyte. */
 const responseBytesMax = 8 * 1024 * 1024;
 
-/** Sends one request, and follows no redirects. Error: `CLOUD_UNREACHABLE`. */
+/** Sends one request without following redirects. Error: `CLOUD_UNREACHABLE`. */
 export async function request(url: URL, options: CloudRequest): Promise<CloudResponse> {
-	// Metadata services speak plain HTTP, and a proxy would get their credentials, or reply with those of its own machine.
+	// Metadata services use plain HTTP and must bypass proxies: a proxy would see the credentials, or return those of its
+	// own machine.
 	const variables = url.protocol === "https:" ? options.variables : undefined;
 	const { signal } = new AbortController();
 
 	try {
 		const reply = await exchange(url, { headers: {}, ...options, variables, signal, bytesMax: responseBytesMax });
-		if (reply.isCut) throw new Error(`the answer is larger than ${responseBytesMax} bytes`);
+		if (reply.isCut) throw new Error(`the response is larger than ${responseBytesMax} bytes`);
 		return reply;
 	} catch (error) {
 		throw new DiscoError("CLOUD_UNREACHABLE", `${url.host}: ${errorMessage(error)}`, { cause: error });
 	}
 }
 
-/** Returns the fields of an answer in JSON. The error does not quote the answer, because it can contain credentials. */
+/** Parses a JSON response. The error does not quote the response, because it can contain credentials. */
 export function jsonOf<Fields>({ text }: CloudResponse, source: string): Partial<Fields> {
 	try {
 		return Object(JSON.parse(text)) as Partial<Fields>;
 	} catch {
-		throw new DiscoError("CLOUD_REFUSED", `the answer of ${source} is not JSON`);
+		throw new DiscoError("CLOUD_REFUSED", `failed to read ${source}: the response is not JSON`);
 	}
 }

@@ -12,13 +12,13 @@ it("reads plain and quoted values in any order", () => {
 });
 
 it.each([
-	["provider=azure secret_access_key=hush", "only provider=aws; write the servers' addresses, or a DNS name"],
+	["provider=azure secret_access_key=hush", "only provider=aws; use the servers' addresses, or a DNS name"],
 	['provider=k8s label_selector="app=hush"', "a headless service"],
-	["provider=aws secret_access_key=hush", "needs tag_key and tag_value"],
-	["provider=aws session_token=hush==", "in double quotes"],
+	["provider=aws secret_access_key=hush", "requires tag_key and tag_value"],
+	["provider=aws session_token=hush==", "put double quotes around"],
 	["provider=aws hush", "KEY=VALUE"],
-	["provider=aws region=hush region=b", "region is given twice"],
-	["provider=aws tag_key=a tag_value=b endpoint=http://[hush", "not a URL"],
+	["provider=aws region=hush region=b", "region is specified twice"],
+	["provider=aws tag_key=a tag_value=b endpoint=http://[hush", "not a valid URL"],
 ])("refuses %s without showing its values", (text, message) => {
 	expect(() => parseProviderSettings(text)).toThrow(message);
 	expect(() => parseProviderSettings(text)).not.toThrow("hush");

@@ -1,16 +1,16 @@
 import { DiscoError } from "../errors.ts";
 
-/** The settings of a cloud provider in a list of addresses to join, such as `provider=aws tag_key=role tag_value=server`. */
+/** A cloud provider entry in a list of addresses to join, such as `provider=aws tag_key=role tag_value=server`. */
 export type ProviderSettings = ReadonlyMap<string, string>;
 
-/** Returns whether an entry of `retry_join` has settings of a cloud provider instead of an address. */
+/** Returns whether an entry of `retry_join` contains cloud provider settings instead of an address. */
 export function isProviderText(text: string): boolean {
 	return text.includes("provider=");
 }
 
 /**
- * Parses `KEY=VALUE KEY="VALUE WITH SPACES"`, and checks that disco can use the settings. Fails with `PROVIDER_INVALID`. Its message
- * quotes no values except the provider's name, because they can be secrets.
+ * Parses `KEY=VALUE KEY="VALUE WITH SPACES"`, and checks that disco supports the settings. Fails with
+ * `PROVIDER_INVALID`. The message quotes no values except the provider's name, because they can be secrets.
  */
 export function parseProviderSettings(text: string): ProviderSettings {
 	const settings = new Map<string, string>();
@@ -19,23 +19,30 @@ export function parseProviderSettings(text: string): ProviderSettings {
 	while (pair.lastIndex < trimmed.length) {
 		const [, key, value = ""] = pair.exec(trimmed) ?? [];
 		if (key === undefined)
-			throw invalid('write the settings of a provider as KEY=VALUE, and a value with spaces or "=" in double quotes');
-		if (settings.has(key)) throw invalid(`the provider's setting ${key} is given twice`);
+			throw invalid(
+				'provider settings must have the form KEY=VALUE; put double quotes around a value that contains spaces or "="',
+			);
+		if (settings.has(key)) throw invalid(`the provider setting ${key} is specified twice`);
 		settings.set(key, value.startsWith('"') ? value.slice(1, -1).replace(/\\(.)/g, "$1") : value);
 	}
+
 	const provider = settings.get("provider");
 	if (provider !== "aws") {
 		const around =
 			provider === "k8s"
-				? "the DNS name of a headless service of the servers"
-				: "the servers' addresses, or a DNS name that has them all";
+				? "the DNS name of a headless service for the servers"
+				: "the servers' addresses, or a DNS name that resolves to all of them";
 		throw invalid(
-			`"provider=${provider ?? ""}" finds no agents, because disco supports only provider=aws; write ${around}`,
+			`"provider=${provider ?? ""}" cannot discover agents, because disco supports only provider=aws; use ${around}`,
 		);
 	}
-	if (!settings.get("tag_key") || !settings.has("tag_value")) throw invalid("provider=aws needs tag_key and tag_value");
+
+	if (!settings.get("tag_key") || !settings.has("tag_value"))
+		throw invalid("provider=aws requires tag_key and tag_value");
 	const endpoint = settings.get("endpoint");
-	if (endpoint && !URL.canParse(endpointUrl(endpoint))) throw invalid("the endpoint of provider=aws is not a URL");
+	if (endpoint && !URL.canParse(endpointUrl(endpoint)))
+		throw invalid("the endpoint of provider=aws is not a valid URL");
+
 	return settings;
 }
 

@@ -1,12 +1,15 @@
 export interface MapLimits<Key, Value> {
 	readonly entriesMax?: number;
-	/** Limits the sum of the weights that `set` was given. */
+	/** Limits the sum of the weights passed to `set`. */
 	readonly weightMax?: number;
 	/** Called for each entry that is evicted, replaced or deleted. */
 	readonly onRemoved?: (key: Key, value: Value) => void;
 }
 
-/** A map that evicts its least recently used entries when it exceeds a limit. It iterates from the least to the most recently used. */
+/**
+ * A map that evicts its least recently used entries when it exceeds a limit. It iterates from the least to the most
+ * recently used.
+ */
 export class BoundedMap<Key, Value> {
 	readonly #entries = new Map<Key, { readonly value: Value; readonly weight: number }>();
 	readonly #entriesMax: number;
@@ -24,7 +27,7 @@ export class BoundedMap<Key, Value> {
 		return this.#entries.size;
 	}
 
-	/** Counts as a use of the entry. */
+	/** Returns a value and marks its entry as recently used. */
 	get(key: Key): Value | undefined {
 		const entry = this.#entries.get(key);
 		if (entry === undefined) return undefined;
@@ -33,7 +36,10 @@ export class BoundedMap<Key, Value> {
 		return entry.value;
 	}
 
-	/** Does not count as a use, and is faster than `get`. If a map is only read this way, it evicts the entries that were set first. */
+	/**
+	 * Returns a value without marking it as used, which is faster than `get`. A map that is read only this way evicts its
+	 * entries in insertion order.
+	 */
 	peek(key: Key): Value | undefined {
 		return this.#entries.get(key)?.value;
 	}
@@ -42,12 +48,17 @@ export class BoundedMap<Key, Value> {
 		return this.#entries.has(key);
 	}
 
-	/** An entry that alone weighs more than the limit is not stored, and only removes the former value of its key. */
+	/**
+	 * Stores a value. An entry that exceeds the weight limit on its own is not stored, but the key's previous value is
+	 * still removed.
+	 */
 	set(key: Key, value: Value, weight = 1): void {
 		this.delete(key);
 		if (weight > this.#weightMax) return;
+
 		this.#entries.set(key, { value, weight });
 		this.#weight += weight;
+
 		if (this.#fits()) return;
 		for (const oldest of this.#entries.keys()) {
 			this.delete(oldest);
@@ -58,6 +69,7 @@ export class BoundedMap<Key, Value> {
 	delete(key: Key): boolean {
 		const entry = this.#entries.get(key);
 		if (entry === undefined) return false;
+
 		this.#entries.delete(key);
 		this.#weight -= entry.weight;
 		this.#onRemoved?.(key, entry.value);

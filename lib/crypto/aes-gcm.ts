@@ -11,19 +11,23 @@ export interface SealOptions {
 
 const tagSizeBytes = 16;
 
-/** Encrypts a text. Returns the ciphertext followed by the tag of 16 bytes (NIST SP 800-38D), as Go's `cipher.AEAD` does. */
+/** Encrypts data. Returns the ciphertext followed by the 16-byte tag (NIST SP 800-38D), as Go's `cipher.AEAD` does. */
 export function sealAesGcm(plaintext: Uint8Array, { key, nonce, additionalData }: SealOptions): Uint8Array {
 	const cipher = createCipheriv(algorithm(key), key, nonce) as CipherGCM;
 	cipher.setAAD(additionalData);
 	return concat([cipher.update(plaintext), cipher.final(), cipher.getAuthTag()]);
 }
 
-/** Decrypts a text. Returns undefined if the key, the nonce, the additional data or any byte differs from what was sealed. */
+/**
+ * Decrypts data. Returns undefined if the key, the nonce, the additional data or any byte differs from what was sealed.
+ */
 export function openAesGcm(sealed: Uint8Array, { key, nonce, additionalData }: SealOptions): Uint8Array | undefined {
 	if (sealed.length < tagSizeBytes) return undefined;
+
 	const decipher = createDecipheriv(algorithm(key), key, nonce) as DecipherGCM;
 	decipher.setAAD(additionalData);
 	decipher.setAuthTag(sealed.subarray(sealed.length - tagSizeBytes));
+
 	try {
 		return concat([decipher.update(sealed.subarray(0, sealed.length - tagSizeBytes)), decipher.final()]);
 	} catch {

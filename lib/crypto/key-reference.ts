@@ -3,7 +3,10 @@ import { createHash } from "node:crypto";
 const mark = 0x72;
 const referenceBytes = 33;
 
-/** Returns a name for a secret key that does not reveal it. No key has the length of a reference. */
+/**
+ * Returns an identifier for a secret key that does not reveal the key. A reference cannot be mistaken for a key,
+ * because no key has the same length.
+ */
 export function keyReference(key: Uint8Array): Uint8Array {
 	return Uint8Array.of(mark, ...createHash("sha256").update("disco gossip key").update(key).digest());
 }

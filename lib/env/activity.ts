@@ -2,16 +2,19 @@ import { untilBeatMs } from "./beat.ts";
 import type { Clock } from "./clock.ts";
 import { pause } from "./pause.ts";
 
-/** An event has consequences for about this long, such as a reload, probes and reports. */
+/** How long an event keeps causing follow-up work, such as a reload, probes and reports. */
 const settleMs = 10_000;
 
-/** How often a loop polls shortly after an event, and while nothing happens. */
+/** How often a loop polls shortly after an event, and how often while the process is idle. */
 interface PollIntervals {
 	readonly activeMs: number;
 	readonly idleMs: number;
 }
 
-/** Lets the loops of a process poll rarely and together while it is idle. An event wakes them all immediately. */
+/**
+ * Lets a process's polling loops slow down and run in sync while the process is idle. An event wakes them all
+ * immediately.
+ */
 export class Activity {
 	readonly #clock: Clock;
 	readonly #sleepers = new Set<() => void>();
@@ -32,7 +35,7 @@ export class Activity {
 		this.wakeOnce();
 	}
 
-	/** Ends the idle pauses, for an event that has no later consequences. */
+	/** Wakes the idle loops once, for an event that causes no follow-up work. */
 	wakeOnce(): void {
 		const sleepers = [...this.#sleepers];
 		this.#sleepers.clear();
@@ -45,7 +48,9 @@ export class Activity {
 		return () => void this.#sleepers.delete(wake);
 	}
 
-	/** Resolves when the next poll is due, or when the signal is aborted. A loop that `hasWork` does not slow down. */
+	/**
+	 * Resolves when the next poll is due, or when the signal is aborted. A loop that passes `hasWork` does not slow down.
+	 */
 	pause({ activeMs, idleMs }: PollIntervals, signal: AbortSignal, hasWork = false): Promise<void> {
 		if (hasWork || !this.isIdle || signal.aborted) return pause(activeMs, this.#clock, signal);
 

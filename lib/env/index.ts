@@ -1,8 +1,9 @@
 /**
  * Interfaces for everything that the core must not use directly: time, randomness, network and disk.
  *
- * `lib/node` implements them with Node. `lib/env/testing/index.ts` (and `agent/sim`, which uses it) simulates them from one seed, so that
- * a whole cluster runs in one process, faster than real time, and a failure can be repeated exactly.
+ * `lib/node` implements them with Node. `lib/env/testing/index.ts` (and `agent/sim`, which uses it) simulates them from
+ * one seed, so that a whole cluster runs in one process, faster than real time, and a failure can be reproduced
+ * exactly.
  */
 export { Activity } from "./activity.ts";
 export { afterAbout, untilBeatMs } from "./beat.ts";

@@ -4,7 +4,7 @@ export interface Address {
 	readonly port: number;
 }
 
-/** A socket for datagrams. They can be lost, duplicated or reordered, but never arrive in part. */
+/** A socket for datagrams. They can be lost, duplicated or reordered, but are never truncated. */
 export interface DatagramSocket {
 	readonly local: Address;
 	send(packet: Uint8Array, to: Address): void;
@@ -14,7 +14,7 @@ export interface DatagramSocket {
 /** A byte stream. Chunks arrive in order, but their boundaries have no meaning. */
 export interface Connection {
 	readonly remote: Address;
-	/** Resolves when the bytes were accepted. Callers that wait for this limit how much is buffered. */
+	/** Resolves when the bytes have been accepted. Awaiting it limits how much data is buffered. */
 	write(bytes: Uint8Array): Promise<void>;
 	/**
 	 * The received chunks. Ends when the peer ends its stream; throws a `DiscoError` with code `CONNECTION_LOST` if the
@@ -22,16 +22,16 @@ export interface Connection {
 	 */
 	readonly incoming: AsyncIterable<Uint8Array>;
 	/**
-	 * Ends only our direction; the peer can continue to send. Exists only on connections that were created or accepted with
-	 * `halfOpen`.
+	 * Closes only our direction; the peer can continue to send. Available only on connections that were created or
+	 * accepted with `halfOpen`.
 	 */
 	endWrite?(): Promise<void>;
-	/** Ends both directions. Can be called several times. */
+	/** Closes both directions. Can be called several times. */
 	close(): Promise<void>;
 }
 
 export interface StreamOptions {
-	/** Keeps our direction open when the peer ends its own; the owner of the connection must then close it. */
+	/** Keeps our direction open when the peer closes its own; the owner of the connection must then close it. */
 	readonly halfOpen?: boolean;
 }
 
@@ -41,15 +41,18 @@ export interface Listener {
 }
 
 export interface Network {
-	/** Opens a socket for datagrams; port 0 means any free port. Fails with `ADDRESS_IN_USE` or `ADDRESS_NOT_AVAILABLE`. */
+	/**
+	 * Opens a socket for datagrams; port 0 means any free port. Fails with `ADDRESS_IN_USE` or `ADDRESS_NOT_AVAILABLE`.
+	 */
 	bindDatagram(local: Address, onPacket: (packet: Uint8Array, from: Address) => void): Promise<DatagramSocket>;
 	/** Listens for streams; see `bindDatagram` for ports and errors. */
 	listen(local: Address, onConnection: (connection: Connection) => void, options?: StreamOptions): Promise<Listener>;
 	/** Connects to a peer. Fails with `CONNECTION_REFUSED` or `CONNECT_TIMEOUT`. */
 	connect(to: Address, options: { readonly timeoutMs: number } & StreamOptions): Promise<Connection>;
 	/**
-	 * Calls `listener` whenever new connections differ from earlier ones, for example because they are encrypted now. Owners of long connections
-	 * then replace them, and resolve when the old ones are closed. Absent if this never happens.
+	 * Calls `listener` whenever new connections start to differ from earlier ones, for example because they are now
+	 * encrypted. Owners of long-lived connections then replace them, and resolve the promise once the old ones are
+	 * closed. Absent if this never happens.
 	 */
 	onChanged?(listener: () => Promise<unknown>): void;
 }

@@ -7,11 +7,13 @@ export function pause(delayMs: number, clock: Clock, signal?: AbortSignal): Prom
 			resolve();
 			return;
 		}
+
 		const done = () => {
 			timer.cancel();
 			signal?.removeEventListener("abort", done);
 			resolve();
 		};
+
 		const timer = clock.after(delayMs, done);
 		signal?.addEventListener("abort", done, { once: true });
 	});

@@ -1,14 +1,17 @@
 import type { Clock, Timer } from "./clock.ts";
 
-/** Waits until no more changes come. */
+/** Waits until a series of changes has died down (a debounce timer). */
 export interface Quiescence {
-	/** Reports a change. Calls back when there was no further change for `minMs`, at the latest `maxMs` after the first one. */
+	/**
+	 * Reports a change. The callback runs once there has been no change for `minMs`, but no later than `maxMs` after the
+	 * first change.
+	 */
 	touch(): void;
 	/** Cancels the wait. */
 	cancel(): void;
 }
 
-/** Creates the timer. Without `wait`, it calls back immediately after each change. */
+/** Creates a quiescence timer. Without `wait`, it calls back immediately after each change. */
 export function createQuiescence(
 	wait: { readonly minMs: number; readonly maxMs: number } | undefined,
 	clock: Clock,
@@ -16,17 +19,20 @@ export function createQuiescence(
 ): Quiescence {
 	let deadlineMs: number | undefined;
 	let timer: Timer | undefined;
+
 	const cancel = () => {
 		timer?.cancel();
 		timer = undefined;
 		deadlineMs = undefined;
 	};
+
 	return {
 		touch() {
 			if (wait === undefined) {
 				onQuiet();
 				return;
 			}
+
 			const nowMs = clock.monotonicMs();
 			deadlineMs ??= nowMs + wait.maxMs;
 			timer?.cancel();

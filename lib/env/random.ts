@@ -1,7 +1,7 @@
 export interface Random {
 	/** Returns a number in [0, 1). */
 	next(): number;
-	/** Returns `count` random bytes. Those of the Node version are secure enough for keys and identifiers. */
+	/** Returns `count` random bytes. In the Node implementation, they are secure enough for keys and identifiers. */
 	bytes(count: number): Uint8Array;
 }
 
@@ -10,6 +10,7 @@ export function uuid(random: Random): string {
 	const bytes = random.bytes(16);
 	bytes[6] = ((bytes[6] ?? 0) & 0x0f) | 0x40;
 	bytes[8] = ((bytes[8] ?? 0) & 0x3f) | 0x80;
+
 	const hex = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
 	return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-${hex.slice(12, 16)}-${hex.slice(16, 20)}-${hex.slice(20)}`;
 }

@@ -8,16 +8,18 @@ export interface Reply {
 	/** At most `bytesMax` bytes of the body. */
 	readonly body: Buffer;
 	readonly text: string;
-	/** Whether the body was longer. */
+	/** Whether the body was longer than `bytesMax`. */
 	readonly isCut: boolean;
 }
 
-/** Sends one HTTP request, and follows no redirect. `timeoutMs` limits the whole exchange. */
+/** Sends one HTTP request without following redirects. `timeoutMs` limits the whole exchange. */
 export async function exchange(url: URL, options: SendOptions & { readonly bytesMax: number }): Promise<Reply> {
 	const { timeoutMs, bytesMax } = options;
 	const limit = createLimit(options.signal, timeoutMs);
+
 	try {
 		const response = await sendRequest(url, { ...options, signal: limit.signal });
+
 		const chunks: Buffer[] = [];
 		let length = 0;
 		for await (const chunk of response as AsyncIterable<Buffer>) {
@@ -30,13 +32,16 @@ export async function exchange(url: URL, options: SendOptions & { readonly bytes
 		const body = Buffer.concat(chunks).subarray(0, bytesMax);
 		return { status, headers, body, text: body.toString(), isCut: length > bytesMax };
 	} catch (error) {
-		throw limit.signal.aborted ? new Error(`no answer within ${timeoutMs / 1_000} s`) : error;
+		throw limit.signal.aborted ? new Error(`no response within ${timeoutMs / 1_000} s`) : error;
 	} finally {
 		limit.end();
 	}
 }
 
-/** Reads `Retry-After`, which has seconds or a date. */
+/**
+ * Returns the time that the `Retry-After` header specifies, in seconds or as a date. The result is at most `waitMsMax`
+ * from now.
+ */
 export function retryAtMsOf({ headers }: Pick<Reply, "headers">, nowMs: number, waitMsMax: number): number | undefined {
 	const header = headers["retry-after"] ?? "";
 	const atMs = /^\d+$/.test(header) ? nowMs + 1_000 * Number(header) : Date.parse(header);

@@ -2,7 +2,7 @@ import type { IncomingMessage } from "node:http";
 import { type SendOptions, sendRequest } from "./send-request.ts";
 
 export interface DocumentOptions extends Pick<SendOptions, "ca" | "variables"> {
-	/** Limits the time for the whole document, with all redirects. */
+	/** Limits the time to fetch the whole document, including redirects. */
 	readonly timeoutMs: number;
 	readonly bytesMax: number;
 	readonly accept?: string;
@@ -11,7 +11,9 @@ export interface DocumentOptions extends Pick<SendOptions, "ca" | "variables"> {
 const redirectsMax = 10;
 const redirectStatuses = [301, 302, 303, 307, 308];
 
-/** Fetches a small document with GET. Follows redirects, but none from HTTPS to HTTP. Throws an error that does not contain the address. */
+/**
+ * Fetches a small document with GET. Follows redirects, except from HTTPS to HTTP. Errors never contain the address.
+ */
 export async function fetchDocument(address: string, options: DocumentOptions): Promise<Buffer> {
 	const signal = AbortSignal.timeout(options.timeoutMs);
 	try {
@@ -20,15 +22,19 @@ export async function fetchDocument(address: string, options: DocumentOptions): 
 			const response = await sendRequest(url, { ...options, headers: { Accept: options.accept ?? "*/*" }, signal });
 			const { statusCode: status = 0, headers } = response;
 			if (status >= 200 && status < 300) return await readBody(response, options.bytesMax);
+
 			response.destroy();
 			if (!redirectStatuses.includes(status) || headers.location === undefined) throw new Error(`status ${status}`);
+
 			const next = new URL(headers.location, url);
-			if (url.protocol === "https:" && next.protocol !== "https:") throw new Error("it redirects from HTTPS to HTTP");
+			if (url.protocol === "https:" && next.protocol !== "https:")
+				throw new Error("the server redirects from HTTPS to HTTP");
 			url = next;
 		}
-		throw new Error(`it redirects more than ${redirectsMax} times`);
+
+		throw new Error(`the server redirects more than ${redirectsMax} times`);
 	} catch (error) {
-		throw signal.aborted ? new Error(`no answer within ${options.timeoutMs / 1_000} s`, { cause: error }) : error;
+		throw signal.aborted ? new Error(`no response within ${options.timeoutMs / 1_000} s`, { cause: error }) : error;
 	}
 }
 
@@ -37,7 +43,7 @@ async function readBody(response: IncomingMessage, bytesMax: number): Promise<Bu
 	let sizeBytes = 0;
 	for await (const piece of response as AsyncIterable<Buffer>) {
 		sizeBytes += piece.length;
-		if (sizeBytes > bytesMax) throw new Error(`more than ${bytesMax} bytes`);
+		if (sizeBytes > bytesMax) throw new Error(`the response has more than ${bytesMax} bytes`);
 		pieces.push(piece);
 	}
 	return Buffer.concat(pieces);

@@ -4,7 +4,7 @@ import { DiscoError, errorMessage } from "../errors.ts";
 import { hostPort } from "../net/ip-address.ts";
 import { ipNetworks } from "../net/ip-networks.ts";
 
-/** A server that a request is for. `host` is a name or an IP address without brackets. */
+/** The server to which a request is addressed. `host` is a name or an IP address without brackets. */
 export interface ProxyTarget {
 	readonly protocol: "http" | "https";
 	readonly host: string;
@@ -18,8 +18,9 @@ export interface HttpProxy extends ProxyTarget {
 }
 
 /**
- * Returns the proxy for a server by the rules of Go's programs: `HTTPS_PROXY` or `HTTP_PROXY` by the server's protocol, also in
- * lower case, except for loopback and for the hosts in `NO_PROXY`. Error: `PROXY_INVALID`.
+ * Returns the proxy for a server, following Go's rules: `HTTPS_PROXY` or `HTTP_PROXY` (in upper or lower case) applies,
+ * depending on the server's protocol. Loopback addresses and the hosts in `NO_PROXY` use no proxy. Error:
+ * `PROXY_INVALID`.
  */
 export function proxyFor(
 	target: ProxyTarget,
@@ -28,10 +29,13 @@ export function proxyFor(
 	const variable = (name: string) => (variables[name] || variables[name.toLowerCase()] || "").trim();
 	const name = `${target.protocol.toUpperCase()}_PROXY`;
 	const text = variable(name);
+
 	const host = target.host.toLowerCase();
 	if (text === "" || host === "localhost" || ipNetworks(["127.0.0.0/8", "::1/128"]).has(host)) return undefined;
+
 	const exceptions = variable("NO_PROXY").toLowerCase().split(",");
 	if (exceptions.some((exception) => isExcepted(host, target.port, exception.trim()))) return undefined;
+
 	return parseProxy(text.includes("://") ? text : `http://${text}`, name);
 }
 
@@ -39,12 +43,14 @@ function parseProxy(text: string, name: string): HttpProxy {
 	const url = URL.canParse(text) ? new URL(text) : undefined;
 	if (url === undefined || !/^https?:$/.test(url.protocol)) {
 		// The value is not quoted, because it may contain a password.
-		throw new DiscoError("PROXY_INVALID", `${name} is not an HTTP proxy; write http://HOST:PORT or https://HOST:PORT`);
+		throw new DiscoError("PROXY_INVALID", `${name} is not an HTTP proxy; use http://HOST:PORT or https://HOST:PORT`);
 	}
+
 	const protocol = url.protocol === "https:" ? "https" : "http";
 	const user = `${url.username}:${url.password}`.replace(/%([\da-f]{2})/gi, (_, hex: string) =>
 		String.fromCharCode(Number.parseInt(hex, 16)),
 	);
+
 	return {
 		protocol,
 		host: url.hostname.replace(/^\[|\]$/g, ""),
@@ -53,13 +59,19 @@ function parseProxy(text: string, name: string): HttpProxy {
 	};
 }
 
-/** Matches one entry of `NO_PROXY`: `*`, a network, an address, a domain, or `.domain` for its subdomains only; with or without a port. */
+/**
+ * Matches a host against one entry of `NO_PROXY`: `*`, a network, an address, a domain, or `.domain` for subdomains
+ * only. The entry may include a port.
+ */
 function isExcepted(host: string, port: number, entry: string): boolean {
 	if (entry === "*") return true;
+
 	const [, network = "", bits = ""] = /^(.+)\/(\d+)$/.exec(entry) ?? [];
 	if (isIP(network) !== 0) return Number(bits) <= (isIP(network) === 4 ? 32 : 128) && ipNetworks([entry]).has(host);
+
 	const [, name = entry, onlyPort] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? [];
 	if (name === "" || (onlyPort !== undefined && Number(onlyPort) !== port)) return false;
+
 	if (isIP(host) !== 0) return host === name;
 	const domain = name.replace(/^\*\./, ".");
 	return domain.startsWith(".") ? host.endsWith(domain) : host === domain || host.endsWith(`.${domain}`);
@@ -74,6 +86,7 @@ export async function tunnel(
 ): Promise<Socket> {
 	const start = proxy.protocol === "https" ? (await import("node:https")).request : request;
 	const tls = proxy.protocol === "https" ? (await import("../tls/client.ts")).clientTls() : {};
+
 	const path = hostPort(target.host, target.port);
 	const headers = { ...proxy.headers, host: path };
 	const outgoing = start({
@@ -86,24 +99,28 @@ export async function tunnel(
 		agent: false,
 		signal,
 	});
+
 	return new Promise((resolve, reject) => {
-		const late = setTimeout(() => outgoing.destroy(new Error(`no answer within ${timeoutMs} ms`)), timeoutMs);
+		const late = setTimeout(() => outgoing.destroy(new Error(`no response within ${timeoutMs} ms`)), timeoutMs);
 		const fail = (reason: string) => {
 			clearTimeout(late);
-			const message = `the proxy ${hostPort(proxy.host, proxy.port)} does not connect to ${path}: ${reason}`;
+			const message = `the proxy ${hostPort(proxy.host, proxy.port)} failed to connect to ${path}: ${reason}`;
 			reject(new DiscoError("PROXY_FAILED", message, { retryable: true }));
 		};
+
 		outgoing.on("error", (error) => fail(errorMessage(error)));
 		outgoing.once("connect", ({ statusCode }, socket, head) => {
 			if (statusCode !== 200) {
 				socket.destroy();
-				fail(`it answers with status ${statusCode}`);
+				fail(`it returned status ${statusCode}`);
 				return;
 			}
+
 			clearTimeout(late);
 			if (head.length > 0) socket.unshift(head);
 			resolve(socket);
 		});
+
 		outgoing.end();
 	});
 }

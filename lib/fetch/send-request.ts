@@ -7,23 +7,27 @@ export interface SendOptions {
 	readonly method?: string;
 	readonly headers: Readonly<OutgoingHttpHeaders>;
 	readonly body?: string | Buffer | undefined;
-	/** The authorities to trust, in PEM (default: those of the system). */
+	/** The CA certificates to trust, in PEM format (default: the system's). */
 	readonly ca?: readonly string[] | undefined;
-	/** Whether the certificate of the server is verified (default: true). */
+	/** Whether to verify the server's certificate (default: true). */
 	readonly verifies?: boolean;
-	/** The variables that can name a proxy (default: none). */
+	/** Environment variables that can specify a proxy (default: none). */
 	readonly variables?: Readonly<Record<string, string | undefined>> | undefined;
 	/** Limits the wait for a proxy. `signal` must limit the rest. */
 	readonly timeoutMs: number;
 	readonly signal: AbortSignal;
 }
 
-/** Sends one request on its own connection, through the proxy that the variables name. Resolves with the beginning of the answer. */
+/**
+ * Sends one request on its own connection, through the proxy that the variables specify. Resolves when the response
+ * headers have arrived.
+ */
 export async function sendRequest(url: URL, options: SendOptions): Promise<IncomingMessage> {
 	const { method = "GET", body, signal } = options;
 	const target = targetOf(url);
 	const proxy = proxyFor(target, options.variables ?? {});
 	const headers = { Host: url.host, "User-Agent": "disco", ...options.headers };
+
 	const isTunnel = proxy !== undefined && target.protocol === "https";
 	const isForwarded = proxy !== undefined && !isTunnel;
 	const { protocol, host, port } = isForwarded ? proxy : target;
@@ -31,6 +35,7 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 		? { path: url.origin + url.pathname + url.search, headers: { ...headers, ...proxy.headers } }
 		: { headers };
 	const common = { ...to, method, protocol: `${protocol}:`, hostname: host, port, signal };
+
 	let request: ReturnType<typeof requestHttp>;
 	if (protocol === "http") request = requestHttp(url, { ...common, agent: false });
 	else {
@@ -46,8 +51,8 @@ export async function sendRequest(url: URL, options: SendOptions): Promise<Incom
 
 	return new Promise((resolve, reject) => {
 		request.on("response", resolve).on("error", reject);
-		// For a 101 response, Node emits no other event than this one.
-		request.on("close", () => reject(new Error("the connection was closed without an answer")));
+		// For a 101 response, this is the only event that Node emits.
+		request.on("close", () => reject(new Error("the connection was closed without a response")));
 		request.end(body);
 	});
 }

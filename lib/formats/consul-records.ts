@@ -1,4 +1,7 @@
-/** Names of the records in Consul's snapshots, by the byte before each record (structs.go, 1.10 to 1.21). */
+/**
+ * The names of the records in Consul's snapshots, by the type byte that precedes each record (structs.go, 1.10 to
+ * 1.21).
+ */
 export const consulRecordNames: Readonly<Record<number, string>> = {
 	0: "Register",
 	2: "KVS",
@@ -39,13 +42,13 @@ export const consulRecordsRestored: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Records that nobody misses: each Consul creates them, also without the service mesh. A server that is new to a datacenter creates its own ones.
- * Version 1.16 and later store resources of their own.
+ * Records that are safe to drop: every Consul cluster creates them, even without the service mesh, and a server that is
+ * new to a datacenter creates its own. Consul 1.16 and later also store internal resources.
  */
 export const consulRecordsOfServers: ReadonlySet<string> = new Set([
 	...["ConnectCA", "ConnectCAProviderState", "ConnectCAConfig", "FederationState", "SystemMetadata", "ChunkingState"],
 	...["ServiceVirtualIP", "FreeVirtualIP", "KindServiceName", "ACLBootstrap", "Resource"],
 ]);
 
-/** The bit that tells older versions of Consul to skip a record that they do not know. */
+/** The bit that tells older versions of Consul to skip a record that they do not recognize. */
 export const consulSkippable = 0x80;

@@ -20,16 +20,17 @@ export interface KvEntry {
 	readonly value: Buffer;
 }
 
-/** Limits the size of an export. It may be as large as an answer of the API, from which exports are made. */
+/** Limits the size of an export. Exports are made from API responses, so they may be just as large. */
 export const exportBytesMax = 256 * 1024 * 1024;
 
-/** Names are compared without regard to case, so these fields match those of the API (`Key`, `Flags`, `Value`), too. */
+/** Field names are case-insensitive, so these also match the API's `Key`, `Flags` and `Value`. */
 const entryFields = { key: text, flags: unsigned64, value: text };
 const decodeEntries = listOf(objectOf(entryFields, { ignoreUnknown: true }));
 
 /**
- * Parses the output of `kv export` or the API: a list of keys with values in base64, or one key on each line. `name` is the data's name
- * in errors. Fails with `KV_EXPORT_INVALID`, which names the key. Callers parse everything before they write.
+ * Parses the output of `kv export` or of the API: a list of keys with base64 values, or one key per line. `name`
+ * identifies the data in errors. Fails with `KV_EXPORT_INVALID`, which names the offending key. Callers parse
+ * everything before they write.
  */
 export function parseExport(data: string, name: string): readonly KvEntry[] {
 	return withoutPause(readExport(data, name));
@@ -38,6 +39,7 @@ export function parseExport(data: string, name: string): readonly KvEntry[] {
 /** Works like `parseExport`, in steps. The limits apply to a list or to each line, and also to the number of lines. */
 export function* readExport(data: string, name: string, limits?: JsonLimits): Steps<readonly KvEntry[]> {
 	if (!/\S/.test(data)) throw invalid(`${name} is empty`);
+
 	const entries: KvEntry[] = [];
 	let sincePause = 0;
 	for (const { key, flags = 0n, value = "" } of yield* decoded(data, name, limits)) {
@@ -45,19 +47,23 @@ export function* readExport(data: string, name: string, limits?: JsonLimits): St
 		const bytes = fromBase64(value);
 		if (bytes === undefined) {
 			throw invalid(
-				`the value of key ${JSON.stringify(key)} is not base64; write a plain value with disco kv put, or encode it (printf %s TEXT | base64 -w0)`,
+				`the value of key ${JSON.stringify(key)} is not base64; store a plain value with disco kv put, or encode it (printf %s TEXT | base64 -w0)`,
 			);
 		}
 		entries.push({ key, flags, value: bytes });
+
 		sincePause += entryLength + value.length;
 		if (sincePause < stepLength) continue;
 		sincePause = 0;
 		yield;
 	}
+
 	return entries;
 }
 
-/** Number of characters of base64 between two pauses, and the number that an entry counts as. */
+/**
+ * The number of base64 characters between two pauses, and the number of characters that each entry adds to that count.
+ */
 const stepLength = 128 * 1024;
 const entryLength = 256;
 
@@ -66,21 +72,24 @@ function* decoded(data: string, name: string, limits?: JsonLimits): Steps<readon
 		const reader = { text: data, at: 0 };
 		const first = yield* readJson(reader, limits);
 		const values = [first];
-		// `jq -c '.[]'` prints an object on each line.
+
+		// `jq -c '.[]'` prints one object per line.
 		while (isObject(first) && isAt(nextObject, reader)) {
 			if (values.length === limits?.valuesMax) throw new DiscoError("JSON_INVALID", `more than ${values.length} lines`);
 			values.push(yield* readJson(reader, limits));
 			if (values.length % 256 === 0) yield;
 		}
-		// Keys in further text would be lost silently.
+
+		// Reject trailing text, because any keys in it would be silently lost.
 		if (!isAt(end, reader)) {
-			const advice = "jq -s '.' makes one list of several objects";
+			const advice = "jq -s '.' combines several objects into one list";
 			throw new DiscoError("JSON_INVALID", `more text follows the first value; ${advice}`);
 		}
+
 		// A watch prints a single key as an object.
 		return decodeEntries(values.length > 1 || (isObject(first) && hasKey(first)) ? values : first, "");
 	} catch (error) {
-		throw invalid(`${name} is not a list of keys as kv export prints it (${errorMessage(error)})`);
+		throw invalid(`${name} is not a list of keys in the format of kv export (${errorMessage(error)})`);
 	}
 }
 
@@ -98,10 +107,10 @@ function hasKey(object: ReadonlyMap<string, Json>): boolean {
 
 const base64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/;
 
-/** Returns the bytes of padded base64 in one or several lines, or undefined for other text. */
+/** Decodes padded base64 that spans one or more lines. Returns undefined for any other text. */
 export function fromBase64(text: string): Buffer | undefined {
 	const joined = /\s/.test(text) ? text.replace(/[\r\n]/g, "") : text;
-	// Test the pattern on pieces, because a long text would exhaust the stack.
+	// Test the pattern piece by piece, because a long string would overflow the stack.
 	for (let at = 0; at < joined.length; at += pieceLength) {
 		const piece = joined.slice(at, at + pieceLength);
 		const isLast = at + pieceLength >= joined.length;

@@ -10,7 +10,10 @@ export interface TarFile {
 	readonly pieces: readonly Uint8Array[];
 }
 
-/** Returns the archive piece by piece, and passes the given pieces on without copying them. Files have mode 0600, user 0 and group 0. */
+/**
+ * Yields the archive piece by piece, passing the given pieces through without copying them. Files have mode 0600, user
+ * 0 and group 0.
+ */
 export function* encodeTar(files: readonly TarFile[], modifiedMs: number): Generator<Uint8Array> {
 	for (const { name, pieces } of files) {
 		const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
@@ -22,7 +25,10 @@ export function* encodeTar(files: readonly TarFile[], modifiedMs: number): Gener
 	yield new Uint8Array(2 * blockBytes);
 }
 
-/** Returns the bytes before and after the content of one file, for a caller that streams the content. The name of a directory ends with a slash. */
+/**
+ * Returns the bytes before and after the content of one file, for a caller that streams the content. A directory's name
+ * must end with a slash.
+ */
 export function tarFrame(name: string, sizeBytes: number, modifiedMs: number, mode = 0o600) {
 	return {
 		before: header(name, sizeBytes, Math.floor(modifiedMs / 1000), mode),
@@ -31,19 +37,21 @@ export function tarFrame(name: string, sizeBytes: number, modifiedMs: number, mo
 }
 
 /**
- * Returns the plain files of an archive by name, and skips entries of other types. Fails with `SNAPSHOT_INVALID` if a header's
- * checksum is wrong or the archive is cut short.
+ * Returns the regular files in an archive by name, and skips other entries. Fails with `SNAPSHOT_INVALID` if a header's
+ * checksum is wrong or the archive is truncated.
  */
 export function decodeTar(archive: Uint8Array): ReadonlyMap<string, Uint8Array> {
 	const files = new Map<string, Uint8Array>();
 	for (let at = 0; ; ) {
 		const block = archive.subarray(at, at + blockBytes);
-		if (block.length < blockBytes) throw invalid("the archive is cut short");
+		if (block.length < blockBytes) throw invalid("the archive is truncated");
 		if (block.every((byte) => byte === 0)) return files;
 		if (octal(block, 148, 8) !== checksumOf(block)) throw invalid(`the header at byte ${at} is damaged`);
+
 		const sizeBytes = octal(block, 124, 12);
 		const from = at + blockBytes;
-		if (from + sizeBytes > archive.length) throw invalid("the archive is cut short");
+		if (from + sizeBytes > archive.length) throw invalid("the archive is truncated");
+
 		const type = block[156];
 		if (type === 0 || type === 0x30) files.set(text(block, 0, 100), archive.subarray(from, from + sizeBytes));
 		at = from + sizeBytes + paddingOf(sizeBytes);
@@ -54,6 +62,7 @@ function header(name: string, sizeBytes: number, modifiedSeconds: number, mode: 
 	assert(encoder.encode(name).length <= 100, "the name fits into a tar header");
 	const block = new Uint8Array(blockBytes);
 	const put = (value: string, at: number) => block.set(encoder.encode(value), at);
+
 	put(name, 0);
 	put(`${digits(mode, 7)}\0`, 100);
 	put("0000000\0", 108);
@@ -62,11 +71,12 @@ function header(name: string, sizeBytes: number, modifiedSeconds: number, mode: 
 	put(`${digits(modifiedSeconds, 11)}\0`, 136);
 	put(name.endsWith("/") ? "5" : "0", 156);
 	put("ustar\u000000", 257);
+
 	put(`${digits(checksumOf(block), 6)}\0 `, 148);
 	return block;
 }
 
-/** Returns the sum of the header's bytes, in which the checksum's own field counts as spaces. */
+/** Returns the sum of the header's bytes, counting the checksum field itself as spaces. */
 function checksumOf(block: Uint8Array): number {
 	return block.reduce((sum, byte, at) => sum + (at >= 148 && at < 156 ? 0x20 : byte), 0);
 }
@@ -77,7 +87,7 @@ function digits(value: number, width: number): string {
 
 function octal(block: Uint8Array, from: number, length: number): number {
 	const digitsFound = text(block, from, length).trim();
-	if (!/^[0-7]+$/.test(digitsFound)) throw invalid("a header's number is damaged");
+	if (!/^[0-7]+$/.test(digitsFound)) throw invalid("a number in a header is damaged");
 	return Number.parseInt(digitsFound, 8);
 }
 

@@ -54,7 +54,7 @@ test("gives up at the deadline although bytes arrive, and does not quote the pay
 
 	await expect(client.ask({ path }, "set ssl cert a <<\nPRIVATE KEY\n", 1_000)).rejects.toMatchObject({
 		code: "HAPROXY_TIMEOUT",
-		message: '"set ssl cert a <<" failed: no answer within 1s',
+		message: '"set ssl cert a <<" failed: no reply within 1s',
 	});
 });
 

@@ -7,7 +7,7 @@ import { nodeTransport, type SocketAddress, type Transport } from "./transport.t
 /** Maximum length of a command. HAProxy reads a command line into one buffer (tune.bufsize, 16 KiB by default). */
 const commandBytesMax = 15_000;
 
-/** Reasons why HAProxy cannot be reached, with advice. */
+/** Explanations and advice for socket errors, by error code. */
 const unreachable: Readonly<Record<string, string>> = {
 	ENOENT: "the socket does not exist; is HAProxy running?",
 	ECONNREFUSED: "connection refused; is HAProxy running?",
@@ -15,11 +15,13 @@ const unreachable: Readonly<Record<string, string>> = {
 };
 
 /**
- * Sends commands to HAProxy's Runtime API and to its master. A call returns a complete reply or throws, so that silence
- * never looks like success or an empty list. After an error, the command may or may not have had its effect.
+ * Sends commands to HAProxy's Runtime API and to its master process. A call returns a complete reply or throws, so that
+ * a missing reply never looks like success or an empty list. After an error, the command may or may not have taken
+ * effect.
  *
- * Each command has its own connection, because no separator between the replies to several commands is reliable.
- * Errors: `HAPROXY_UNREACHABLE` (retryable), `HAPROXY_TIMEOUT` (retryable), `HAPROXY_ANSWER`; each names the command.
+ * Each command uses its own connection, because there is no reliable separator between the replies to several commands.
+ * Errors: `HAPROXY_UNREACHABLE` (retryable), `HAPROXY_TIMEOUT` (retryable) and `HAPROXY_ANSWER`. Each message quotes
+ * the command.
  */
 export class HaproxyClient {
 	readonly clock: Clock;
@@ -34,7 +36,10 @@ export class HaproxyClient {
 		return this.#exchange(address, command, `${command}\n`, timeoutMs);
 	}
 
-	/** Unlike a worker, the master keeps the connection open after its reply unless it is told to quit. */
+	/**
+	 * Sends a command to the master. Unlike a worker, the master keeps the connection open after its reply unless it
+	 * receives `quit`.
+	 */
 	askMaster(path: string, command: string, timeoutMs: number): Promise<string> {
 		return this.#exchange({ path }, command, `${command}; quit\n`, timeoutMs);
 	}
@@ -56,7 +61,7 @@ export class HaproxyClient {
 			const close = this.#transport(address, request, {
 				onEnd(reply) {
 					if (!isComplete(command, reply))
-						return fail("HAPROXY_UNREACHABLE", "the connection was closed without an answer");
+						return fail("HAPROXY_UNREACHABLE", "the connection was closed without a reply");
 					end();
 					resolve(reply);
 				},
@@ -66,7 +71,7 @@ export class HaproxyClient {
 				},
 			});
 			const timer = this.clock.after(timeoutMs, () =>
-				fail("HAPROXY_TIMEOUT", `no answer within ${formatDuration(timeoutMs)}`),
+				fail("HAPROXY_TIMEOUT", `no reply within ${formatDuration(timeoutMs)}`),
 			);
 		});
 	}
@@ -74,19 +79,20 @@ export class HaproxyClient {
 
 export const nodeHaproxyClient = new HaproxyClient(nodeClock, nodeTransport);
 
-/** Returns whether the client has thrown this error because no reply came, so that another attempt can succeed. */
+/** Returns whether the client threw this error because no reply arrived, in which case a retry can succeed. */
 export function isSilence(error: unknown): boolean {
 	return error instanceof DiscoError && error.retryable && error.code.startsWith("HAPROXY_");
 }
 
-/** Returns whether the client has thrown this error because no process listens at the socket. */
+/** Returns whether the client threw this error because nothing is listening on the socket. */
 export function isNotListening(error: unknown): boolean {
 	return error instanceof DiscoError && ["ENOENT", "ECONNREFUSED"].includes(errorCode(error.cause) ?? "");
 }
 
 /**
- * A reply ends with an empty line, so a list that was cut off after one of its rows is recognized. HAProxy 2.6 omits that
- * line after some changes, such as `del server`, so one line is enough for these.
+ * Returns whether a reply is complete. A reply ends with an empty line, which reveals a list that was cut off after one
+ * of its rows. HAProxy 2.6 omits that line after some commands that make changes, such as `del server`, so a single
+ * newline is enough for those.
  */
 function isComplete(command: string, reply: string): boolean {
 	const isList = /^(?:@\S+ )?show /.test(command);

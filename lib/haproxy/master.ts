@@ -8,19 +8,21 @@ const reloadMs = 60_000;
 /** The master replies immediately or refuses the connection, unless the machine is very busy. */
 const replyMs = 5_000;
 const pollDelay = { firstMs: 10, maxMs: 40 };
-/** The pause before a reload is requested again, if the master has not received or has declined it. */
+/** The pause before a reload is requested again, if the master did not receive the request or declined it. */
 const resendMs = 250;
 
-/** The master's description of itself. */
+/** The status that the master reports about itself. */
 export interface MasterStatus {
 	readonly pid: number;
-	/** Counts the failed reloads, too. */
+	/** Includes failed reloads. */
 	readonly reloads: number;
 	/** The outcome of the last start or reload. */
 	readonly load: "running" | "succeeded" | "failed";
 }
 
-/** The HAProxy master process at a socket. It refuses connections or closes them while it reloads. */
+/**
+ * Controls the HAProxy master process through its socket. While it reloads, the master refuses or closes connections.
+ */
 export class HaproxyMaster {
 	readonly #client: HaproxyClient;
 	readonly #path: string;
@@ -31,8 +33,9 @@ export class HaproxyMaster {
 	}
 
 	/**
-	 * Resolves when the new process runs, or when the signal is aborted. SIGUSR2 would be lost while the master starts or
-	 * reloads. Errors: `HAPROXY_REFUSED` (the old process keeps running), `HAPROXY_TIMEOUT`.
+	 * Reloads HAProxy, and resolves when the new process is running or the signal is aborted. It uses the socket, because
+	 * SIGUSR2 would be lost while the master is starting or reloading. Errors: `HAPROXY_REFUSED` (the old process keeps
+	 * running), `HAPROXY_TIMEOUT`.
 	 */
 	async reload(signal: AbortSignal): Promise<void> {
 		const { clock } = this.#client;
@@ -52,14 +55,14 @@ export class HaproxyMaster {
 				return;
 			}
 
-			if (remainingMs() === 0) throw this.#timeout("it does not reload");
+			if (remainingMs() === 0) throw this.#timeout("it did not reload");
 			await pause(resendMs, clock, signal);
 		}
 	}
 
 	/**
-	 * Waits until the master is neither starting nor reloading, and returns its status; undefined if the signal is aborted.
-	 * With `pid`, it ignores another master at the socket. Error: `HAPROXY_TIMEOUT`.
+	 * Waits until the master is neither starting nor reloading, and returns its status, or undefined if the signal is
+	 * aborted. With `pid`, it ignores any other master on the socket. Error: `HAPROXY_TIMEOUT`.
 	 */
 	async settled(options: {
 		readonly timeoutMs: number;
@@ -77,7 +80,9 @@ export class HaproxyMaster {
 				const status = await this.#status();
 				const isOther = pid !== undefined && status.pid !== pid;
 				if (!isOther && status.load !== "running") return status;
-				reason = isOther ? `another master (pid ${status.pid}) has its socket` : "it is still loading its file";
+				reason = isOther
+					? `another master (pid ${status.pid}) is using its socket`
+					: "it is still loading its configuration";
 			} catch (error) {
 				if (!isSilence(error)) throw error;
 				reason = errorMessage(error);
@@ -89,14 +94,14 @@ export class HaproxyMaster {
 		return undefined;
 	}
 
-	/** Both commands share a connection, so that one process replies to them. */
+	/** Reads the master's status. Both commands share a connection, so that the same process replies to both. */
 	async #status(): Promise<MasterStatus> {
 		return parseMasterStatus(await this.#client.askMaster(this.#path, "show proc; show startup-logs", replyMs));
 	}
 
 	/**
-	 * Counts the HTTP requests in progress, and the WebSockets and TCP connections, of all workers. Idle HTTP connections are
-	 * neither. Errors: those of the client.
+	 * Counts the HTTP requests in progress, the WebSockets and the TCP connections across all workers. Idle HTTP
+	 * connections are not counted. Fails with the client's errors.
 	 */
 	async openStreams(): Promise<Record<"requests" | "webSockets" | "tcp", number>> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
@@ -115,8 +120,8 @@ export class HaproxyMaster {
 	}
 
 	/**
-	 * Returns a function that sends a command for each worker from before a reload. These still serve their open
-	 * connections. Errors: those of the client.
+	 * Returns a command function for each worker that predates a reload. Such workers are still serving their open
+	 * connections. Fails with the client's errors.
 	 */
 	async oldWorkers(timeoutMs: number): Promise<readonly ((command: string) => Promise<string>)[]> {
 		const processes = await this.#client.askMaster(this.#path, "show proc", replyMs);
@@ -134,12 +139,15 @@ export class HaproxyMaster {
 	}
 
 	#timeout(reason: string): DiscoError {
-		return new DiscoError("HAPROXY_TIMEOUT", `HAProxy's master at ${this.#path} does not answer: ${reason}`);
+		return new DiscoError("HAPROXY_TIMEOUT", `HAProxy's master at ${this.#path} is not responding: ${reason}`);
 	}
 }
 
 export function refusedFile(): DiscoError {
-	return new DiscoError("HAPROXY_REFUSED", "HAProxy refuses its new file and keeps the old one; its log says why");
+	return new DiscoError(
+		"HAPROXY_REFUSED",
+		"HAProxy rejected its new configuration and is keeping the old one; its log says why",
+	);
 }
 
 /** For `catch`: turns a missing reply into undefined, which the caller must treat as unknown. Throws other errors. */
@@ -148,21 +156,21 @@ export function ignoreSilence(error: unknown): undefined {
 	return undefined;
 }
 
-/** HAProxy 2.4 has another number before that of the reloads, and does not count failed ones. */
+/** HAProxy 2.4 prints an extra number before the reload count, and does not count failed reloads. */
 const masterLine = /^(\d+) +master +(?:\d+ +)?(\d+) +(?:\[failed: (\d+)\] +)?\d+d\S+ +(\d+)\.(\d+)/m;
 
 /** Reads the reply to `show proc; show startup-logs`. Error: `HAPROXY_ANSWER`. */
 export function parseMasterStatus(reply: string): MasterStatus {
 	const [, pid, reloads, failed = 0, major, minor] = masterLine.exec(reply) ?? [];
 	if (pid === undefined)
-		throw new DiscoError("HAPROXY_ANSWER", `unexpected answer to "show proc": ${JSON.stringify(reply.slice(0, 200))}`);
+		throw new DiscoError("HAPROXY_ANSWER", `unexpected reply to "show proc": ${JSON.stringify(reply.slice(0, 200))}`);
 	const counts = { pid: Number(pid), reloads: Number(reloads) };
 
-	// Before HAProxy 3.1, the master replies only after the load has ended.
+	// Before HAProxy 3.1, the master replies only after loading has finished.
 	const repliesEarly = Number(major) * 1000 + Number(minor) >= 3001;
 	if (!repliesEarly) return { ...counts, load: Number(failed) > 0 ? "failed" : "succeeded" };
 
-	// Later ones do not count every failure, but then list the remaining worker as an old one.
+	// Later versions do not count every failure, but after one they list the remaining worker as an old worker.
 	if (reply.includes("Loading success")) return { ...counts, load: "succeeded" };
 	const hasNewWorker = /^# workers\n\d/m.test(reply);
 	const hasFailed = /Failed to load worker|Loading failure/.test(reply) || (!hasNewWorker && counts.reloads > 0);

@@ -6,14 +6,17 @@ const replyBytesMax = 128 * 1024 * 1024;
 
 export type SocketAddress = { readonly path: string } | { readonly host: string; readonly port: number };
 
-/** Gets the outcome of one connection. */
+/** Receives the outcome of one connection. */
 export interface Receiver {
-	/** Called with all that the peer has sent, when it closes the connection. */
+	/** Called with everything that the peer sent, once it closes the connection. */
 	onEnd(text: string): void;
 	onError(error: unknown): void;
 }
 
-/** Sends a request on a new connection, and returns a function that closes it. It never calls the receiver synchronously. */
+/**
+ * Sends a request on a new connection, and returns a function that closes it. It never calls the receiver
+ * synchronously.
+ */
 export type Transport = (address: SocketAddress, request: string, receiver: Receiver) => () => void;
 
 export const nodeTransport: Transport = (address, request, { onEnd, onError }) => {
@@ -25,7 +28,7 @@ export const nodeTransport: Transport = (address, request, { onEnd, onError }) =
 		chunks.push(chunk);
 		sizeBytes += chunk.length;
 		if (sizeBytes > replyBytesMax)
-			onError(new DiscoError("HAPROXY_ANSWER", `the answer is longer than ${replyBytesMax} bytes`));
+			onError(new DiscoError("HAPROXY_ANSWER", `the reply is longer than ${replyBytesMax} bytes`));
 	});
 	socket.on("error", onError);
 	socket.on("end", () => onEnd(Buffer.concat(chunks).toString("utf8")));

@@ -8,12 +8,14 @@ export interface Cursor {
 	peek(distance?: number): string;
 	/** Returns whether `expected` follows. */
 	at(expected: string): boolean;
-	/** Skips and returns the match of a sticky (`y`) expression at the position; returns undefined if it does not match. */
+	/**
+	 * Skips and returns the match of a sticky (`y`) expression at the position; returns undefined if it does not match.
+	 */
 	take(pattern: RegExp): string | undefined;
 	/** Skips and returns `count` characters (UTF-16 units). */
 	skip(count: number): string;
 	readonly ended: boolean;
-	/** Returns whether so much was read since it last returned true that the parser should pause. */
+	/** Returns whether the parser should pause, because enough text has been read since this last returned true. */
 	isPauseDue(): boolean;
 	position(): Position;
 	/** Returns an error with the code `CONFIG_SYNTAX` and `FILE:LINE:COLUMN: ` before the message. */
@@ -30,8 +32,8 @@ interface Line {
 }
 
 /**
- * A position whose column is counted only when it is read, because a line can be as long as the file. It is small, because positions are
- * half of the objects that the garbage collector has to visit in a parsed file.
+ * A position whose column is computed only on demand, because a line can be as long as the file. The class is kept
+ * small, because positions make up half of the objects that the garbage collector has to visit in a parsed file.
  */
 class Place implements Position {
 	readonly #line: Line;
@@ -60,18 +62,20 @@ class Place implements Position {
 /** Texts up to this length are read without a pause. */
 const firstStepLength = 4096;
 /**
- * Number of characters that are read between two further pauses. V8 marks the variables of a running generator only at a `yield`. If a
- * garbage collection ends before the next one, it visits the whole tree at once, which takes 100 ms for a text of 512 KiB.
+ * Number of characters that are read between subsequent pauses. V8 marks the variables of a running generator only at a
+ * `yield`. If a garbage collection ends before the next `yield`, it visits the whole tree in one go, which takes 100 ms
+ * for 512 KiB of text.
  */
 const stepLength = 128;
 
-/** Creates a cursor. Removes a byte-order mark, and treats all line ends as `\n`. */
+/** Creates a cursor. Removes a byte-order mark, and normalizes line endings to `\n`. */
 export function createCursor(source: string, file: string): Cursor {
 	const text = withoutMark(source).replaceAll("\r\n", "\n");
 	let offset = 0;
 	let line = 1;
 	let lineStart = 0;
 	let pauseAt = firstStepLength;
+
 	const skip = (count: number) => {
 		const taken = text.slice(offset, offset + count);
 		for (let newline = taken.indexOf("\n"); newline >= 0; newline = taken.indexOf("\n", newline + 1)) {
@@ -81,11 +85,13 @@ export function createCursor(source: string, file: string): Cursor {
 		offset += taken.length;
 		return taken;
 	};
+
 	let shared: Line | undefined;
 	const position = () => {
 		if (shared?.number !== line) shared = { file, number: line, text, start: lineStart };
 		return new Place(shared, offset);
 	};
+
 	return {
 		peek: (distance = 0) => text[offset + distance] ?? "",
 		at: (expected) => text.startsWith(expected, offset),
@@ -107,20 +113,24 @@ export function createCursor(source: string, file: string): Cursor {
 	};
 }
 
-/** Returns an error of a configuration file whose message starts with the position. */
+/** Returns a configuration error whose message starts with the position. */
 export function configError(code: string, at: Position, message: string): DiscoError {
 	return new DiscoError(code, `${at.file}:${at.line}:${at.column}: ${message}`);
 }
 
-/** Returns how a message names the text that was found instead of the expected one. */
+/** Describes the text at the cursor for an "expected X, found Y" message. */
 export function found(cursor: Cursor): string {
 	if (cursor.ended) return "the end of the file";
 	const [character = ""] = cursor.peek() + cursor.peek(1);
 	if (character === "\n" || character === "\r") return "the end of the line";
+
 	const quoted = character === '"' ? "'\"'" : quoteText(character);
-	if (/[“”„‟«»‘’]/.test(character)) return `${quoted}; write straight quotes (")`;
+	if (/[“”„‟«»‘’]/.test(character)) return `${quoted}; use straight quotes (")`;
 	return /^"\\[xu]/.test(quoted) ? `the invisible character ${quoted}; delete it` : quoted;
 }
 
-/** Matches whitespace, line ends, and the invisible characters that remain between words when text is copied from web pages. */
+/**
+ * Matches whitespace, line endings, and the invisible characters that are left between words when text is copied from
+ * web pages.
+ */
 export const blanks = /[\s\u200b-\u200d\u2060\ufeff]+/y;

@@ -48,25 +48,25 @@ test.each<[string, string, unknown]>([
 test.each<[string, string]>([
 	["a", 'f.hcl:1:2: expected "=" or "{" after the key "a", found the end of the file'],
 	["a = ", "f.hcl:1:5: expected a value, found the end of the file"],
-	["a = b", 'f.hcl:1:5: expected a value, found the word b; write "b"'],
-	["a = True", "f.hcl:1:5: expected a value, found the word True; write true"],
-	["a = off", "f.hcl:1:5: expected a value, found the word off; write false"],
-	["a = constructor", 'f.hcl:1:5: expected a value, found the word constructor; write "constructor"'],
-	["a: 1", 'f.hcl:1:2: expected "=" or "{" after the key "a", found ":"; write a = ... (YAML is not supported)'],
-	["---\na: 1", 'f.hcl:1:1: expected a key, found "-"; YAML is not supported, write HCL or JSON'],
-	["a = “x”", 'f.hcl:1:5: expected a value, found "“"; write straight quotes (")'],
+	["a = b", 'f.hcl:1:5: expected a value, found the word b; use "b"'],
+	["a = True", "f.hcl:1:5: expected a value, found the word True; use true"],
+	["a = off", "f.hcl:1:5: expected a value, found the word off; use false"],
+	["a = constructor", 'f.hcl:1:5: expected a value, found the word constructor; use "constructor"'],
+	["a: 1", 'f.hcl:1:2: expected "=" or "{" after the key "a", found ":"; use a = ... (YAML is not supported)'],
+	["---\na: 1", 'f.hcl:1:1: expected a key, found "-"; YAML is not supported, use HCL or JSON'],
+	["a = “x”", 'f.hcl:1:5: expected a value, found "“"; use straight quotes (")'],
 	["a = \u0007", 'f.hcl:1:5: expected a value, found the invisible character "\\x07"; delete it'],
-	["a = 1\n  b = 09", 'f.hcl:2:7: 09 is not a number; write a string in quotes: "09"'],
-	["a = 10s", 'f.hcl:1:5: 10s is not a number; write a string in quotes: "10s"'],
+	["a = 1\n  b = 09", 'f.hcl:2:7: 09 is not a number; put a string in quotes: "09"'],
+	["a = 10s", 'f.hcl:1:5: 10s is not a number; put a string in quotes: "10s"'],
 	['a = "x\n"', "f.hcl:1:5: the string has no closing quote"],
-	['é = "\\q"', 'f.hcl:1:6: unknown escape "\\q"; write \\\\ for a backslash'],
+	['é = "\\q"', 'f.hcl:1:6: unknown escape "\\q"; use \\\\ for a backslash'],
 	["a {", 'f.hcl:1:3: expected "}", found the end of the file'],
 	["a = [1 2]", 'f.hcl:1:8: expected "," or "]" in the list, found "2"'],
 	["a = [1", 'f.hcl:1:7: expected "," or "]" in the list, found the end of the file'],
 	["}", 'f.hcl:1:1: expected a key, found "}"'],
-	['a "b" = 1', 'f.hcl:1:7: "a" has a label, so "{" must follow, not "="; or write a = ...'],
-	["/* x", 'f.hcl:1:1: the comment has no end ("*/")'],
-	["a = <<EOH\nx", "f.hcl:1:5: the text after <<EOH has no end: a line with only EOH"],
+	['a "b" = 1', 'f.hcl:1:7: "a" has a label, so it must be followed by "{", not "="; to assign a value, use a = ...'],
+	["/* x", 'f.hcl:1:1: the comment has no closing "*/"'],
+	["a = <<EOH\nx", "f.hcl:1:5: the text after <<EOH is not terminated; end it with a line that contains only EOH"],
 	["a = << x", 'f.hcl:1:5: expected a name after "<<" and then a new line, as in <<EOF'],
 	['a = "${x"', 'f.hcl:1:6: "${" has no closing brace'],
 	["a = $", 'f.hcl:1:5: expected a value, found "$"'],
@@ -75,7 +75,7 @@ test.each<[string, string]>([
 });
 
 test("nesting has a limit", () => {
-	expect(() => plain(`a = ${"[".repeat(200)}`)).toThrow("more than 100 objects and lists inside each other");
+	expect(() => plain(`a = ${"[".repeat(200)}`)).toThrow("objects and lists are nested more than 100 levels deep");
 	expect(() => plain(`${"a ".repeat(5000)}{}`)).toThrow("more than 100");
 	expect(() => plain("a {".repeat(5000))).toThrow("more than 100");
 });

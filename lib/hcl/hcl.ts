@@ -6,12 +6,12 @@ import type { ConfigEntry, ConfigNode, ConfigObject, Position } from "./node.ts"
 import { takeNumber } from "./number.ts";
 import { takeHclString } from "./string.ts";
 
-/** Maximum nesting of objects and lists; deeper nesting is treated as a mistake. */
+/** Maximum nesting of objects and lists; deeper nesting is an error. */
 const depthMax = 100;
 
 /**
- * Reads HCL 1: `key = value`, blocks with labels, lists, heredocs, comments. Several arguments can be on one line, with or
- * without commas.
+ * Reads HCL 1: `key = value`, blocks with labels, lists, heredocs, comments. Several arguments can be on one line, with
+ * or without commas.
  *
  * Error: `CONFIG_SYNTAX`; its message starts with `FILE:LINE:COLUMN: `.
  */
@@ -46,30 +46,36 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 		const at = cursor.position();
 		const key = cursor.peek() === '"' ? yield* takeHclString(cursor) : cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
 		if (key === undefined) break;
-		// Each label makes an object.
+		// Each label adds a level of nesting.
 		if (depth + keys.length > depthMax) throw tooDeep(cursor);
 		keys.push({ key, at });
 		yield* skipBlanks(cursor);
 	}
+
 	const [first, ...labels] = keys;
 	if (first === undefined) {
-		const advice = cursor.at("---") ? "; YAML is not supported, write HCL or JSON" : "";
+		const advice = cursor.at("---") ? "; YAML is not supported, use HCL or JSON" : "";
 		throw cursor.fail(`expected a key, found ${found(cursor)}${advice}`);
 	}
+
 	if (cursor.peek() === "=") {
 		if (labels.length > 0) {
 			const name = quoteShort(first.key);
-			throw cursor.fail(`${name} has a label, so "{" must follow, not "="; or write ${asKey(first.key)} = ...`);
+			throw cursor.fail(
+				`${name} has a label, so it must be followed by "{", not "="; to assign a value, use ${asKey(first.key)} = ...`,
+			);
 		}
 		cursor.skip(1);
 		yield* skipBlanks(cursor);
 		return { key: first.key, at: first.at, value: yield* takeValue(cursor, depth + 1) };
 	}
+
 	if (cursor.peek() !== "{") {
 		const key = keys.at(-1)?.key ?? "";
-		const advice = cursor.peek() === ":" ? `; write ${asKey(key)} = ... (YAML is not supported)` : "";
+		const advice = cursor.peek() === ":" ? `; use ${asKey(key)} = ... (YAML is not supported)` : "";
 		throw cursor.fail(`expected "=" or "{" after the key ${quoteShort(key)}, found ${found(cursor)}${advice}`);
 	}
+
 	let value: ConfigNode = yield* takeObject(cursor, depth + keys.length);
 	for (const label of labels.reverse()) {
 		value = { kind: "object", entries: [{ key: label.key, at: label.at, value }], at: label.at };
@@ -77,17 +83,18 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 	return { key: first.key, at: first.at, value };
 }
 
-/** Returns a key as it can be written, with quotes only if it needs them. */
+/** Formats a key as it would appear in a file, with quotes only if it needs them. */
 function asKey(key: string): string {
 	return /^[\p{L}_][\p{L}\p{Nd}_.-]*$/u.test(key) ? key : quoteShort(key);
 }
 
 function tooDeep(cursor: Cursor): Error {
-	return cursor.fail(`more than ${depthMax} objects and lists inside each other`);
+	return cursor.fail(`objects and lists are nested more than ${depthMax} levels deep`);
 }
 
 function* takeObject(cursor: Cursor, depth: number): Steps<ConfigObject> {
 	if (depth > depthMax) throw tooDeep(cursor);
+
 	const at = cursor.position();
 	cursor.skip(1);
 	const entries = yield* takeEntries(cursor, depth);
@@ -98,9 +105,11 @@ function* takeObject(cursor: Cursor, depth: number): Steps<ConfigObject> {
 
 function* takeList(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	if (depth > depthMax) throw tooDeep(cursor);
+
 	const at = cursor.position();
 	const items: ConfigNode[] = [];
 	cursor.skip(1);
+
 	for (;;) {
 		yield* skipBlanks(cursor);
 		if (cursor.peek() === "]") break;
@@ -110,6 +119,7 @@ function* takeList(cursor: Cursor, depth: number): Steps<ConfigNode> {
 		if (cursor.peek() === ",") cursor.skip(1);
 		else if (cursor.peek() !== "]") throw cursor.fail(`expected "," or "]" in the list, found ${found(cursor)}`);
 	}
+
 	cursor.skip(1);
 	return { kind: "list", items, at };
 }
@@ -122,16 +132,17 @@ function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
 	if (character === "[") return yield* takeList(cursor, depth);
 	if (cursor.at("<<")) return { kind: "string", value: yield* takeHeredoc(cursor), at };
 	if (/[-\d]/.test(character)) return takeNumber(cursor);
+
 	const word = cursor.take(/[\p{L}_][\p{L}\p{Nd}_.-]*/uy);
 	if (word === "true" || word === "false") return { kind: "bool", value: word === "true", at };
 	if (word !== undefined) {
 		const meant = boolWords.get(word.toLowerCase()) ?? `"${word}"`;
-		throw cursor.fail(`expected a value, found the word ${word}; write ${meant}`, at);
+		throw cursor.fail(`expected a value, found the word ${word}; use ${meant}`, at);
 	}
 	throw cursor.fail(`expected a value, found ${found(cursor)}`);
 }
 
-/** Words from other formats for `true` and `false`, which HCL writes only in lower case. */
+/** Words that other formats use for `true` and `false`. HCL accepts only those two, in lower case. */
 const boolWords: ReadonlyMap<string, string> = new Map([
 	...["true", "yes", "on"].map((word) => [word, "true"] as const),
 	...["false", "no", "off"].map((word) => [word, "false"] as const),
@@ -144,6 +155,6 @@ function* skipBlanks(cursor: Cursor): Steps<void> {
 		if (cursor.take(blanks) !== undefined || cursor.take(/#[^\n]*|\/\/[^\n]*/y) !== undefined) continue;
 		if (!cursor.at("/*")) return;
 		const at = cursor.position();
-		if (cursor.take(/\/\*[\s\S]*?\*\//y) === undefined) throw cursor.fail('the comment has no end ("*/")', at);
+		if (cursor.take(/\/\*[\s\S]*?\*\//y) === undefined) throw cursor.fail('the comment has no closing "*/"', at);
 	}
 }

@@ -3,19 +3,27 @@ import { withoutEnd } from "../text/index.ts";
 import type { Cursor } from "./cursor.ts";
 
 /**
- * Reads `<<MARK` up to a line that contains only `MARK`. As in HCL 1, the text keeps its last newline, and the whitespace before
- * the closing `MARK`. With `<<-MARK` this whitespace is removed from every line instead, unless a line is indented less.
+ * Reads `<<MARK` up to a line that contains only `MARK`. As in HCL 1, the text keeps its last newline and the
+ * whitespace before the closing `MARK`. With `<<-MARK`, that whitespace is instead removed from every line, unless some
+ * line is indented less.
  */
 export function* takeHeredoc(cursor: Cursor): Steps<string> {
 	const start = cursor.position();
 	const opening = cursor.take(/<<-?[\p{L}\p{Nd}_]+[ \t]*\r?\n/uy);
 	if (opening === undefined) throw cursor.fail('expected a name after "<<" and then a new line, as in <<EOF', start);
+
 	const indented = opening.startsWith("<<-");
 	const mark = opening.replace(/^<<-?/, "").trim();
 	const lines: string[] = [];
+
 	for (;;) {
 		if (cursor.isPauseDue()) yield;
-		if (cursor.ended) throw cursor.fail(`the text after <<${mark} has no end: a line with only ${mark}`, start);
+		if (cursor.ended)
+			throw cursor.fail(
+				`the text after <<${mark} is not terminated; end it with a line that contains only ${mark}`,
+				start,
+			);
+
 		const line = cursor.take(/[^\n]*/y) ?? "";
 		const bare = withoutEnd(line, /\r/);
 		if (bare.trimStart() === mark) {

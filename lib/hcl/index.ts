@@ -1,6 +1,6 @@
 /**
- * Reads configuration files. `parseConfig` turns HCL 1 and JSON into the same tree with positions, and `decodeObject` turns that
- * tree into typed values with a table of known keys. Pure.
+ * Reads configuration files. `parseConfig` turns HCL 1 and JSON into the same tree with positions, and `decodeObject`
+ * turns that tree into typed values, using a table of known keys. All functions are pure.
  */
 export { type Cursor, createCursor, found } from "./cursor.ts";
 export { parseHcl, readHcl } from "./hcl.ts";

@@ -26,13 +26,13 @@ test.each<[string, string]>([
 	['{"a": 01}', 'f.json:1:7: expected a value, found "0"'],
 	['{"a": 1}\n x', 'f.json:2:2: expected the end of the file, found "x"'],
 	['{"a": [1 2]}', 'f.json:1:10: expected "," or "]", found "2"'],
-	['{"a": "\\q"}', 'f.json:1:8: unknown escape "\\q"; write \\\\ for a backslash'],
+	['{"a": "\\q"}', 'f.json:1:8: unknown escape "\\q"; use \\\\ for a backslash'],
 	['{"a": "b', "f.json:1:7: the string has no closing quote"],
-	['{"a": "b\tc"}', 'f.json:1:9: the string has the character "\\t", which JSON allows only as an escape'],
+	['{"a": "b\tc"}', 'f.json:1:9: the string contains the character "\\t", which JSON allows only as an escape'],
 	['{"a": 1} // x', 'f.json:1:10: expected the end of the file, found "/"'],
 	[
 		'{ // x\n"a": 1}',
-		'f.json:1:3: expected a key in double quotes, found "/"; JSON has no comments: delete it, or write HCL',
+		'f.json:1:3: expected a key in double quotes, found "/"; JSON has no comments: delete it, or use HCL',
 	],
 ])("error of %j", (text, message) => {
 	expect(() => parseJsonConfig(text, "f.json")).toThrow(expect.objectContaining({ code: "CONFIG_SYNTAX", message }));

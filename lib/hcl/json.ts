@@ -21,6 +21,7 @@ export function* readJsonConfig(text: string, file: string): Steps<ConfigObject>
 	const cursor = createCursor(text, file);
 	skipBlanks(cursor);
 	if (cursor.peek() !== "{") throw cursor.fail(`expected "{", found ${found(cursor)}${commentAdvice(cursor)}`);
+
 	const top = yield* takeObject(cursor, 0);
 	skipBlanks(cursor);
 	if (!cursor.ended) throw cursor.fail(`expected the end of the file, found ${found(cursor)}`);
@@ -28,7 +29,8 @@ export function* readJsonConfig(text: string, file: string): Steps<ConfigObject>
 }
 
 function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
-	if (depth > depthMax) throw cursor.fail(`more than ${depthMax} objects and lists inside each other`);
+	if (depth > depthMax) throw cursor.fail(`objects and lists are nested more than ${depthMax} levels deep`);
+
 	const at = cursor.position();
 	switch (cursor.peek()) {
 		case "{":
@@ -38,8 +40,10 @@ function* takeValue(cursor: Cursor, depth: number): Steps<ConfigNode> {
 		case '"':
 			return { kind: "string", value: takeString(cursor), at };
 	}
+
 	const number = cursor.take(/-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][-+]?\d+)?(?![\w.])/y);
 	if (number !== undefined) return { kind: "number", value: Number(number), text: number, at };
+
 	const word = cursor.take(/(?:true|false|null)\b/y);
 	if (word === undefined) {
 		const advice = cursor.peek() === "]" ? "; delete the comma before it" : commentAdvice(cursor);
@@ -59,6 +63,7 @@ function* takeEntry(cursor: Cursor, depth: number): Steps<ConfigEntry> {
 		const advice = cursor.peek() === "}" ? "; delete the comma before it" : commentAdvice(cursor);
 		throw cursor.fail(`expected a key in double quotes, found ${found(cursor)}${advice}`);
 	}
+
 	const key = takeString(cursor);
 	skipBlanks(cursor);
 	if (cursor.peek() !== ":") throw cursor.fail(`expected ":" after the key ${quoteShort(key)}, found ${found(cursor)}`);
@@ -76,6 +81,7 @@ function* takeSeparated<T>(cursor: Cursor, closing: string, takeElement: () => S
 		cursor.skip(1);
 		return elements;
 	}
+
 	for (;;) {
 		if (cursor.isPauseDue()) yield;
 		elements.push(yield* takeElement());
@@ -98,17 +104,19 @@ function takeString(cursor: Cursor): string {
 	return JSON.parse(literal) as string;
 }
 
-/** Returns an error that says what is wrong with the string at the cursor. */
+/** Returns an error that explains why the string at the cursor is invalid. */
 function stringFault(cursor: Cursor, start: Position): DiscoError {
-	// biome-ignore lint/suspicious/noControlCharactersInRegex: these end the part of the string that is right
+	// biome-ignore lint/suspicious/noControlCharactersInRegex: these end the valid part of the string
 	cursor.take(/"(?:[^"\\\u0000-\u001f]|\\(?:["\\/bfnrt]|u[0-9a-fA-F]{4}))*/y);
 	if (cursor.peek() === "\\") return cursor.fail(unknownEscape(cursor));
 	if (cursor.ended || cursor.peek() === "\n") return cursor.fail("the string has no closing quote", start);
-	return cursor.fail(`the string has the character ${quoteShort(cursor.peek())}, which JSON allows only as an escape`);
+	return cursor.fail(
+		`the string contains the character ${quoteShort(cursor.peek())}, which JSON allows only as an escape`,
+	);
 }
 
 function commentAdvice(cursor: Cursor): string {
-	return cursor.at("//") || cursor.at("/*") || cursor.at("#") ? "; JSON has no comments: delete it, or write HCL" : "";
+	return cursor.at("//") || cursor.at("/*") || cursor.at("#") ? "; JSON has no comments: delete it, or use HCL" : "";
 }
 
 function skipBlanks(cursor: Cursor): void {

@@ -15,12 +15,15 @@ export type ConfigNode =
 	| { readonly kind: "list"; readonly items: readonly ConfigNode[]; readonly at: Position }
 	| ConfigObject;
 
-/** `{ ... }`, the body of a block, or a whole file. The same key can occur several times; the schema combines repeated blocks. */
+/**
+ * `{ ... }`, the body of a block, or a whole file. The same key can occur several times; the schema combines repeated
+ * blocks.
+ */
 export interface ConfigObject {
 	readonly kind: "object";
 	/**
-	 * The entries in the file's order. `key "label" { }` is the entry `key`, whose value is an object with the single entry
-	 * `label`.
+	 * The entries in the file's order. `key "label" { }` is the entry `key`, whose value is an object with the single
+	 * entry `label`.
 	 */
 	readonly entries: readonly ConfigEntry[];
 	readonly at: Position;
@@ -34,8 +37,8 @@ export interface ConfigEntry {
 }
 
 /**
- * Returns the value as plain data: numbers, strings, booleans, null, arrays and objects. If a key occurs several times and all
- * its values are objects, the result is an array of them; otherwise the last value is used.
+ * Returns the value as plain data: numbers, strings, booleans, null, arrays and objects. If a key occurs several times
+ * and all its values are objects, the result is an array of them; otherwise the last value is used.
  */
 export function plainValue(node: ConfigNode): unknown {
 	switch (node.kind) {
@@ -59,6 +62,7 @@ function plainObject(node: ConfigObject): Record<string, unknown> {
 		if (same === undefined) gathered.set(key, [value]);
 		else same.push(value);
 	}
+
 	const plain: Record<string, unknown> = Object.create(null);
 	for (const [key, values] of gathered) {
 		const repeatedBlock = values.length > 1 && values.every((value) => value.kind === "object");

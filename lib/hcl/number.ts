@@ -6,13 +6,14 @@ export function takeNumber(cursor: Cursor): ConfigNode {
 	const at = cursor.position();
 	const text = cursor.take(/-?\d[\w.+]*(?:(?<=[eE])-\w*)?/y) ?? cursor.skip(1);
 	const value = numberOf(text);
-	if (value === undefined) throw cursor.fail(`${text} is not a number; write a string in quotes: "${text}"`, at);
+	if (value === undefined) throw cursor.fail(`${text} is not a number; put a string in quotes: "${text}"`, at);
 	return { kind: "number", value, text, at };
 }
 
 function numberOf(text: string): number | undefined {
 	const negative = text.startsWith("-");
 	const digits = negative ? text.slice(1) : text;
+
 	let value: number;
 	if (/^0[xX][0-9a-fA-F]+$/.test(digits)) value = Number.parseInt(digits.slice(2), 16);
 	else if (/^0[0-7]+$/.test(digits)) value = Number.parseInt(digits, 8);
@@ -20,5 +21,6 @@ function numberOf(text: string): number | undefined {
 		if (/^0\d+$/.test(digits)) return undefined;
 		value = Number(digits);
 	} else return undefined;
+
 	return negative ? -value : value;
 }

@@ -5,8 +5,8 @@ import type { ConfigObject } from "./node.ts";
 import { withoutTrailingCommas } from "./trailing-commas.ts";
 
 /**
- * Reads a configuration file of either syntax. A file that begins with a brace is JSON, because HCL 1 cannot begin with one.
- * `file` is the name in errors.
+ * Reads a configuration file of either syntax. A file that begins with a brace is JSON, because HCL 1 cannot begin with
+ * one. `file` is the name to show in errors.
  *
  * Error: `CONFIG_SYNTAX`; its message starts with `FILE:LINE:COLUMN: `.
  */
@@ -20,7 +20,7 @@ export function* readConfig(text: string, file: string): Steps<ConfigObject> {
 	try {
 		return yield* readHcl(text, file);
 	} catch (error) {
-		// The author of a file with this name meant to write JSON, so report its errors as JSON.
+		// A .json file was meant to be JSON, so report the JSON parser's error instead.
 		if (file.toLowerCase().endsWith(".json")) yield* readJsonConfig(text, file);
 		throw error;
 	}

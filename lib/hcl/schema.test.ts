@@ -50,12 +50,12 @@ test.each<[string, string, Fields, unknown]>([
 });
 
 test.each<[string, Fields, string, string]>([
-	["b = 1", { a: field.text, c: field.text }, "CONFIG_KEY_UNKNOWN", 'f.hcl:1:1: unknown key "b"; known are a, c'],
+	["b = 1", { a: field.text, c: field.text }, "CONFIG_KEY_UNKNOWN", 'f.hcl:1:1: unknown key "b"; known keys are a, c'],
 	[
 		"r {\n  attemps = 1\n}",
 		{ r: retry },
 		"CONFIG_KEY_UNKNOWN",
-		'f.hcl:2:3: unknown key "attemps" in r (did you mean attempts?); known are attempts, backoff, enabled',
+		'f.hcl:2:3: unknown key "attemps" in r (did you mean attempts?); known keys are attempts, backoff, enabled',
 	],
 	["a = []", { a: field.text }, "CONFIG_VALUE_INVALID", "f.hcl:1:5: a: a list is not a string"],
 	['a = "maybe"', { a: field.bool }, "CONFIG_VALUE_INVALID", 'f.hcl:1:5: a: "maybe" is not true or false'],

@@ -7,8 +7,8 @@ import { configError } from "./cursor.ts";
 import { type ConfigEntry, type ConfigNode, type ConfigObject, plainValue } from "./node.ts";
 
 /**
- * Turns the values of a key into one typed value. `decode` receives all entries with that key (at least one; blocks can be
- * repeated), and the key's path for messages.
+ * Converts the values of a key into one typed value. `decode` receives all entries with that key (at least one, because
+ * blocks can be repeated), and the key's path for messages.
  */
 export interface Field<T> {
 	readonly decode: (entries: readonly ConfigEntry[], path: string) => T;
@@ -22,12 +22,11 @@ export type Decoded<Schema extends Fields> = {
 };
 
 /**
- * Reads an object with a table of its keys. As in Consul, the case of keys does not matter. A `null` in JSON means that the key
- * is absent.
+ * Decodes an object, using a table of its keys. As in Consul, keys are case-insensitive. A `null` in JSON means that
+ * the key is absent. `path` is the object's name in messages (`consul.retry`), and is empty for a whole file.
  *
- * Errors: `CONFIG_KEY_UNKNOWN`, which names the key that was probably meant or else the known ones, and `CONFIG_VALUE_INVALID`.
- * An error has one line for each fault, and each line starts with the position. `path` is the object's name in messages
- * (`consul.retry`); empty for a whole file.
+ * Errors: `CONFIG_KEY_UNKNOWN`, which suggests the closest key or else lists the known keys, and
+ * `CONFIG_VALUE_INVALID`. The message has one line per problem, and each line starts with the position.
  */
 export function decodeObject<const Schema extends Fields>(
 	object: ConfigObject,
@@ -46,6 +45,7 @@ export function decodeObject<const Schema extends Fields>(
 			else same.push(entry);
 		}
 	}
+
 	const refused = unknown.map((entry) => () => {
 		throw unknownKey(entry, path, Object.keys(schema));
 	});
@@ -54,13 +54,15 @@ export function decodeObject<const Schema extends Fields>(
 			() =>
 				[key, schema[key]?.decode(entries, path === "" ? key : `${path}.${key}`)] as const,
 	);
+
 	return Object.fromEntries(withAllFaults([...refused, ...values])) as Decoded<Schema>;
 }
 
-/** Runs all decoders and collects their errors, so that one error reports every fault of a file. */
+/** Runs all decoders and collects their errors, so that one error reports every problem in a file. */
 function withAllFaults<T>(decoders: readonly (() => T)[]): T[] {
 	const faults: DiscoError[] = [];
 	const values: T[] = [];
+
 	for (const decode of decoders) {
 		try {
 			values.push(decode());
@@ -69,15 +71,17 @@ function withAllFaults<T>(decoders: readonly (() => T)[]): T[] {
 			faults.push(error);
 		}
 	}
+
 	const [first, ...more] = faults;
 	if (first === undefined) return values;
 	if (more.length === 0) throw first;
+
 	const lines = faults.flatMap(({ message }) => message.split("\n"));
 	const shownLines = lines.length > faultsMax ? [...lines.slice(0, faultsMax), "and more"] : lines;
 	throw new DiscoError(first.code, shownLines.join("\n"));
 }
 
-/** Maximum number of faults that an error lists. */
+/** Maximum number of problems that one error message lists. */
 const faultsMax = 20;
 
 /** A string. As in Consul, numbers are also accepted and kept as written, and booleans become `1` and `0`. */
@@ -105,7 +109,7 @@ const number: Field<number> = one((node, path) => {
 	return parsed;
 });
 
-/** A whole number, with or without quotes. */
+/** An integer, with or without quotes. */
 const int: Field<number> = one((node, path) => {
 	const value = number.decode([{ key: "", at: node.at, value: node }], path);
 	if (!Number.isSafeInteger(value)) throw wrong(node, path, "a whole number");
@@ -114,23 +118,27 @@ const int: Field<number> = one((node, path) => {
 
 /** A duration in Go's syntax (`10s`), returned in milliseconds. A number has no unit, so only 0 is accepted. */
 const durationMs: Field<number> = one((node, path) => {
-	const parsed =
-		node.kind === "string"
-			? tryParseDurationMs(node.value)
-			: node.kind === "number" && node.value === 0
-				? 0
-				: undefined;
+	let parsed: number | undefined;
+	if (node.kind === "string") parsed = tryParseDurationMs(node.value);
+	else if (node.kind === "number" && node.value === 0) parsed = 0;
+
 	if (parsed === undefined) throw wrong(node, path, 'a duration such as "10s" or "1m30s"');
 	return parsed;
 });
 
-/** A list of strings; a single string is treated as a list with one element. If the key is repeated, its last value is used. */
+/**
+ * A list of strings; a single string is treated as a list with one element. If the key is repeated, its last value is
+ * used.
+ */
 const texts: Field<readonly string[]> = one((node, path) => {
 	const items = node.kind === "list" ? node.items : [node];
 	return items.map((item) => text.decode([{ key: "", at: item.at, value: item }], path));
 });
 
-/** An object of strings: `key = { a = "x" }` or a block. Repeated ones are merged; for each name the last value is used. */
+/**
+ * An object of strings: `key = { a = "x" }` or a block. Repeated objects are merged, and the last value of each name
+ * wins.
+ */
 const textMap: Field<Readonly<Record<string, string>>> = {
 	decode(entries, path) {
 		const map: Record<string, string> = Object.create(null);
@@ -150,8 +158,8 @@ const any: Field<unknown> = {
 };
 
 /**
- * A block, or `key = { }`. If it is repeated, the last one is used, as in consul-template; with `repeated: "merge"` their keys
- * are combined.
+ * A block, or `key = { }`. If it is repeated, the last one wins, as in consul-template. With `repeated: "merge"`, the
+ * keys of all of them are combined.
  */
 function object<const Schema extends Fields>(
 	schema: Schema,
@@ -162,6 +170,7 @@ function object<const Schema extends Fields>(
 			const objects = objectsOf(entries, path);
 			const last = objects.at(-1);
 			if (last === undefined) return {} as Decoded<Schema>;
+
 			const whole = options.repeated === "merge" ? objects.flatMap((each) => each.entries) : last.entries;
 			return decodeObject({ kind: "object", entries: whole, at: last.at }, schema, path);
 		},
@@ -193,7 +202,7 @@ function labelled<const Schema extends Fields>(
 	};
 }
 
-/** A string that `parse` converts. If `parse` returns undefined, the error is "is not WANTED". */
+/** A string that `parse` converts. If `parse` returns undefined, the error says that the value is not `wanted`. */
 function parsed<T>(parse: (text: string) => T | undefined, wanted: string): Field<T> {
 	return one((node, path) => {
 		const value = node.kind === "list" || node.kind === "object" ? undefined : parse(String(plainValue(node) ?? ""));
@@ -212,12 +221,15 @@ function textOr<T>(parse: (text: string, path: string) => T, whole: Field<T>): F
 	};
 }
 
-/** A value with its own decoder, which receives the last entry's node. The decoder throws `invalidValue` if the value is wrong. */
+/**
+ * A value with a custom decoder, which receives the last entry's node. The decoder should throw `invalidValue` for an
+ * invalid value.
+ */
 function custom<T>(decode: (node: ConfigNode, path: string) => T): Field<T> {
 	return one(decode);
 }
 
-/** The decoders by the kind of value. */
+/** The decoders for each kind of value. */
 export const field = {
 	any,
 	blocks,
@@ -236,8 +248,7 @@ export const field = {
 };
 
 /**
- * Returns an error with the code `CONFIG_VALUE_INVALID`, which contains the position, the key's path, the value, and what would
- * be right.
+ * Returns a `CONFIG_VALUE_INVALID` error that contains the position, the key's path, the value, and what was expected.
  */
 export function invalidValue(node: ConfigNode, path: string, wanted: string): DiscoError {
 	return wrong(node, path, wanted);
@@ -285,10 +296,11 @@ const namesMax = 30;
 function unknownKey(entry: ConfigEntry, path: string, known: readonly string[]): DiscoError {
 	const place = path === "" ? "" : ` in ${path}`;
 	const meant = nearest(entry.key.toLowerCase(), known);
-	const list = known.length > namesMax ? "" : `; known are ${[...known].sort().join(", ")}`;
+	const list = known.length > namesMax ? "" : `; known keys are ${[...known].sort().join(", ")}`;
+
 	const advice =
 		meant === undefined
-			? list || "; remove it, or see the documentation's list of keys"
+			? list || "; remove it, or see the list of keys in the documentation"
 			: ` (did you mean ${meant}?)${list}`;
 	return configError("CONFIG_KEY_UNKNOWN", entry.at, `unknown key "${entry.key}"${place}${advice}`);
 }

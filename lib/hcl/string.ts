@@ -17,15 +17,18 @@ const escapes: Readonly<Record<string, string>> = {
 export function* takeHclString(cursor: Cursor): Steps<string> {
 	const start = cursor.position();
 	cursor.skip(1);
+
 	let value = "";
 	for (;;) {
 		if (cursor.isPauseDue()) yield;
 		value += cursor.take(/[^"\\\n$]+/y) ?? "";
+
 		const character = cursor.peek();
 		if (character === '"') {
 			cursor.skip(1);
 			return value;
 		}
+
 		if (character === "" || character === "\n") throw cursor.fail("the string has no closing quote", start);
 		if (character === "\\") value += takeEscape(cursor);
 		else if (cursor.at("${")) value += yield* takeInterpolation(cursor);
@@ -41,8 +44,10 @@ function takeEscape(cursor: Cursor): string {
 		cursor.skip(2);
 		return plain;
 	}
+
 	const octal = cursor.take(/\\[0-7]{3}/y);
 	if (octal !== undefined) return String.fromCodePoint(Number.parseInt(octal.slice(1), 8));
+
 	const hex = cursor.take(/\\(?:x[0-9a-fA-F]{2}|u[0-9a-fA-F]{4}|U[0-9a-fA-F]{8})/y);
 	const codePoint = hex === undefined ? Number.NaN : Number.parseInt(hex.slice(2), 16);
 	if (Number.isNaN(codePoint) || codePoint > 0x10ffff) {
@@ -51,10 +56,12 @@ function takeEscape(cursor: Cursor): string {
 	return String.fromCodePoint(codePoint);
 }
 
-/** Returns the message about an unknown escape at the cursor. Most often it is a Windows path with single backslashes. */
+/**
+ * Returns the message for an unknown escape at the cursor. The usual cause is a Windows path with single backslashes.
+ */
 export function unknownEscape(cursor: Cursor): string {
-	if (/[\r\n]/.test(cursor.peek(1))) return "the line ends with a backslash; write \\\\ for a backslash";
-	return `unknown escape "\\${cursor.peek(1)}"; write \\\\ for a backslash`;
+	if (/[\r\n]/.test(cursor.peek(1))) return "the line ends with a backslash; use \\\\ for a backslash";
+	return `unknown escape "\\${cursor.peek(1)}"; use \\\\ for a backslash`;
 }
 
 /** Reads from `${` to the brace that closes it. */
@@ -62,6 +69,7 @@ function* takeInterpolation(cursor: Cursor): Steps<string> {
 	const start = cursor.position();
 	let text = cursor.skip(2);
 	let open = 1;
+
 	while (open > 0) {
 		if (cursor.isPauseDue()) yield;
 		text += cursor.take(/[^{}]+/y) ?? "";

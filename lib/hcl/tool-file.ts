@@ -1,21 +1,27 @@
-/** Applies the conventions of consul-template's and envconsul's configuration files, and reports the entries that have no effect. */
+/**
+ * Applies the conventions of consul-template's and envconsul's configuration files, and reports the entries that have
+ * no effect.
+ */
 import type { ConfigEntry, ConfigNode, ConfigObject } from "./node.ts";
 
 export interface ToolFileRules {
-	/** The reason for each key without an effect, by its path. */
+	/** Maps the path of each ignored key to the reason why it has no effect. */
 	readonly ignored: ReadonlyMap<string, string>;
 	readonly warn: (message: string) => void;
 }
 
-/** A number in these keys counts nanoseconds. */
+/** For these keys, a plain number is a duration in nanoseconds. */
 const durationPath =
 	/(?:^|\.)(?:(?:command|kill|dial|idle_conn|tls_handshake)_timeout|exec\.timeout|splay|max_stale|block_query_wait|(?:max_)?backoff|wait\.(?:min|max)|deduplicate\.ttl|dial_keep_alive|(?:default_lease|log_rotate)_duration)$/;
-/** A string in these keys is a list with commas. */
+
+/** For these keys, a string is a comma-separated list. */
 const listPath = /(?:\.env\.|\.function_)(?:allow|deny|white|black)list$/;
-/** An empty string in these keys selects the default. */
+
+/** For these keys, an empty string selects the default. */
 const optionalPath =
 	/(?:^|\.)(?:template\.(?:user|group|sandbox_path|(?:left|right)_delimiter)|default_delimiters\.\w+|consul\.(?:address|token_file|ssl\.(?:cert|key|ca_cert|ca_path|server_name)))$/;
-/** Blocks of which only the last one in a file counts. */
+
+/** For these blocks, only the last one in a file takes effect. */
 const singleBlock =
 	/^(?:consul|vault|nomad|auto_auth|exec|env|wait|ssl|auth|retry|transport|syslog|log_file|deduplicate|default_delimiters|restart|routes)$/;
 
@@ -23,13 +29,13 @@ const nanosecondsPerMs = 1_000_000;
 
 export const tunesGoClient = "it tunes Go's HTTP client";
 
-/** Returns the keys of a server's `transport` block that we have no equivalent for. */
+/** Returns the keys of a server's `transport` block for which disco has no equivalent. */
 export function ignoredTransportKeys(server: string): readonly (readonly [string, string])[] {
 	const keys = ["dial_keep_alive", "max_idle_conns", "max_idle_conns_per_host", "tls_handshake_timeout"];
 	return keys.map((key) => [`${server}.transport.${key}`, tunesGoClient]);
 }
 
-/** Returns the file in the form that the schemas expect. */
+/** Converts a file into the form that the schemas expect, and warns about entries that have no effect. */
 export function normalizeToolFile(object: ConfigObject, rules: ToolFileRules, parent = ""): ConfigObject {
 	const lastByKey = new Map(object.entries.map((entry) => [entry.key.toLowerCase(), entry]));
 

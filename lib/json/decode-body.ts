@@ -5,13 +5,16 @@ import { type Json, type JsonLimits, parseFirstJson, readJson } from "./parse.ts
 /** Limits the values in a body. Decoding more of them would block the event loop. */
 export const bodyLimits: JsonLimits = { valuesMax: 262_144, membersMax: 65_536 };
 
-/** A body that was parsed in advance. `value` throws if it is invalid, because each handler reports that in its own way. */
+/**
+ * A body that was parsed in advance. If it is invalid, the error is deferred until `value` is called, because each
+ * handler reports it in its own way.
+ */
 export interface ParsedBody {
 	readonly text: string;
 	value(): Json;
 }
 
-/** The text of a body, or a body that is parsed already. */
+/** The text of a body, or a body that has already been parsed. */
 export type JsonBody = string | ParsedBody;
 
 /** Decodes the first JSON value of a request's body. Fails with `JSON_INVALID` or `JSON_FIELD_INVALID`. */
@@ -19,7 +22,10 @@ export function decodeBody<Value>(body: JsonBody, decode: Decoder<Value>): Value
 	return decode(bodyValue(body), "");
 }
 
-/** Returns the first JSON value of a body. `null` counts as an empty object, because in Go it leaves every field unchanged. */
+/**
+ * Returns the first JSON value of a body. `null` counts as an empty object, because in Go it leaves every field
+ * unchanged.
+ */
 export function bodyValue(body: JsonBody): Json {
 	const value = typeof body === "string" ? parseFirstJson(body, bodyLimits) : body.value();
 	return value ?? new Map<string, Json>();

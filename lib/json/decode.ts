@@ -4,8 +4,8 @@ import type { Json } from "./parse.ts";
 import { type JsonSchema, schemaOf, withSchema } from "./schema.ts";
 
 /**
- * Converts a parsed value into a typed one. Fails with `JSON_FIELD_INVALID`, which names the field, the value and what would be
- * right.
+ * Converts a parsed value into a typed one. Fails with `JSON_FIELD_INVALID`, which names the field, the value and what
+ * was expected.
  */
 export type Decoder<Value> = (value: Json, field: string) => Value;
 
@@ -15,9 +15,9 @@ type Shape = Readonly<Record<string, Decoder<unknown>>>;
 export type Decoded<Fields extends Shape> = { readonly [Name in keyof Fields]?: ReturnType<Fields[Name]> };
 
 /**
- * Returns a decoder for an object with these fields. As in Go, the case of names does not matter; `aliases` contains further
- * accepted names in lower case. `null` means that the field is absent. An unknown field fails with `json: unknown field`, unless
- * `ignoreUnknown` is set.
+ * Returns a decoder for an object with these fields. As in Go, names are case-insensitive. `aliases` contains
+ * additional accepted names in lower case. `null` means that the field is absent. An unknown field fails with
+ * `json: unknown field`, unless `ignoreUnknown` is set.
  */
 export function objectOf<Fields extends Shape>(
 	fields: Fields,
@@ -28,15 +28,18 @@ export function objectOf<Fields extends Shape>(
 ): Decoder<Decoded<Fields>> {
 	const names = new Map<string, string>(Object.keys(fields).map((name) => [name.toLowerCase(), name]));
 	for (const [alias, name] of Object.entries(options.aliases ?? {})) names.set(alias, name);
-	// Most clients spell the names as they are documented, which saves folding them.
+	// Most clients spell the names as documented. Add those spellings too, to skip the case folding.
 	for (const name of Object.keys(fields)) names.set(name, names.get(name.toLowerCase()) ?? name);
+
 	const schema: JsonSchema = {
 		type: "object",
 		properties: Object.fromEntries(Object.entries(fields).map(([name, decode]) => [name, schemaOf(decode)])),
 		additionalProperties: options.ignoreUnknown === true,
 	};
+
 	return withSchema(schema, (value, field) => {
 		if (!isObject(value)) throw wrongType(value, field, "an object");
+
 		const decoded: Record<string, unknown> = {};
 		for (const [given, member] of value) {
 			const name = names.get(given) ?? names.get(foldedName(given));
@@ -47,6 +50,7 @@ export function objectOf<Fields extends Shape>(
 			}
 			if (member !== null) decoded[name] = decode(member, field === "" ? name : `${field}.${name}`);
 		}
+
 		return decoded as Decoded<Fields>;
 	});
 }
@@ -54,7 +58,10 @@ export function objectOf<Fields extends Shape>(
 /** No field has a longer name. */
 const nameLengthMax = 256;
 
-/** Returns the name of a member in lower case, to compare it with those of fields. Longer ones stay as they are, because they can have megabytes. */
+/**
+ * Converts a member's name to lower case for comparison with field names. Overlong names are left unchanged, because
+ * they can be megabytes long.
+ */
 export function foldedName(name: string): string {
 	return name.length > nameLengthMax ? name : name.toLowerCase();
 }
@@ -70,7 +77,7 @@ export const boolean: Decoder<boolean> = withSchema({ type: "boolean" }, (value,
 	return value;
 });
 
-/** Decodes a whole number that JavaScript can represent exactly. */
+/** Decodes an integer that JavaScript can represent exactly. */
 export const integer: Decoder<number> = withSchema({ type: "integer" }, (value, field) => {
 	if (typeof value !== "number" || !Number.isSafeInteger(value)) throw wrongType(value, field, "a whole number");
 	return value;
@@ -83,7 +90,7 @@ export const number: Decoder<number> = withSchema({ type: "number" }, (value, fi
 	return value;
 });
 
-/** Decodes a whole number from 0 to 2^64-1. */
+/** Decodes an integer from 0 to 2^64-1. */
 export const unsigned64: Decoder<bigint> = withSchema({ type: "integer", minimum: 0 }, (value, field) => {
 	const whole = typeof value === "bigint" || (typeof value === "number" && Number.isSafeInteger(value));
 	if (!whole || BigInt(value) < 0n || BigInt(value) > 0xffff_ffff_ffff_ffffn) {
@@ -92,7 +99,9 @@ export const unsigned64: Decoder<bigint> = withSchema({ type: "integer", minimum
 	return BigInt(value);
 });
 
-/** Decodes a duration: a Go duration (`10s`) or a number of nanoseconds, returned in milliseconds. An empty string is 0. */
+/**
+ * Decodes a duration: a Go duration (`10s`) or a number of nanoseconds, returned in milliseconds. An empty string is 0.
+ */
 export const durationMs: Decoder<number> = withSchema(
 	{
 		type: ["string", "integer"],
@@ -101,11 +110,12 @@ export const durationMs: Decoder<number> = withSchema(
 	(value, field) => {
 		if (typeof value === "number" || typeof value === "bigint") return Number(value) / 1e6;
 		if (typeof value !== "string") throw wrongType(value, field, "a duration such as 10s or a number of nanoseconds");
+
 		const parsedMs = value === "" ? 0 : tryParseDurationMs(value);
 		if (parsedMs === undefined) {
 			throw new DiscoError(
 				"JSON_FIELD_INVALID",
-				`time: invalid duration ${shown(value)} in ${field}; write it like 10s`,
+				`time: invalid duration ${shown(value)} in ${field}; use a duration such as 10s`,
 			);
 		}
 		return parsedMs;
@@ -150,10 +160,11 @@ export function mapOf<Item>(item: Decoder<Item>): Decoder<Readonly<Record<string
 	const zero = zeroOf(item);
 	return withSchema({ type: "object", additionalProperties: schemaOf(item) }, (value, field) => {
 		if (!isObject(value)) throw wrongType(value, field, "an object");
+
 		const decoded: Record<string, Item> = {};
 		for (const [name, member] of value) {
 			const each = item(member ?? zero, `${field}.${name}`);
-			// An assignment is faster, but with this name it would set the prototype.
+			// Assignment is faster than `defineProperty`, but for `__proto__` it would set the prototype.
 			if (name !== "__proto__") decoded[name] = each;
 			else Object.defineProperty(decoded, name, { value: each, enumerable: true, configurable: true, writable: true });
 		}

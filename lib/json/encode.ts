@@ -1,6 +1,6 @@
 /**
- * A value that can be written as JSON. A plain object is written like a Go struct: fields in the given order, without undefined
- * ones. A Map is written like a Go map: sorted by key.
+ * A value that can be written as JSON. A plain object is written like a Go struct: its fields keep their order, and
+ * undefined ones are omitted. A Map is written like a Go map, sorted by key.
  */
 export type Encodable =
 	| string
@@ -12,17 +12,19 @@ export type Encodable =
 	| ReadonlyMap<string, Encodable>
 	| { readonly [field: string]: Encodable | undefined };
 
-/** Indentation of one level in answers that people read. */
+/** One level of indentation in pretty-printed responses. */
 const indentText = "    ";
 
 /**
- * Returns JSON as Go's encoding/json writes it: `<`, `>`, `&` and the two Unicode line separators are escaped, map keys are in
- * byte order, and integers (including bigint) keep all digits. `pretty` indents with four spaces; `level` is the current depth.
+ * Returns JSON as Go's encoding/json writes it: `<`, `>`, `&` and the two Unicode line separators are escaped, map keys
+ * are in byte order, and integers (including bigint) keep all digits. `pretty` indents with four spaces; `level` is the
+ * current depth.
  */
 export function encodeJson(value: Encodable, pretty = false, level = 0): string {
 	if (typeof value === "string") return encodeString(value);
 	if (typeof value === "number") return encodeNumber(value);
 	if (value === null || typeof value === "boolean" || typeof value === "bigint") return String(value);
+
 	if (isArray(value)) {
 		return joined(
 			"[",
@@ -32,6 +34,7 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 			level,
 		);
 	}
+
 	const inner = pretty ? `\n${indentText.repeat(level + 1)}` : "";
 	const separator = pretty ? ": " : ":";
 	let text = "";
@@ -40,6 +43,7 @@ export function encodeJson(value: Encodable, pretty = false, level = 0): string 
 		if (field === undefined) continue;
 		text += `${text === "" ? "{" : ","}${inner}${encodeString(name)}${separator}${encodeJson(field, pretty, level + 1)}`;
 	}
+
 	if (text === "") return "{}";
 	return pretty ? `${text}\n${indentText.repeat(level)}}` : `${text}}`;
 }
@@ -53,14 +57,14 @@ export function joined(open: string, close: string, pieces: readonly string[], p
 	return `${open}${inner}${pieces.join(`,${inner}`)}${outer}${close}`;
 }
 
-/** Compares two strings by their UTF-8 bytes, as Go does. The order of UTF-16 units is different above U+D7FF. */
+/** Compares two strings by their UTF-8 bytes, as Go does. UTF-16 code units sort differently above U+D7FF. */
 export function compareUtf8(a: string, b: string): number {
 	const length = Math.min(a.length, b.length);
 	for (let at = 0; at < length; at++) {
 		const left = a.charCodeAt(at);
 		const right = b.charCodeAt(at);
 		if (left !== right) {
-			// A surrogate is part of a code point that is higher than every other unit.
+			// A surrogate belongs to a code point that is higher than any single code unit.
 			const leftSurrogate = left >= 0xd800 && left <= 0xdfff;
 			const rightSurrogate = right >= 0xd800 && right <= 0xdfff;
 			if (leftSurrogate !== rightSurrogate) return leftSurrogate ? 1 : -1;
@@ -82,7 +86,7 @@ function encodeNumber(value: number): string {
 	return Number.isFinite(value) ? String(value) : "0";
 }
 
-/** Matches all characters that may need escaping. Nearly all texts have none. */
+/** Matches any character that may need escaping. Nearly all strings contain none. */
 const unusualCharacter = /[^ !#-%'-;=?-[\]-~]/;
 const htmlCharacters = /[<>&\u2028\u2029]/;
 

@@ -1,4 +1,4 @@
-/** Reads and writes JSON as Go does, because clients compare the HTTP API's answers with Consul's. */
+/** Reads and writes JSON as Go does, because clients compare the HTTP API's responses with Consul's. */
 export type { Decoded, Decoder } from "./decode.ts";
 export {
 	anything,

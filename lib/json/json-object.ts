@@ -1,6 +1,6 @@
 export type JsonObject = Readonly<Record<string, unknown>>;
 
-/** Returns the object in a JSON text; an empty one if the text has none. */
+/** Parses a JSON object. Returns an empty object if the text is anything else. */
 export function parseObject(text: string): JsonObject {
 	try {
 		return objectOf(JSON.parse(text));
@@ -21,7 +21,7 @@ export function textOf(value: unknown): string | undefined {
 	return typeof value === "string" ? value : undefined;
 }
 
-/** Returns a count or a time; undefined for anything that a `Date` cannot represent. */
+/** Returns a count or a timestamp. Returns undefined for anything that is not a number that a `Date` can represent. */
 export function numberOf(value: unknown): number | undefined {
 	return typeof value === "number" && Math.abs(value) < 1e15 ? value : undefined;
 }

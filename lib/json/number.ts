@@ -1,6 +1,12 @@
-/** Longer integers are treated as infinite, because converting many digits takes a time that grows faster than their number. */
+/**
+ * Longer integers are treated as infinite, because the conversion time grows faster than linearly with the number of
+ * digits.
+ */
 const digitsMax = 1000;
-/** Integers with this many digits and these powers of ten are exact, so their quotient is rounded correctly. */
+/**
+ * Integers with up to this many digits are exact, and so are these powers of ten, so their quotient is rounded
+ * correctly.
+ */
 const exactDigitsMax = 15;
 const exactPowers = Array.from({ length: exactDigitsMax }, (_, exponent) => Number(`1e${exponent}`));
 
@@ -13,28 +19,32 @@ export interface Position {
 }
 
 /**
- * Reads the longest JSON number at the position, or returns undefined if no number begins there. Integers beyond 2^53 are bigint. It computes short numbers itself, because a
- * body can contain a hundred thousand of them.
+ * Reads the longest JSON number at the position, or returns undefined if no number begins there. Integers beyond 2^53
+ * become bigint. Short numbers are computed directly from their digits, because a body can contain a hundred thousand
+ * of them.
  */
 export function readNumber(reader: Position): number | bigint | undefined {
 	const { text, at: start } = reader;
 	const first = text.charCodeAt(start) === code.minus ? start + 1 : start;
 	const wholeEnd = text.charCodeAt(first) === code.zero ? first + 1 : digitsEnd(text, first);
 	if (wholeEnd === first) return undefined;
+
 	const fractionDigits = text.charCodeAt(wholeEnd) === code.point ? digitsEnd(text, wholeEnd + 1) - wholeEnd - 1 : 0;
 	const fractionEnd = fractionDigits === 0 ? wholeEnd : wholeEnd + 1 + fractionDigits;
 	const end = exponentEnd(text, fractionEnd);
 	reader.at = end;
+
 	if (end === fractionEnd && wholeEnd - first + fractionDigits <= exactDigitsMax) {
 		const size = digitsValue(text, first, end) / (exactPowers[fractionDigits] as number);
 		return first === start ? size : -size;
 	}
+
 	const written = text.slice(start, end);
 	const value = Number(written);
 	return end === wholeEnd && written.length <= digitsMax && !Number.isSafeInteger(value) ? BigInt(written) : value;
 }
 
-/** Matches digits. It is several times as fast as a loop, but only for long runs. */
+/** Matches a run of digits. This is several times faster than a loop, but only for long runs. */
 const digits = /\d*/y;
 
 function digitsEnd(text: string, from: number): number {
@@ -48,17 +58,18 @@ function digitsEnd(text: string, from: number): number {
 	return end;
 }
 
-/** Returns `from` if no exponent begins there. */
+/** Returns the end of the exponent at `from`, or `from` itself if no exponent begins there. */
 function exponentEnd(text: string, from: number): number {
 	const letter = text.charCodeAt(from);
 	if (letter !== code.lowerE && letter !== code.upperE) return from;
+
 	const sign = text.charCodeAt(from + 1);
 	const first = sign === code.plus || sign === code.minus ? from + 2 : from + 1;
 	const end = digitsEnd(text, first);
 	return end === first ? from : end;
 }
 
-/** Returns the integer that the digits form without their point. */
+/** Returns the integer that the digits form when the decimal point is ignored. */
 function digitsValue(text: string, from: number, to: number): number {
 	let value = 0;
 	for (let at = from; at < to; at++) {

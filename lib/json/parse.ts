@@ -4,13 +4,16 @@ import { type Position, readNumber } from "./number.ts";
 import { skipSpace, stepLength, unexpected } from "./reader.ts";
 import { readLongString, readString } from "./string.ts";
 
-/** A parsed JSON value. Integers beyond 2^53 with up to 1,000 digits are bigint. If a name is repeated, its last value is used. */
+/**
+ * A parsed JSON value. Integers beyond 2^53 with up to 1,000 digits are bigint. If a name is repeated, its last value
+ * is used.
+ */
 export type Json = string | number | bigint | boolean | null | readonly Json[] | ReadonlyMap<string, Json>;
 
-/** Maximum nesting. Deeper values are refused, because they could overflow the stack. */
+/** Maximum nesting. Deeper values are rejected, because they could overflow the stack. */
 const depthMax = 200;
 
-/** The maximum number of all values in a text, and of the members of one object. */
+/** Limits the total number of values in a text, and the number of members in one object. */
 export interface JsonLimits {
 	readonly valuesMax: number;
 	readonly membersMax: number;
@@ -19,15 +22,18 @@ export interface JsonLimits {
 const noLimits: JsonLimits = { valuesMax: Number.POSITIVE_INFINITY, membersMax: Number.POSITIVE_INFINITY };
 
 /**
- * Returns the first JSON value of `text` and ignores what follows it, as Go's `json.Decoder` does. Fails with `JSON_INVALID`. The
- * message is `EOF` if there is only whitespace, `unexpected EOF` if the value is incomplete, and otherwise names the unexpected
- * character and its position. It also fails above the limits.
+ * Returns the first JSON value in `text` and ignores what follows it, as Go's `json.Decoder` does. Fails with
+ * `JSON_INVALID`. The message is `EOF` if there is only whitespace, `unexpected EOF` if the value is incomplete, and
+ * otherwise names the unexpected character and its position. It also fails if a limit is exceeded.
  */
 export function parseFirstJson(text: string, limits = noLimits): Json {
 	return withoutPause(readJson({ text, at: 0 }, limits));
 }
 
-/** Returns the first mistake in a JSON text, which must be a single value, with its position in UTF-16 units. */
+/**
+ * Returns the first syntax error in a JSON text, with its offset in UTF-16 code units. The text must contain a single
+ * value.
+ */
 export function jsonMistake(text: string): { readonly offset: number; readonly reason: string } | undefined {
 	const reader: Position = { text, at: 0 };
 	try {
@@ -42,16 +48,20 @@ export function jsonMistake(text: string): { readonly offset: number; readonly r
 	}
 }
 
-/** A list or an object whose end has not been read yet. `name` belongs to the member of an object that is being read. */
+/**
+ * A list or an object whose end has not been read yet. In an object, `name` is the name of the member that is being
+ * read.
+ */
 interface Open {
 	readonly values: Json[] | Map<string, Json>;
 	name: string;
 }
 
-/** Works like `parseFirstJson`, in steps. It reads the value at the position, and moves behind it. */
+/** Works like `parseFirstJson`, in steps. It reads the value at the position, and advances past it. */
 export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 	skipSpace(reader);
 	if (reader.at >= reader.text.length) throw new DiscoError("JSON_INVALID", "EOF");
+
 	const open: Open[] = [];
 	let pauseAt = reader.at + stepLength;
 	for (let count = 1; ; count++) {
@@ -59,16 +69,19 @@ export function* readJson(reader: Position, limits = noLimits): Steps<Json> {
 			pauseAt = reader.at + stepLength;
 			yield;
 		}
+
 		const inner = open.length === 0 ? undefined : open[open.length - 1];
 		if (inner?.values instanceof Map) {
 			expectName(reader, inner.values.size, limits.membersMax);
 			inner.name = readString(reader) ?? (yield* readLongString(reader));
 			skipColon(reader);
 		}
+
 		checkLimits(open.length, count, limits.valuesMax);
 		skipSpace(reader);
 		const value =
 			reader.text[reader.at] === '"' ? (readString(reader) ?? (yield* readLongString(reader))) : begin(reader, open);
+
 		const whole = value === undefined ? undefined : add(reader, open, value);
 		if (whole !== undefined) return whole;
 	}
@@ -89,7 +102,7 @@ function checkLimits(depth: number, count: number, valuesMax: number): void {
 	if (count > valuesMax) throw new DiscoError("JSON_INVALID", `more than ${valuesMax} values`);
 }
 
-/** Skips whitespace, and then the character if it follows. Returns whether it did. */
+/** Skips whitespace, and then `character` if it comes next. Returns whether it did. */
 function takes(reader: Position, character: string): boolean {
 	skipSpace(reader);
 	if (reader.text[reader.at] !== character) return false;
@@ -97,10 +110,13 @@ function takes(reader: Position, character: string): boolean {
 	return true;
 }
 
-/** All empty objects are this one, because a map takes 200 bytes for two characters. */
+/** All empty objects share this map, because a map takes 200 bytes for two characters of input. */
 const emptyObject: ReadonlyMap<string, Json> = new Map();
 
-/** Reads a value that is not a string. A list or an object with content is only opened, and the result is undefined. */
+/**
+ * Reads a value that is not a string. For a non-empty list or object, it only pushes it onto `open` and returns
+ * undefined.
+ */
 function begin(reader: Position, open: Open[]): Json | undefined {
 	switch (reader.text.charAt(reader.at)) {
 		case "{":
@@ -127,7 +143,10 @@ function begin(reader: Position, open: Open[]): Json | undefined {
 	}
 }
 
-/** Adds a value to the innermost list or object, and closes those that end after it. Returns the outermost value once that is complete. */
+/**
+ * Adds a value to the innermost list or object, and closes every container that ends after it. Returns the outermost
+ * value once that is complete.
+ */
 function add(reader: Position, open: Open[], complete: Json): Json | undefined {
 	let value = complete;
 	for (; open.length > 0; open.pop()) {
@@ -135,6 +154,7 @@ function add(reader: Position, open: Open[], complete: Json): Json | undefined {
 		const isList = Array.isArray(values);
 		if (isList) values.push(value);
 		else values.set(name, value);
+
 		if (takes(reader, ",")) return undefined;
 		if (!takes(reader, isList ? "]" : "}"))
 			throw unexpected(reader, isList ? "after array element" : "after object key:value pair");

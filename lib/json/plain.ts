@@ -3,8 +3,8 @@ import { compareUtf8 } from "./encode.ts";
 import type { Json } from "./parse.ts";
 
 /**
- * Converts a parsed value into plain data without maps and big integers, because the replicated log stores JSON. Names are sorted, as Go
- * prints the maps of fields that it does not know.
+ * Converts a parsed value into plain data without maps and big integers, because the replicated log stores JSON. Names
+ * are sorted, because that is how Go prints the maps in untyped fields.
  */
 export function plainData(value: Json): unknown {
 	if (typeof value === "bigint") return Number(value);

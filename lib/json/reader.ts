@@ -4,7 +4,7 @@ import type { Position } from "./number.ts";
 /** Number of characters that are read between two pauses. */
 export const stepLength = 16 * 1024;
 
-/** Matches whitespace. It is several times as fast as a loop, but only for long runs. */
+/** Matches a run of whitespace. This is several times faster than a loop, but only for long runs. */
 const spaces = /[ \n\r\t]*/y;
 
 export function skipSpace(reader: Position): void {
@@ -13,6 +13,7 @@ export function skipSpace(reader: Position): void {
 		if (code !== 0x20 && code !== 0x0a && code !== 0x0d && code !== 0x09) return;
 		reader.at++;
 	}
+
 	spaces.lastIndex = reader.at;
 	spaces.test(reader.text);
 	reader.at = spaces.lastIndex;

@@ -17,7 +17,10 @@ export function withSchema<Decode extends object>(schema: JsonSchema, decode: De
 	return decode;
 }
 
-/** Returns the schema of the values that a decoder accepts; `{}`, which means any value, if none was registered. */
+/**
+ * Returns the schema of the values that a decoder accepts. If no schema was registered, it returns `{}`, which means
+ * any value.
+ */
 export function schemaOf(decode: object): JsonSchema {
 	return schemas.get(decode) ?? {};
 }

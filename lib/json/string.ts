@@ -10,20 +10,27 @@ const copiedLengthMax = 12;
 /** Length of the longest escape, `\uXXXX`. */
 const escapeLengthMax = 6;
 
-/** Reads the string at the position. Returns undefined, and does not move, if it is so long that `readLongString` has to read it. */
+/**
+ * Reads the string at the position. If the string is too long, it returns undefined without advancing, and the caller
+ * must use `readLongString`.
+ */
 export function readString(reader: Position): string | undefined {
 	const { text } = reader;
 	const start = reader.at + 1;
 	const plain = plainEnd(text, start);
 	const end = text.charCodeAt(plain) === quote ? plain : pieceEnd(reader, start);
 	if (text.charCodeAt(end) !== quote) return undefined;
+
 	reader.at = end + 1;
 	// Longer slices would keep the whole text in memory.
 	if (end - start < copiedLengthMax && plain === end) return text.slice(start, end);
 	return unescaped(text.slice(start - 1, end + 1));
 }
 
-/** Matches characters that mean themselves, up to `stepLength`. It is several times as fast as a loop, but only for long runs. */
+/**
+ * Matches up to `stepLength` characters that need no unescaping. This is several times faster than a loop, but only for
+ * long runs.
+ */
 const plainRun = new RegExp(`[ !#-[\\]-\\uffff]{0,${stepLength - copiedLengthMax}}`, "y");
 
 /** Returns the position of the next quote, backslash or control character, but at most `start + stepLength`. */
@@ -32,6 +39,7 @@ function plainEnd(text: string, start: number): number {
 		const code = text.charCodeAt(end);
 		if (code === quote || code === backslash || !(code >= 0x20)) return end;
 	}
+
 	plainRun.lastIndex = start + copiedLengthMax;
 	plainRun.test(text);
 	return plainRun.lastIndex;
@@ -50,10 +58,14 @@ export function* readLongString(reader: Position): Steps<string> {
 	}
 }
 
-/** Returns the position of the closing quote. If that is far away, returns an earlier position that is not inside of an escape. */
+/**
+ * Returns the position of the closing quote. If that is far away, returns an earlier position that is not inside an
+ * escape.
+ */
 function pieceEnd(reader: Position, start: number): number {
 	const { text } = reader;
 	let limit = start + stepLength;
+
 	for (let end = plainEnd(text, start); ; end++) {
 		const code = text.charCodeAt(end);
 		if (Number.isNaN(code)) throw cutOff();
@@ -67,7 +79,7 @@ function pieceEnd(reader: Position, start: number): number {
 	}
 }
 
-/** Returns the content of a string with its quotes, as a copy. */
+/** Unescapes a quoted string literal. The result is a copy, not a slice of the input. */
 function unescaped(literal: string): string {
 	try {
 		const parsed: unknown = JSON.parse(literal);

@@ -5,10 +5,10 @@ export function isZero(value: unknown): boolean {
 	return typeof value === "object" && Object.keys(value).length === 0;
 }
 
-/** Says whether the elements of lists lose their zero fields too. */
+/** Controls whether zero fields are also removed from the elements of lists. */
 type Lists = "changed" | "unchanged";
 
-/** Removes fields that are zero, on every level. The content of a field `Config` is the user's own and stays as it is. */
+/** Removes zero-valued fields at every level. The content of a `Config` field is user-defined and stays unchanged. */
 export function withoutZeros(
 	fields: Readonly<Record<string, unknown>>,
 	lists: Lists = "changed",

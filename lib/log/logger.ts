@@ -3,14 +3,21 @@ import { DiscoError } from "../errors.ts";
 
 export const logLevels = ["trace", "debug", "info", "warn", "error"] as const;
 export type LogLevel = (typeof logLevels)[number];
+
 /**
- * `text`: Consul's lines. `json`: Consul's objects with `@level`, `@message`, `@module` and `@timestamp`. `ecs`: objects with the names of the
- * Elastic Common Schema, and `level` for Loki, so that both read them without rules.
+ * `text`: Consul's log lines. `json`: Consul's objects with `@level`, `@message`, `@module` and `@timestamp`. `ecs`:
+ * objects with the field names of the Elastic Common Schema, plus `level` for Loki, so that both systems read them
+ * without parsing rules.
  */
 export const logFormats = ["text", "json", "ecs"] as const;
 export type LogFormat = (typeof logFormats)[number];
-/** The levels of modules that differ from the general one. A name applies to the modules below it, too: `agent.raft` to `agent.raft.log`. */
+
+/**
+ * Per-module overrides of the general log level. A name also covers its submodules: `agent.raft` applies to
+ * `agent.raft.log`.
+ */
 export type ModuleLevels = ReadonlyMap<string, LogLevel>;
+
 export type Fields = Readonly<Record<string, string | number | boolean | undefined>>;
 
 /** Writes log lines. Never log a token, a gossip key or a KV value, because other people read the log. */
@@ -23,29 +30,30 @@ export interface Logger {
 	/** Returns a logger whose lines contain the name `module` (`agent.http`). */
 	named(module: string): Logger;
 	/**
-	 * Also passes every line of at least `level` to `write`, whatever level is set, until the returned function is called (it can
-	 * be called several times). This applies to all loggers with the same root. Absent on loggers that write no lines.
+	 * Passes every line of at least `level` to `write` as well, regardless of the configured level, until the returned
+	 * function is called (which is safe to do several times). This applies to all loggers with the same root. Absent on
+	 * loggers that write no lines.
 	 */
 	tap?(options: LineOptions, write: (line: string) => void): () => void;
 	/**
-	 * Returns whether lines of `level` are currently written anywhere, so that callers can avoid expensive messages. Absent on
-	 * loggers that write no lines.
+	 * Returns whether lines of `level` are currently written anywhere, so that callers can avoid expensive messages.
+	 * Absent on loggers that write no lines.
 	 */
 	isRead?(level: LogLevel): boolean;
-	/** Sets the level of all loggers with the same root, and those of single modules (default: all have the same). */
+	/** Sets the level of all loggers with the same root, with optional overrides for individual modules. */
 	setLevel(level: LogLevel, ofModules?: ModuleLevels): void;
-	/** Returns the present levels. Absent on loggers that write no lines. */
+	/** Returns the current levels. Absent on loggers that write no lines. */
 	levels?(): { readonly level: LogLevel; readonly ofModules: ModuleLevels };
 }
 
-/** Selects the lines by level, and their format. */
+/** Selects log lines by level, and sets their format. */
 export interface LineOptions {
 	readonly level: LogLevel;
 	/** Write each line as a JSON object. */
 	readonly json: boolean;
 }
 
-/** Reads a log level in any case; `warning` and `err` are also accepted. Returns undefined for anything else. */
+/** Parses a log level, ignoring case; `warning` and `err` are also accepted. Returns undefined for anything else. */
 export function parseLogLevel(text: string): LogLevel | undefined {
 	const lower = text.toLowerCase();
 	if (lower === "warning") return "warn";
@@ -53,14 +61,14 @@ export function parseLogLevel(text: string): LogLevel | undefined {
 	return logLevels.find((level) => level === lower);
 }
 
-/** Reads a format in any case. Fails with `LOG_FORMAT_UNKNOWN`, which names the `option`. */
+/** Parses a log format, ignoring case. Fails with `LOG_FORMAT_UNKNOWN`, which names the `option`. */
 export function parseLogFormat(text: string, option: string): LogFormat {
 	const format = logFormats.find((each) => each === text.trim().toLowerCase());
 	if (format !== undefined) return format;
 	throw new DiscoError("LOG_FORMAT_UNKNOWN", `${option}: "${text}" is not one of ${logFormats.join(", ")}`);
 }
 
-/** Returns the name of a module as log lines show it. `agent.` may be missing. */
+/** Returns a module's name as it appears in log lines. The `agent.` prefix is optional in the input. */
 export function moduleName(given: string): string {
 	const name = given.trim().toLowerCase();
 	return name === "agent" || name.startsWith("agent.") ? name : `agent.${name}`;
@@ -78,6 +86,7 @@ export function createLogger(options: {
 	const noLevels: ModuleLevels = new Map();
 	let levels = { level: options.level, ofModules: options.ofModules ?? noLevels };
 	const taps = new Set<LineOptions & { readonly write: (line: string) => void }>();
+
 	const at = (module: string): Logger => {
 		let known: typeof levels | undefined;
 		let writtenRank = 0;
@@ -88,15 +97,18 @@ export function createLogger(options: {
 			}
 			return rank >= writtenRank;
 		};
+
 		const log = (level: LogLevel) => (message: string, fields?: Fields) => {
 			const rank = logLevels.indexOf(level);
 			const isHere = isWritten(rank);
 			if (!isHere && taps.size === 0) return;
+
 			const time = new Date(options.clock.nowMs()).toISOString();
 			const line = (format: LogFormat) => lines[format](time, level, module, message, fields);
 			if (isHere) options.write(line(options.format ?? "text"));
 			for (const tap of taps) if (rank >= logLevels.indexOf(tap.level)) tap.write(line(tap.json ? "json" : "text"));
 		};
+
 		return {
 			trace: log("trace"),
 			debug: log("debug"),
@@ -121,10 +133,11 @@ export function createLogger(options: {
 			levels: () => levels,
 		};
 	};
+
 	return at(options.module ?? "");
 }
 
-/** Returns the level of the longest name that contains the module. */
+/** Returns the level of the most specific entry that covers the module. */
 function levelOf(module: string, ofModules: ModuleLevels): LogLevel | undefined {
 	if (ofModules.size === 0) return undefined;
 	for (let name = module; name !== ""; name = name.slice(0, Math.max(0, name.lastIndexOf(".")))) {
@@ -150,6 +163,7 @@ function textLine(time: string, level: LogLevel, module: string, message: string
 	const pairs = Object.entries(fields)
 		.filter(([, value]) => value !== undefined)
 		.map(([key, value]) => `${key}=${quotedIfNeeded(String(value))}`);
+
 	const label = `[${level.toUpperCase()}]`.padEnd(7);
 	const text = [module === "" ? message : `${module}: ${message}`, pairs.join(" ")]
 		.filter((part) => part !== "")
@@ -167,8 +181,9 @@ function jsonLine(time: string, level: LogLevel, module: string, message: string
 }
 
 function ecsLine(time: string, level: LogLevel, module: string, message: string, fields: Fields = {}): string {
-	// One name with values of several types would be refused by Elasticsearch, so all of them are texts.
+	// Elasticsearch would reject a field whose values have different types, so all values are converted to strings.
 	const labels = Object.entries(fields).flatMap(([key, value]) => (value === undefined ? [] : [[key, String(value)]]));
+
 	const record = {
 		"@timestamp": time,
 		"log.level": level,

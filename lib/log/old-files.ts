@@ -1,9 +1,12 @@
-/** Returns the name of a log file that was replaced: `disco-1690000000000000000.log` with the time in nanoseconds. */
+/**
+ * Returns the name of a rotated log file, such as `disco-1690000000000000000.log`. The number is the time in
+ * nanoseconds.
+ */
 export function oldFileName(stem: string, ending: string, nowMs: number, count: number): string {
 	return `${stem}-${nowMs}${String(count).padStart(6, "0")}${ending}`;
 }
 
-/** Returns the names in a folder that `oldFileName` has made, the oldest first. */
+/** Filters the names in a directory down to those made by `rotatedFileName`, oldest first. */
 export function oldFileNames(names: readonly string[], stem: string, ending: string): readonly string[] {
 	return names
 		.filter((name) => name.startsWith(`${stem}-`) && name.endsWith(ending))

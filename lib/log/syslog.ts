@@ -2,7 +2,7 @@ import { spawn } from "node:child_process";
 import { DiscoError } from "../errors.ts";
 import { utilityVariables } from "../routes/secret-variables.ts";
 
-/** Facility numbers of RFC 5424 by the names that `syslog_facility` accepts. */
+/** The facility numbers of RFC 5424, by the names that `syslog_facility` accepts. */
 const facilities: Readonly<Record<string, number>> = {
 	KERN: 0,
 	USER: 1,
@@ -25,9 +25,12 @@ const facilities: Readonly<Record<string, number>> = {
 	LOCAL6: 22,
 	LOCAL7: 23,
 };
+
 const severities: Readonly<Record<string, number>> = { ERROR: 3, WARN: 4, INFO: 6, DEBUG: 7, TRACE: 7 };
 
-/** Limits the bytes that wait for syslog. Further lines are dropped, so that a slow syslog does not delay the program. */
+/**
+ * Limits the bytes queued for syslog. Additional lines are dropped, so that a slow syslog does not delay the program.
+ */
 const waitingBytesMax = 1024 * 1024;
 
 function facilityNumber(facility: string, key: string): number {
@@ -41,12 +44,16 @@ export interface SyslogConfig {
 	readonly name: string;
 }
 
-/** Returns the settings of a tool's `syslog` block, which a facility or a name turns on; undefined if it is off. Error: `CONFIG_INVALID`. */
+/**
+ * Returns the settings of a tool's `syslog` block, or undefined if syslog is off. Setting a facility or a name turns it
+ * on. Error: `CONFIG_INVALID`.
+ */
 export function syslogConfig(
 	block: { readonly enabled?: boolean; readonly facility?: string; readonly name?: string } | undefined,
 	program: string,
 ): SyslogConfig | undefined {
 	if (!(block?.enabled ?? Boolean(block?.facility || block?.name))) return undefined;
+
 	const facility = block?.facility || "LOCAL0";
 	facilityNumber(facility, "syslog.facility");
 	return { facility, name: block?.name || program };
@@ -58,8 +65,9 @@ export interface Syslog {
 }
 
 /**
- * Writes log lines to the machine's syslog. Node cannot write to its datagram socket, so one process of the
- * system's `logger` writes all lines. Fails with `CONFIG_INVALID` for an unknown facility. Later problems are reported once to `onProblem`.
+ * Writes log lines to the machine's syslog. Node cannot write to syslog's datagram socket, so all lines are piped
+ * through a single `logger` process. Fails with `CONFIG_INVALID` for an unknown facility. Later problems are reported
+ * once to `onProblem`.
  */
 export function openSyslog(facility: string, onProblem: (text: string) => void, name = "disco"): Syslog {
 	const number = facilityNumber(facility, "syslog_facility");
@@ -67,15 +75,17 @@ export function openSyslog(facility: string, onProblem: (text: string) => void, 
 		env: utilityVariables(),
 		stdio: ["pipe", "ignore", "ignore"],
 	});
+
 	let isOver = false;
 	const over = (reason: string) => {
 		if (!isOver)
-			onProblem(`no log lines reach syslog: ${reason}; install the program logger (package bsdutils or util-linux)`);
+			onProblem(`cannot write to syslog: ${reason}; install the logger program (package bsdutils or util-linux)`);
 		isOver = true;
 	};
 	child.on("error", (error) => over(error.message));
-	child.on("exit", (code) => over(`logger ended with ${code}`));
+	child.on("exit", (code) => over(`logger exited with ${code}`));
 	child.stdin.on("error", () => {});
+
 	return {
 		write(line) {
 			if (isOver || child.stdin.writableLength > waitingBytesMax) return;

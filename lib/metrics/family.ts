@@ -1,11 +1,11 @@
-/** Labels of a metric. Use only few and limited values, never a key, an address or a token. */
+/** The labels of a metric. Use only a small, bounded set of values, and never a key, an address or a token. */
 export type Labels = Readonly<Record<string, string>>;
 
-/** What a metric measures. Each program has a table of them, from which docs/reference/metrics.md is written. */
+/** Describes a metric. Each program has a table of these, from which docs/reference/metrics.md is generated. */
 export interface MetricDescription {
 	/**
-	 * A counter only grows. A summary has quantiles of the newest values, and a histogram counts values up to fixed limits, so that values of
-	 * several programs can be added.
+	 * A counter only grows. A summary reports quantiles of the most recent values. A histogram counts values in fixed
+	 * buckets, so that the values of several programs can be added up.
 	 */
 	readonly type: "counter" | "gauge" | "summary" | "histogram";
 	/** Absent if the metric counts things or is a state. */
@@ -17,13 +17,13 @@ export interface MetricDescription {
 /** Maps the names of a program's metrics to their descriptions. */
 export type MetricTable = Readonly<Record<string, MetricDescription>>;
 
-/** A number of measured values. */
+/** A set of measured values. */
 export interface Distribution {
 	readonly count: number;
 	readonly sum: number;
 	/** The newest values, oldest first. */
 	readonly recent: readonly number[];
-	/** Number of values up to each of `histogramLimits`, in the same order; only of a histogram. */
+	/** The number of values up to each of `histogramLimits`, in the same order. Present only for a histogram. */
 	readonly buckets?: readonly number[];
 }
 
@@ -46,7 +46,10 @@ export const histogramLimits = [
 	0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30, 60,
 ] as const;
 
-/** Current values of the metrics in a table. A number stands for one point without labels. Metrics without points are left out. */
+/**
+ * The current values of the metrics in a table. A plain number means one point without labels. Metrics without points
+ * are left out.
+ */
 export type Readings<Table extends MetricTable> = {
 	readonly [Name in keyof Table]: number | readonly MetricPoint[];
 };

@@ -10,12 +10,12 @@ import {
 
 /** Length of the intervals over which samples are summed, as in Consul's in-memory sink. */
 const intervalMs = 10_000;
-/** Maximum number of series. Further ones are dropped, so that a mistake with labels cannot use up the memory. */
+/** Maximum number of series. Additional series are dropped, so that a mistake with labels cannot exhaust the memory. */
 const seriesMax = 2_000;
 /** Number of recent samples of a series from which quantiles are computed. */
 const recentMax = 512;
 
-/** Statistics of one interval, or since the start. */
+/** Statistics for one interval, or since the start. */
 export interface Aggregate {
 	readonly name: string;
 	readonly labels: Labels;
@@ -52,15 +52,18 @@ export interface MetricsReport {
 	readonly table: MetricTable;
 }
 
-/** Records metrics. All methods are cheap and never fail. `Name` lists the described metrics. */
+/** Records metrics. All methods are cheap and never fail. `Name` is the union of the names in the metric table. */
 export interface Metrics<Name extends string = string> {
 	/** Adds `by` to a counter. */
 	count(name: Name, by?: number, labels?: Labels): void;
-	/** Records one measured value in the unit of the metric's description, or in milliseconds. */
+	/** Records one measured value, in the unit that the metric's description specifies (default: milliseconds). */
 	sample(name: Name, value: number, labels?: Labels): void;
 	/** Like `sample`, for code that runs often: the series is looked up only once. */
 	sampler(name: Name, labels?: Labels): (value: number) => void;
-	/** Registers a function that returns the current value each time the metrics are read. Values that are not finite are left out. */
+	/**
+	 * Registers a function that returns the current value each time the metrics are read. Values that are not finite are
+	 * left out.
+	 */
 	gauge(name: Name, read: () => number, labels?: Labels): void;
 	report(): MetricsReport;
 }
@@ -89,15 +92,15 @@ interface Series {
 	/** Number of the interval that `current` belongs to. */
 	interval: number;
 	current: Sum;
-	/** Sum of the previous interval; undefined if it was not directly before the current one. */
+	/** The statistics of the previous interval; undefined unless it came directly before the current one. */
 	previous: Sum | undefined;
 	readonly recent: number[];
 	nextRecent: number;
-	/** Number of values up to each limit; only of a histogram. */
+	/** The number of values up to each limit. Present only for a histogram. */
 	readonly buckets: number[] | undefined;
 }
 
-/** Creates an empty registry. `table` describes its metrics; others are published without a description. */
+/** Creates an empty registry. `table` describes its metrics; any other metric is published without a description. */
 export function createMetrics<Table extends MetricTable = MetricTable>(
 	clock: Clock,
 	table?: Table,
@@ -116,6 +119,7 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 		const known = series.get(key);
 		if (known !== undefined) return known;
 		if (series.size >= seriesMax) return undefined;
+
 		const made: Series = {
 			kind,
 			name,
@@ -141,12 +145,15 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 
 	function add(found: Series | undefined, value: number): void {
 		if (found === undefined || !Number.isFinite(value)) return;
+
 		turn(found, intervalNow());
 		found.current.add(value);
 		found.total.add(value);
 		if (found.kind === "counter") return;
+
 		found.recent[found.nextRecent] = value;
 		found.nextRecent = (found.nextRecent + 1) % recentMax;
+
 		const { buckets } = found;
 		if (buckets === undefined) return;
 		for (const [at, limit] of histogramLimits.entries()) if (value <= limit) buckets[at] = (buckets[at] ?? 0) + 1;
@@ -166,6 +173,7 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 			const now = intervalNow();
 			// Report the last complete interval; during the first interval, report the current one.
 			const complete = now > startInterval;
+
 			const all = [...series.values()].sort((a, b) => (keyOf(a.name, a.labels) < keyOf(b.name, b.labels) ? -1 : 1));
 			const sums = (kind: Series["kind"], pick: (each: Series) => Sum | undefined) =>
 				all.flatMap((each) => {
@@ -175,6 +183,7 @@ export function createMetrics<Table extends MetricTable = MetricTable>(
 					return sum === undefined || sum.count === 0 ? [] : [aggregate(each, sum)];
 				});
 			const inInterval = (each: Series) => (complete ? each.previous : each.current);
+
 			return {
 				intervalStartMs: (complete ? now - 1 : now) * intervalMs,
 				intervalSeconds: intervalMs / 1000,
@@ -213,8 +222,8 @@ function aggregate({ name, labels }: Series, { count, sum, min, max, sumSquares 
 }
 
 /**
- * Returns all metrics of a report, with the totals since the start. Names become `<prefix>_<name>` with underscores. Metrics that several programs of disco
- * have (`disco_...`) get no prefix.
+ * Returns all metrics of a report, with the totals since the start. Names become `<prefix>_<name>` with underscores.
+ * Metrics that several of disco's programs share (`disco_...`) get no prefix.
  */
 export function familiesOfReport(report: MetricsReport, prefix: string): readonly MetricFamily[] {
 	const families = new Map<string, { readonly path: string; description: MetricDescription; points: MetricPoint[] }>();
@@ -228,20 +237,23 @@ export function familiesOfReport(report: MetricsReport, prefix: string): readonl
 		families.set(full, known);
 		known.points.push(point);
 	};
+
 	for (const { name, labels, value } of report.gauges) add(name, "gauge", { labels, value });
 	for (const { name, labels, sum } of report.totals.counters) add(name, "counter", { labels, value: sum });
 	for (const { name, labels, ...value } of report.totals.samples) add(name, "summary", { labels, value });
+
 	return [...families].map(([name, { description, path, points }]) => ({ ...description, name, path, points }));
 }
 
 /**
- * Returns the counters and summaries of a report's table that have no value yet, as zero. Prometheus computes a rate only from two values, so
- * an alert would miss the first event of a counter that appears with it.
+ * Returns a zero for each counter and summary in a report's table that has no value yet. Prometheus needs two values to
+ * compute a rate, so an alert would miss the first event if the counter only appeared with it.
  */
 export function unusedFamilies({ table, gauges, totals }: MetricsReport, prefix: string): readonly MetricFamily[] {
 	const used = new Set([...gauges, ...totals.counters, ...totals.samples].map(({ name }) => name));
 	return Object.entries(table).flatMap(([name, description]) => {
 		if (used.has(name) || (description.type !== "counter" && description.type !== "summary")) return [];
+
 		const value = description.type === "counter" ? 0 : { count: 0, sum: 0, recent: [] };
 		return [
 			{

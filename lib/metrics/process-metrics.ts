@@ -23,10 +23,10 @@ export function processReadings(): Readings<typeof processMetrics> {
 
 function openFiles(): number | readonly [] {
 	try {
-		// The list includes the folder itself, which is open while it is read.
+		// The list includes the directory itself, which is open while it is read.
 		return readdirSync("/proc/self/fd").length - 1;
 	} catch {
-		// Other systems have no such folder.
+		// Other systems have no such directory.
 		return [];
 	}
 }

@@ -9,14 +9,16 @@ export const contentTypes: Readonly<Record<TextFormat, string>> = {
 	openmetrics: "application/openmetrics-text; version=1.0.0; charset=utf-8",
 };
 
-/** Returns the format that a query string asks for: `format=openmetrics`, otherwise Prometheus' own. */
+/**
+ * Returns the format that a query string requests: OpenMetrics for `format=openmetrics`, and otherwise Prometheus' own.
+ */
 export function formatOfQuery(query: string | undefined): TextFormat {
 	return new URLSearchParams(query).get("format") === "openmetrics" ? "openmetrics" : "prometheus";
 }
 
 /**
- * Returns the metrics in Prometheus' text format (version 0.0.4), or in OpenMetrics 1.0. OpenMetrics requires that the names of counters end with
- * `_total`; Prometheus' format leaves names as they are.
+ * Formats metrics in Prometheus' text format (version 0.0.4), or in OpenMetrics 1.0. OpenMetrics requires counter names
+ * to end with `_total`; Prometheus' format leaves names unchanged.
  */
 export function metricsText(families: readonly MetricFamily[], format: TextFormat = "prometheus"): string {
 	const isOpen = format === "openmetrics";
@@ -29,6 +31,7 @@ export function metricsText(families: readonly MetricFamily[], format: TextForma
 				isOpen && family.unit !== undefined && base.endsWith(`_${family.unit}`)
 					? `# UNIT ${base} ${family.unit}\n`
 					: "";
+
 			const lines = family.points.flatMap((point) => pointLines(sample, point));
 			const help = family.help.replace(/[\\\n]/g, escaped);
 			return `# HELP ${base} ${help}\n# TYPE ${base} ${family.type}\n${unit}${lines.join("\n")}\n`;
@@ -38,9 +41,11 @@ export function metricsText(families: readonly MetricFamily[], format: TextForma
 
 function pointLines(name: string, { labels, value }: MetricPoint): readonly string[] {
 	if (typeof value === "number") return [`${name}${labelText(labels)} ${value}`];
+
 	const { count, sum, recent, buckets } = value;
 	const ends = [`${name}_sum${labelText(labels)} ${sum}`, `${name}_count${labelText(labels)} ${count}`];
 	if (buckets === undefined) return [...quantileLines(name, labels, recent), ...ends];
+
 	return [
 		...histogramLimits.map(
 			(limit, at) => `${name}_bucket${labelText({ ...labels, le: String(limit) })} ${buckets[at]}`,

@@ -8,22 +8,22 @@ export interface Codec<T> {
 	readonly zero: T;
 	write(writer: Writer, value: T): void;
 	read(reader: Reader): T;
-	/** Returns whether a struct's field with this value is left out. */
+	/** Returns whether a struct field with this value is omitted. */
 	omits?(value: T): boolean;
-	/** Present if values can be long: lists, and structs with a list. */
+	/** Present if values can be long, as lists and structs that contain a list can. */
 	readonly long?: LongValues<T>;
 }
 
 export interface LongValues<T> {
-	/** Returns whether writing this value takes long. */
+	/** Returns whether this value is slow to write. */
 	is(value: T): boolean;
-	/** Does the same as `write`, with pauses in which the caller can take the bytes from the writer. */
+	/** Works like `write`, but pauses so that the caller can take the bytes from the writer. */
 	write(writer: Writer, value: T): Generator<undefined, void>;
 }
 
 /** Number of elements that are written without a pause. */
 const elementsPerPart = 64;
-/** Size at which a part of a long value is complete, which takes less than a millisecond. */
+/** A part of a long value is complete once it reaches this size, which takes less than a millisecond. */
 const partBytesMin = 64 * 1024;
 
 /** The type that a codec reads. */
@@ -45,12 +45,13 @@ export function encode<T>(codec: Codec<T>, value: T, ...prefix: readonly number[
 }
 
 /**
- * Yields the bytes of a value in parts, and returns the last one. The caller can do something else before it asks for the next part. The value must
- * not change meanwhile.
+ * Yields the bytes of a value in parts, and returns the last part. The caller can do other work before it requests the
+ * next part. The value must not change in the meantime.
  */
 export function* encodeInParts<T>(codec: Codec<T>, value: T): Generator<Uint8Array, Uint8Array> {
 	const { long } = codec;
 	if (long?.is(value) !== true) return encode(codec, value);
+
 	try {
 		for (const _ of long.write(shared, value)) if (shared.sizeBytes >= partBytesMin) yield shared.finish();
 	} catch (error) {
@@ -60,7 +61,10 @@ export function* encodeInParts<T>(codec: Codec<T>, value: T): Generator<Uint8Arr
 	return shared.finish();
 }
 
-/** Reads one value at `offset` and ignores what follows it, as Consul does. Fails with `MSGPACK_INVALID` or `MSGPACK_TRUNCATED`. */
+/**
+ * Reads one value at `offset` and ignores what follows it, as Consul does. Fails with `MSGPACK_INVALID` or
+ * `MSGPACK_TRUNCATED`.
+ */
 export function decode<T>(codec: Codec<T>, bytes: Uint8Array, offset = 0): T {
 	return codec.read(new Reader(bytes, offset));
 }
@@ -76,19 +80,19 @@ function wholeNumber(min: number, max: number): Codec<number> {
 export const u8 = wholeNumber(0, 0xff);
 export const u16 = wholeNumber(0, 0xffff);
 export const u32 = wholeNumber(0, 0xffff_ffff);
-/** An unsigned 64-bit integer for counters that stay small: values above 2^53-1 are refused. */
+/** An unsigned 64-bit integer for counters that stay small. Values above 2^53-1 are rejected. */
 export const u64 = wholeNumber(0, Number.MAX_SAFE_INTEGER);
 /** Like `u64`, but signed: for `int`, `int64` and durations in nanoseconds. */
 export const i64 = wholeNumber(Number.MIN_SAFE_INTEGER, Number.MAX_SAFE_INTEGER);
 
-/** Like `u64`, but larger values become 2^53-1. For values that peers choose and that we only compare. */
+/** Like `u64`, but clamps larger values to 2^53-1. Use it for values that peers choose and that we only compare. */
 export const u64Clamped: Codec<number> = {
 	zero: 0,
 	write: (writer, value) => writer.integer(Math.min(value, Number.MAX_SAFE_INTEGER)),
 	read: (reader) => Math.min(reader.integer(0, 2 ** 64), Number.MAX_SAFE_INTEGER),
 };
 
-/** An unsigned 64-bit integer with all digits, for values that users choose (the flags of a key). */
+/** An unsigned 64-bit integer with full precision, for values that users choose (a key's flags). */
 export const u64Exact: Codec<bigint> = {
 	zero: 0n,
 	write: (writer, value) => writer.integer(value),
@@ -125,15 +129,16 @@ export const bytes: Codec<Uint8Array | null> = {
 };
 
 /**
- * An array, or null for Go's nil slice. More than `countMax` elements are refused, because elements that are small in the message
- * can use much memory here.
+ * An array, or null for Go's nil slice. Arrays with more than `countMax` elements are rejected, because elements that
+ * are small on the wire can take a lot of memory once decoded.
  */
 export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY): Codec<readonly T[] | null> {
 	const countOf = (reader: Reader) => {
 		const count = reader.array();
 		if (count === null || count <= countMax) return count;
-		throw invalid(`${count} elements, at most ${countMax} are allowed`, reader.offset);
+		throw invalid(`found ${count} elements, but at most ${countMax} are allowed`, reader.offset);
 	};
+
 	const codec: Codec<readonly T[] | null> = {
 		zero: null,
 		write: (writer, value) => {
@@ -153,6 +158,7 @@ export function list<T>(element: Codec<T>, countMax = Number.POSITIVE_INFINITY):
 			return items;
 		},
 	};
+
 	return withSteps(codec, function* (reader) {
 		const count = countOf(reader);
 		if (count === null) return null;
@@ -209,6 +215,7 @@ export function membersOf<T>(element: Codec<T>): Codec<readonly (readonly [strin
 			return items;
 		},
 	};
+
 	return withSteps(codec, function* (reader) {
 		const count = reader.map();
 		if (count === null) return null;
@@ -229,6 +236,7 @@ export function mapOf<T>(element: Codec<T>): Codec<ReadonlyMap<string, T> | null
 			return value === null ? null : new Map(value);
 		},
 	};
+
 	return withSteps(codec, function* (reader) {
 		const count = reader.map();
 		if (count === null) return null;
@@ -249,6 +257,7 @@ export function recordOf<T>(element: Codec<T>): Codec<Readonly<Record<string, T>
 			return value === null ? null : Object.fromEntries(value);
 		},
 	};
+
 	return withSteps(codec, function* (reader) {
 		const count = reader.map();
 		if (count === null) return null;
@@ -271,8 +280,8 @@ export function nullable<T>(element: Codec<T>): Codec<T | null> {
 }
 
 /**
- * Returns a codec for a field that is left out if it has its zero value (`codec:",omitempty"`). Empty bytes and strings count as
- * zero.
+ * Returns a codec for a field that is omitted if it has its zero value (`codec:",omitempty"`). Empty bytes and strings
+ * count as zero.
  */
 export function omitEmpty<T>(codec: Codec<T>): Codec<T> {
 	return {

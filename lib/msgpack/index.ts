@@ -1,10 +1,10 @@
 /**
- * Reads and writes msgpack as Consul does: with the old specification, in which strings and bytes have the same "raw" type. str8
- * and bin are never sent, and structs are maps with sorted field names.
+ * Reads and writes msgpack as Consul does, using the old specification, in which strings and bytes share the "raw"
+ * type. str8 and bin are never sent, and structs are maps with sorted field names.
  *
- * `struct({ Node: string, SeqNo: u32 })` creates the codec of a message for `encode` and `decode`. For data that is not a plain
- * message, use the lower-level `Writer` and `Reader`. Malformed data causes a `DiscoError` with the code `MSGPACK_INVALID`, and
- * incomplete data one with `MSGPACK_TRUNCATED` (when reading a stream, wait for more).
+ * `struct({ Node: string, SeqNo: u32 })` creates a message's codec for `encode` and `decode`. For data that is not a
+ * plain message, use the lower-level `Writer` and `Reader`. Malformed data throws a `DiscoError` with the code
+ * `MSGPACK_INVALID`. Incomplete data throws `MSGPACK_TRUNCATED`; when reading a stream, wait for more data.
  */
 export {
 	bool,

@@ -2,19 +2,22 @@ import type { Steps } from "../async/steps.ts";
 import { errorCode } from "../errors.ts";
 import type { Reader } from "./reader.ts";
 
-/** Number of bytes after which a list or map pauses. An element that is longer pauses too. */
+/** Reading a list or map pauses after this many bytes. A longer element also pauses internally. */
 const stepBytes = 8 * 1024;
-/** An element of one byte can become a record with many fields. */
+/** Limits the number of elements too, because a one-byte element can become a record with many fields. */
 const elementsPerStep = 1024;
 
 export interface Readable<Value> {
 	read(reader: Reader): Value;
 }
 
-/** The keys are the `read` functions, so that a codec that copies another one and replaces `read` is not read with the other one's steps. */
+/**
+ * This map is keyed by `read` function, so that a codec that copies another and replaces `read` does not inherit the
+ * original's steps.
+ */
 const stepsByRead = new WeakMap<object, (reader: Reader) => Steps<unknown>>();
 
-/** Registers a function that does the same as the codec's `read` in steps, and returns the codec. */
+/** Registers a stepwise version of the codec's `read`, and returns the codec. */
 export function withSteps<Value, Codec extends Readable<Value>>(
 	codec: Codec & Readable<Value>,
 	read: (reader: Reader) => Steps<Value>,
@@ -30,7 +33,7 @@ export function* readInSteps<Value>(codec: Readable<Value>, reader: Reader): Ste
 	return read === undefined ? codec.read(reader) : ((yield* read(reader)) as Value);
 }
 
-/** Returns the `read` function of a codec that converts the values of another one. It keeps that codec's steps. */
+/** Returns a `read` function that converts the values of another codec. It keeps that codec's steps. */
 export function converting<Read, Value>(
 	codec: Readable<Read>,
 	convert: (read: Read) => Value,
@@ -40,7 +43,10 @@ export function converting<Read, Value>(
 	}).read;
 }
 
-/** Returns a `read` function that recognizes the usual value by its bytes, which is faster, and leaves all others to `read`. */
+/**
+ * Returns a `read` function with a fast path: it recognizes the most common value by its bytes, and leaves all others
+ * to `read`.
+ */
 export function recognizing<Value>(
 	usual: { readonly encoded: Uint8Array; readonly value: Value },
 	read: Readable<Value>["read"],
@@ -54,7 +60,7 @@ export function recognizing<Value>(
 	).read;
 }
 
-/** Returns the reader of one member of a map with string keys. */
+/** Returns a reader for one member of a map with string keys. */
 export function memberOf<Value>(element: Readable<Value>): Readable<readonly [string, Value]> {
 	return withSteps({ read: (reader: Reader) => [reader.string(), element.read(reader)] as const }, function* (reader) {
 		return [reader.string(), yield* readInSteps(element, reader)] as const;
@@ -62,8 +68,9 @@ export function memberOf<Value>(element: Readable<Value>): Readable<readonly [st
 }
 
 /**
- * Reads `count` elements with pauses, and passes them to `add`. Steps cost time, so each element is first read without them, from a
- * reader that ends soon. Only an element that does not fit there is read again in steps.
+ * Reads `count` elements with pauses, and passes them to `add`. Steps add overhead, so each element is first read
+ * without them, from a reader with a short window. Only an element that does not fit into the window is read again in
+ * steps.
  */
 export function* readElements<Value>(
 	reader: Reader,
@@ -79,7 +86,10 @@ export function* readElements<Value>(
 	}
 }
 
-/** Reads the elements of one step, and returns their number. It is 0 if the first element is long or incomplete. */
+/**
+ * Reads one step's worth of elements, and returns how many it read. The result is 0 if the first element is long or
+ * incomplete.
+ */
 function readShortElements<Value>(
 	reader: Reader,
 	countMax: number,
@@ -89,6 +99,7 @@ function readShortElements<Value>(
 	const pauseAt = reader.offset + stepBytes;
 	const near = reader.limitedTo(2 * stepBytes);
 	let count = 0;
+
 	try {
 		for (; count < countMax && reader.offset < pauseAt; count++) {
 			add(element.read(near));
@@ -97,5 +108,6 @@ function readShortElements<Value>(
 	} catch (error) {
 		if (errorCode(error) !== "MSGPACK_TRUNCATED") throw error;
 	}
+
 	return count;
 }

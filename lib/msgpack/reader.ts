@@ -8,8 +8,8 @@ export const nestingMax = 32;
 const skippedPerStep = 8192;
 
 /**
- * Reads msgpack values from a buffer, in order. It accepts every form that Consul's decoders accept: any width of integer that
- * fits, strings and bytes as raw, str8 or bin, and nil as the zero value.
+ * Reads msgpack values from a buffer, in order. It accepts every form that Consul's decoders accept: integers of any
+ * width that fits, strings and bytes as raw, str8 or bin, and nil as the zero value.
  *
  * Lengths are checked against the rest of the buffer before memory is allocated.
  */
@@ -33,12 +33,12 @@ export class Reader {
 		return this.#bytes.length - this.#at;
 	}
 
-	/** Returns a second reader at this position, for which the buffer ends after at most `countMax` further bytes. */
+	/** Returns a second reader at this position that sees at most the next `countMax` bytes. */
 	limitedTo(countMax: number): Reader {
 		return new Reader(this.#bytes.subarray(0, this.#at + countMax), this.#at);
 	}
 
-	/** Moves to the position of a reader that `limitedTo` has returned. */
+	/** Moves to the position of a reader that `limitedTo` returned. */
 	follow(limited: Reader): void {
 		this.#at = limited.#at;
 	}
@@ -68,14 +68,14 @@ export class Reader {
 		return this.#peek();
 	}
 
-	/** Reads a whole number from `min` to `max`, inclusive; nil is 0. */
+	/** Reads an integer from `min` to `max`, inclusive; nil is 0. */
 	integer(min: number, max: number): number {
 		const value = this.#integer();
-		if (value < min || value > max) throw invalid(`integer ${value} is outside ${min} to ${max}`, this.#at);
+		if (value < min || value > max) throw invalid(`integer ${value} is outside the range ${min} to ${max}`, this.#at);
 		return Number(value);
 	}
 
-	/** Reads a 64-bit integer with all digits; nil is 0. */
+	/** Reads a 64-bit integer with full precision; nil is 0. */
 	bigInteger(): bigint {
 		return BigInt(this.#integer());
 	}
@@ -97,8 +97,10 @@ export class Reader {
 	/** Reads a string; nil is the empty string. Bytes that are not valid UTF-8 are replaced by U+FFFD. */
 	string(): string {
 		if (this.takeNil()) return "";
+
 		const length = this.#rawLength("text");
 		const start = this.#advance(length);
+
 		if (length < 40) {
 			let text = "";
 			for (let at = start; at < start + length; at++) {
@@ -111,15 +113,20 @@ export class Reader {
 		return decoder.decode(this.#bytes.subarray(start, start + length));
 	}
 
-	/** Reads bytes. Returns a view into the buffer (not a copy), or null for nil. An array of small integers is also accepted. */
+	/**
+	 * Reads bytes. Returns a view into the buffer (not a copy), or null for nil. An array of small integers is also
+	 * accepted.
+	 */
 	bytes(): Uint8Array | null {
 		if (this.takeNil()) return null;
+
 		const first = this.#peek();
 		if (startsArray(first)) {
 			const bytes = new Uint8Array(this.array() ?? 0);
 			for (let at = 0; at < bytes.length; at++) bytes[at] = this.integer(0, 255);
 			return bytes;
 		}
+
 		const length = this.#rawLength("bytes");
 		const start = this.#advance(length);
 		return this.#bytes.subarray(start, start + length);
@@ -156,7 +163,10 @@ export class Reader {
 		for (this.#skipSome(open, skippedPerStep); open.length > 0; this.#skipSome(open, skippedPerStep)) yield;
 	}
 
-	/** `open` has the number of values that remain to be skipped at each level of nesting. It is empty at the end. */
+	/**
+	 * Skips up to `countMax` values. `open` holds the number of values that remain at each level of nesting, and is empty
+	 * once everything has been skipped.
+	 */
 	#skipSome(open: number[], countMax: number): void {
 		for (let count = 0; open.length > 0 && count < countMax; count++) {
 			const top = open.length - 1;
@@ -165,6 +175,7 @@ export class Reader {
 				open.pop();
 				continue;
 			}
+
 			open[top] = left - 1;
 			const children = this.#skipOne();
 			if (children === 0) continue;
@@ -173,7 +184,7 @@ export class Reader {
 		}
 	}
 
-	/** Skips a scalar or a header, and returns how many values belong to the header. */
+	/** Skips a scalar or a header, and returns the number of values that the header announces. */
 	#skipOne(): number {
 		const first = this.#peek();
 		if (startsMap(first)) return 2 * (this.map() ?? 0);
@@ -189,8 +200,12 @@ export class Reader {
 		this.#advance(1);
 		const width = 1 << (first - 0xc7);
 		const at = this.#advance(width);
-		const length =
-			width === 1 ? this.#view.getUint8(at) : width === 2 ? this.#view.getUint16(at) : this.#view.getUint32(at);
+
+		let length: number;
+		if (width === 1) length = this.#view.getUint8(at);
+		else if (width === 2) length = this.#view.getUint16(at);
+		else length = this.#view.getUint32(at);
+
 		this.#advance(1 + length);
 	}
 
@@ -198,6 +213,7 @@ export class Reader {
 		const first = this.#take8();
 		if (first < 0x80) return first;
 		if (first >= 0xe0) return first - 0x100;
+
 		switch (first) {
 			case 0xc0:
 				return 0;
@@ -258,7 +274,7 @@ export class Reader {
 	}
 }
 
-/** Sizes of scalars with a fixed size, by their first byte; all others have one byte. 0xd4 to 0xd8 are fixext. */
+/** The sizes of fixed-size scalars, by their first byte; all other scalars take one byte. 0xd4 to 0xd8 are fixext. */
 const scalarSizes: Readonly<Record<number, number>> = {
 	202: 5,
 	203: 9,
@@ -290,12 +306,12 @@ function isRaw(first: number): boolean {
 }
 
 function unexpected(wanted: string, first: number, at: number): DiscoError {
-	return invalid(`wanted ${wanted}, found 0x${first.toString(16).padStart(2, "0")}`, at - 1);
+	return invalid(`expected ${wanted}, found 0x${first.toString(16).padStart(2, "0")}`, at - 1);
 }
 
 /** Returns the error for data that ends early; with more bytes the call can succeed. */
 export function truncated(at: number): DiscoError {
-	return new DiscoError("MSGPACK_TRUNCATED", `msgpack ends early: at byte ${at} more was announced than is there`);
+	return new DiscoError("MSGPACK_TRUNCATED", `msgpack ends early: the value at byte ${at} is incomplete`);
 }
 
 export function invalid(what: string, at: number): DiscoError {

@@ -3,12 +3,12 @@ import { readInSteps, withSteps } from "./read-in-steps.ts";
 import { type Reader, startsArray } from "./reader.ts";
 import type { Writer } from "./writer.ts";
 
-/** A field of a struct whose values have other property names than the message. */
+/** A struct field whose property name in the value may differ from its name in the message. */
 export interface StructField {
 	/** The name in the message. */
 	readonly name: string;
 	readonly codec: Codec<unknown>;
-	/** The property of the value, or undefined for a field that is always written as zero and ignored when it is read. */
+	/** The value's property, or undefined for a field that is always written as zero and ignored on reading. */
 	readonly property: string | undefined;
 }
 
@@ -16,8 +16,8 @@ type StructOf<Fields> = { readonly [Name in keyof Fields]: Fields[Name] extends 
 
 /**
  * Returns the codec of a struct, which is written as a map with sorted keys. List the fields in the order of Consul's
- * declaration, because a struct can also arrive as an array in that order. Unknown fields are ignored, and missing ones get their
- * zero value.
+ * declaration, because a struct can also arrive as an array in that order. Unknown fields are ignored, and missing ones
+ * get their zero value.
  */
 export function struct<Fields extends { readonly [name: string]: Codec<unknown> }>(
 	fields: Fields,
@@ -25,7 +25,10 @@ export function struct<Fields extends { readonly [name: string]: Codec<unknown> 
 	return structOf(Object.entries(fields).map(([name, codec]) => ({ name, codec, property: name })));
 }
 
-/** Like `struct`, for values with other property names. A property whose codec returns undefined is left out when it is read. */
+/**
+ * Like `struct`, but for values whose property names differ from the field names. On reading, a property is omitted if
+ * its codec returns undefined.
+ */
 export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 	const sorted = [...declared].sort((a, b) => (a.name < b.name ? -1 : 1));
 	const byName = new Map(declared.map((field) => [field.name, field]));
@@ -33,13 +36,15 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 	const expected: readonly Expected[] = sorted.map((field) => ({ field, name: encode(string, field.name) }));
 	const mayOmit = sorted.some((field) => field.codec.omits !== undefined);
 	const zero = Object.freeze(zeroOf(declared));
-	/** Writes the number of fields, and returns whether some are left out. */
+
+	/** Writes the number of fields, and returns whether any are omitted. */
 	const begin = (writer: Writer, given: Readonly<Record<string, unknown>>): boolean => {
 		let count = sorted.length;
 		if (mayOmit) for (const field of sorted) if (field.codec.omits?.(memberOf(given, field)) === true) count--;
 		writer.map(count);
 		return count < sorted.length;
 	};
+
 	const lists = sorted.filter((field) => field.codec.long !== undefined);
 	const long: LongValues<T> = {
 		is: (value) =>
@@ -47,6 +52,7 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 		*write(writer, value) {
 			const given = value as Readonly<Record<string, unknown>>;
 			const omitsSome = begin(writer, given);
+
 			for (const field of sorted) {
 				const member = memberOf(given, field);
 				if (omitsSome && field.codec.omits?.(member) === true) continue;
@@ -56,11 +62,13 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 			}
 		},
 	};
+
 	const codec: Codec<T> = {
 		zero: zero as T,
 		write: (writer, value) => {
 			const given = value as Readonly<Record<string, unknown>>;
 			const omitsSome = begin(writer, given);
+
 			for (const field of sorted) {
 				const member = memberOf(given, field);
 				if (omitsSome && field.codec.omits?.(member) === true) continue;
@@ -72,6 +80,7 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 		read: (reader) => {
 			const value: Record<string, unknown> = { ...zero };
 			if (reader.takeNil()) return value as T;
+
 			if (startsArray(reader.peek())) {
 				const count = reader.array() ?? 0;
 				for (let at = 0; at < count; at++) readField(reader, value, declared[at]);
@@ -86,10 +95,12 @@ export function structOf<T>(declared: readonly StructField[]): Codec<T> {
 			return value as T;
 		},
 	};
+
 	return withSteps(codec, function* (reader) {
 		const value: Record<string, unknown> = { ...zero };
 		const isList = startsArray(reader.peek());
 		const count = (isList ? reader.array() : reader.map()) ?? 0;
+
 		for (let at = 0; at < count; at++) {
 			const field = isList ? declared[at] : byName.get(reader.string());
 			if (field === undefined) yield* reader.skipInSteps();

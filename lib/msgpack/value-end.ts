@@ -1,8 +1,8 @@
 import { invalid, nestingMax, truncated } from "./reader.ts";
 
 /**
- * Size of a value's head by its first byte, which is included; 0 if no value begins with this byte. Scalars with a fixed size
- * consist only of their head.
+ * The size of a value's header, including its first byte, indexed by that byte; 0 if no value begins with it.
+ * Fixed-size scalars consist only of their header.
  */
 const headSizes = Uint8Array.from({ length: 256 }, (_, first) => {
 	if (first < 0xc0 || first >= 0xe0) return 1;
@@ -17,15 +17,15 @@ export class ValueEnd {
 	/** Number of values that are still expected at each level of nesting. */
 	readonly #open = [1];
 	#at = 0;
-	/** Number of values that were found so far, including the keys of maps. */
+	/** Number of values found so far, including map keys. */
 	count = 0;
-	/** Number of maps among them, and the number of members of the largest one. */
+	/** How many of those values are maps, and the number of members in the largest map. */
 	mapCount = 0;
 	membersMax = 0;
 
 	/**
-	 * Returns the position after the value. `bytes` must start with the value and contain everything that has arrived so far.
-	 * Fails with `MSGPACK_TRUNCATED` (call it again with more bytes) or `MSGPACK_INVALID`.
+	 * Returns the position after the value. `bytes` must start with the value and contain everything that has arrived so
+	 * far. Fails with `MSGPACK_TRUNCATED` (call it again with more bytes) or `MSGPACK_INVALID`.
 	 */
 	find(bytes: Uint8Array): number {
 		const open = this.#open;
@@ -36,15 +36,18 @@ export class ValueEnd {
 				open.pop();
 				continue;
 			}
+
 			const first = bytes[this.#at];
 			if (first === undefined) throw truncated(this.#at);
 			const headSize = headSizes[first] as number;
-			if (headSize === 0) throw invalid("0xc1 begins no value", this.#at);
+			if (headSize === 0) throw invalid("0xc1 is not a valid type byte", this.#at);
 			if (this.#at + headSize > bytes.length) throw truncated(this.#at);
+
 			const size = sizeOf(bytes, this.#at, first);
 			if (this.#at + headSize + size > bytes.length) throw truncated(this.#at);
 			const children = childrenOf(bytes, this.#at, first);
 			if (children > 0 && open.length >= nestingMax) throw invalid(`nested deeper than ${nestingMax}`, this.#at);
+
 			this.#at += headSize + size;
 			this.#note(first, children);
 			open[top] = left - 1;
@@ -61,7 +64,7 @@ export class ValueEnd {
 	}
 }
 
-/** Returns the number of bytes that follow the head and belong to the value. */
+/** Returns the number of bytes that follow the header and belong to the value. */
 function sizeOf(bytes: Uint8Array, at: number, first: number): number {
 	if (first >= 0xa0 && first < 0xc0) return first & 0x1f;
 	if (first < 0xc4 || first >= 0xdc) return 0;

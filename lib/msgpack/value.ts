@@ -15,7 +15,7 @@ export type Value =
 	| readonly Value[]
 	| { readonly [key: string]: Value };
 
-/** Writes any value: whole numbers as integers, other numbers as float64, and the keys of objects in their own order. */
+/** Writes any value: integers as integers, other numbers as float64, and an object's keys in their existing order. */
 export function writeValue(writer: Writer, value: Value): void {
 	if (value === null) writer.nil();
 	else if (typeof value === "boolean") writer.bool(value);
@@ -40,13 +40,13 @@ export function writeValue(writer: Writer, value: Value): void {
 
 type Members = { [key: string]: Value };
 
-/** Describes what a reader of any values makes of them. */
+/** Describes how `valueReader` represents the values that it reads. */
 export interface ValueShape {
 	/** Converts a value that is neither a list nor a map. */
 	scalar(value: Value): Value;
 	/** Returns the object to which the members of a map are added. */
 	newMap(): Members;
-	/** Converts a map that has all its members. */
+	/** Converts a map once all its members have been read. */
 	finish?(map: Members): Members;
 }
 
@@ -61,7 +61,7 @@ export function valueReader(shape: ValueShape): Readable<Value>["read"] {
 	return level.read;
 }
 
-/** Returns the reader of values whose elements and members are read by `inner`. */
+/** Returns a reader for values whose elements and members are read by `inner`. */
 function levelAbove(inner: Readable<Value>, shape: ValueShape): Readable<Value> {
 	const read = (reader: Reader): Value => {
 		const first = reader.peek();
@@ -70,11 +70,13 @@ function levelAbove(inner: Readable<Value>, shape: ValueShape): Readable<Value> 
 			for (let left = reader.array() ?? 0; left > 0; left--) items.push(inner.read(reader));
 			return items;
 		}
+
 		if (!startsMap(first)) return shape.scalar(readScalar(reader, first));
 		const map = shape.newMap();
 		for (let left = reader.map() ?? 0; left > 0; left--) setMember(map, reader.string(), inner.read(reader));
 		return shape.finish?.(map) ?? map;
 	};
+
 	return withSteps({ read }, function* (reader): Steps<Value> {
 		const first = reader.peek();
 		if (startsArray(first)) {
@@ -82,6 +84,7 @@ function levelAbove(inner: Readable<Value>, shape: ValueShape): Readable<Value> 
 			yield* readElements(reader, reader.array() ?? 0, inner, (item) => items.push(item));
 			return items;
 		}
+
 		if (!startsMap(first)) return read(reader);
 		const map = shape.newMap();
 		yield* readElements(reader, reader.map() ?? 0, memberOf(inner), ([key, item]) => setMember(map, key, item));
@@ -90,8 +93,8 @@ function levelAbove(inner: Readable<Value>, shape: ValueShape): Readable<Value> 
 }
 
 /**
- * Reads any value. Integers beyond 2^53 are bigint, raw values are views into the buffer, and maps are objects without a
- * prototype.
+ * Reads any value. Integers beyond 2^53 are bigint, raw values are views into the buffer, and maps are objects without
+ * a prototype.
  */
 export const readValue = valueReader({ scalar: (value) => value, newMap: () => Object.create(null) });
 

@@ -1,7 +1,7 @@
 import { assert } from "../errors.ts";
 
 const encoder = new TextEncoder();
-/** Maximum buffer that a finished writer keeps for its next use. */
+/** The largest buffer that a finished writer keeps for reuse. */
 const keptSizeBytesMax = 64 * 1024;
 
 /** Writes msgpack values to a growing buffer. `finish` returns the bytes. */
@@ -37,13 +37,13 @@ export class Writer {
 	}
 
 	/**
-	 * Writes a whole number in the shortest form: unsigned if it is 0 or more (codec 0.5, which every peer can read), otherwise
-	 * signed.
+	 * Writes an integer in the shortest form: unsigned if it is 0 or more (as in codec 0.5, which every peer can read),
+	 * otherwise signed.
 	 */
 	integer(value: number | bigint): void {
 		if (typeof value === "bigint") this.#bigInteger(value);
 		else {
-			assert(Number.isSafeInteger(value), () => `${value} is not a whole number that msgpack can carry exactly`);
+			assert(Number.isSafeInteger(value), () => `${value} is not an integer that msgpack can represent exactly`);
 			if (value < 0) this.#negative(value);
 			else if (value < 0x80) this.#byte(value);
 			else if (value <= 0xff) this.#byte(0xcc, value);
@@ -77,6 +77,7 @@ export class Writer {
 			for (let at = 0; at < length; at++) this.#bytes[this.#size++] = value.charCodeAt(at);
 			return;
 		}
+
 		this.raw(encoder.encode(value));
 	}
 
@@ -90,8 +91,8 @@ export class Writer {
 	}
 
 	/**
-	 * Writes bytes in the form of the new specification. Peers with older decoders accept it only for byte fields, never for
-	 * strings or keys.
+	 * Writes bytes in the new specification's bin format. Peers with older decoders accept it only for byte fields, never
+	 * for strings or keys.
 	 */
 	bin(value: Uint8Array): void {
 		const { length } = value;
@@ -108,7 +109,7 @@ export class Writer {
 		else this.#with32(0xdd, count);
 	}
 
-	/** Writes the header of a map; the caller writes its `count` pairs of key and value next. */
+	/** Writes the header of a map; the caller writes its `count` key-value pairs next. */
 	map(count: number): void {
 		if (count < 16) this.#byte(0x80 | count);
 		else if (count <= 0xffff) this.#with16(0xde, count);
@@ -176,6 +177,7 @@ export class Writer {
 	#reserve(count: number): void {
 		const wanted = this.#size + count;
 		if (wanted <= this.#bytes.length) return;
+
 		const full = this.#bytes;
 		this.#allocate(Math.max(wanted, full.length * 2, 64));
 		this.#bytes.set(full.subarray(0, this.#size));

@@ -8,8 +8,8 @@ export interface IpAddress {
 }
 
 /**
- * Reads an IP address as Go's `net.ParseIP` does: without leading zeros in IPv4 and without a zone in IPv6. An IPv4-mapped IPv6
- * address becomes an IPv4 address. Returns undefined for anything else, such as a host name.
+ * Parses an IP address as Go's `net.ParseIP` does: IPv4 may not have leading zeros, and IPv6 may not have a zone. An
+ * IPv4-mapped IPv6 address becomes an IPv4 address. Returns undefined for anything else, such as a host name.
  */
 export function parseIpAddress(text: string): IpAddress | undefined {
 	if (!text.includes(":")) {
@@ -21,8 +21,8 @@ export function parseIpAddress(text: string): IpAddress | undefined {
 }
 
 /**
- * Returns the address with these 4 or 16 bytes; an IPv4-mapped IPv6 address becomes an IPv4 address. Returns undefined for any
- * other length.
+ * Returns the address with these 4 or 16 bytes; an IPv4-mapped IPv6 address becomes an IPv4 address. Returns undefined
+ * for any other length.
  */
 export function ipAddressOf(bytes: Uint8Array): IpAddress | undefined {
 	if (bytes.length === 4) return { version: 4, bytes };
@@ -36,9 +36,10 @@ export function ipAddressHex(address: IpAddress): string {
 	return Buffer.from(address.bytes).toString("hex");
 }
 
-/** Returns the address in its usual form; for IPv6 that is the one of RFC 5952. */
+/** Formats an address in its canonical form, which for IPv6 is defined by RFC 5952. */
 export function formatIpAddress(address: IpAddress): string {
 	if (address.version === 4) return address.bytes.join(".");
+
 	const groups = Array.from({ length: 8 }, (_, at) =>
 		(((address.bytes[2 * at] ?? 0) << 8) | (address.bytes[2 * at + 1] ?? 0)).toString(16),
 	);
@@ -57,12 +58,13 @@ function longestZeroRun(groups: readonly string[]): { start: number; length: num
 	return best;
 }
 
-/** Reads an IPv4 address in a single pass, because this is called for every instance in every answer. */
+/** Parses an IPv4 address in a single pass, because this is called for every instance in every response. */
 function parseIpv4(text: string): Uint8Array | undefined {
 	const bytes = new Uint8Array(4);
 	let part = 0;
 	let digits = 0;
 	let value = 0;
+
 	for (let at = 0; at <= text.length; at++) {
 		const code = at === text.length ? dotCode : text.charCodeAt(at);
 		if (code === dotCode) {
@@ -78,24 +80,28 @@ function parseIpv4(text: string): Uint8Array | undefined {
 			digits++;
 		}
 	}
+
 	return part === 4 ? bytes : undefined;
 }
 
 function parseIpv6(text: string): Uint8Array | undefined {
 	const halves = text.split("::");
 	if (halves.length > 2) return undefined;
+
 	const head = parseGroups(halves[0] ?? "", halves.length === 1);
 	const tail = halves.length === 2 ? parseGroups(halves[1] ?? "", true) : [];
 	if (head === undefined || tail === undefined) return undefined;
+
 	const missing = 16 - head.length - tail.length;
 	// "::" replaces at least one group.
 	if (halves.length === 1 ? missing !== 0 : missing < 2) return undefined;
 	return Uint8Array.from([...head, ...new Array<number>(missing).fill(0), ...tail]);
 }
 
-/** Reads groups that are separated by colons. If they end the address, the last one can be an IPv4 address. */
+/** Parses colon-separated groups. If they end the address, the last one can be an IPv4 address. */
 function parseGroups(text: string, endsAddress: boolean): number[] | undefined {
 	if (text === "") return [];
+
 	const bytes: number[] = [];
 	const groups = text.split(":");
 	for (const [at, group] of groups.entries()) {
@@ -109,6 +115,7 @@ function parseGroups(text: string, endsAddress: boolean): number[] | undefined {
 			bytes.push(value >> 8, value & 0xff);
 		}
 	}
+
 	return bytes;
 }
 

@@ -3,7 +3,10 @@ import { BlockList, isIP } from "node:net";
 /** A set of networks such as `10.0.0.0/8` and `fd00::/8`, which must already have been validated. */
 export interface IpNetworks {
 	readonly isEmpty: boolean;
-	/** Returns whether the address is in one of the networks. An IPv4-mapped IPv6 address (`::ffff:10.0.0.1`) is treated as IPv4. */
+	/**
+	 * Returns whether the address is in one of the networks. An IPv4-mapped IPv6 address (`::ffff:10.0.0.1`) is treated
+	 * as IPv4.
+	 */
 	has(address: string): boolean;
 }
 
@@ -14,6 +17,7 @@ export function ipNetworks(texts: readonly string[]): IpNetworks {
 		const [address = "", prefix = ""] = text.split("/");
 		list.addSubnet(address, Number(prefix), familyOf(address));
 	}
+
 	return {
 		isEmpty: texts.length === 0,
 		has(address) {

@@ -1,4 +1,6 @@
-/** Reads `PORT`, `:PORT` or `HOST:PORT`; the default host is the loopback address. Returns undefined for anything else. */
+/**
+ * Parses `PORT`, `:PORT` or `HOST:PORT`; the default host is the loopback address. Returns undefined for anything else.
+ */
 export function tryParseListenAddress(text: string): { readonly host: string; readonly port: number } | undefined {
 	const match = /^(?:(?:\[(?<v6>[^\]]+)\]|(?<host>[^:]*)):)?(?<port>\d{1,5})$/.exec(text.trim());
 	const port = Number(match?.groups?.["port"] ?? Number.NaN);

@@ -1,6 +1,6 @@
 import { isPublicAddress } from "./machine-addresses.ts";
 
-/** Explains why a container in a cluster of disco-edge is registered with its machine's address and port 0. */
+/** Explains why a container in a disco-edge cluster is registered with its machine's address and port 0. */
 export function portZeroAdvice(service: string, machine: string, innerPort: string): string {
 	const address = isPublicAddress(machine) || machine.includes(":") ? "PRIVATE_ADDRESS" : machine;
 	return (

@@ -2,10 +2,10 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { utilityVariables } from "../routes/secret-variables.ts";
 
-/** Longest time that a program may take to look up a name in a directory service. */
+/** How long a program may take to look up a name in a directory service. */
 const timeoutMs = 5_000;
 
-/** Owner and mode of a Unix socket. Absent fields keep what the operating system sets. */
+/** The owner and mode of a Unix socket. Absent fields keep the operating system's defaults. */
 export interface SocketPermissions {
 	readonly mode?: number;
 	readonly userId?: number;
@@ -14,7 +14,7 @@ export interface SocketPermissions {
 
 /** Returns the ID of a user, given by name or ID; undefined if the user does not exist. */
 export function findUserId(nameOrId: string): number | undefined {
-	// `id` also finds accounts that are not in the file, such as those of macOS and of directory services.
+	// `id` also finds accounts that are not in /etc/passwd, such as those on macOS and in directory services.
 	return findId(nameOrId, "/etc/passwd", ["id", "-u", "--", nameOrId], /^(\d+)$/m);
 }
 
@@ -24,6 +24,7 @@ export function findGroupId(nameOrId: string): number | undefined {
 		process.platform === "darwin"
 			? ["dscacheutil", "-q", "group", "-a", "name", nameOrId]
 			: ["getent", "group", "--", nameOrId];
+
 	return findId(
 		nameOrId,
 		"/etc/group",
@@ -32,14 +33,19 @@ export function findGroupId(nameOrId: string): number | undefined {
 	);
 }
 
-/** Finds the ID of a user or group. Both files have lines in the format `NAME:PASSWORD:ID:...`. */
+/**
+ * Finds the ID of a user or group in `file`, or else by running `command`. Both account files have lines in the format
+ * `NAME:PASSWORD:ID:...`.
+ */
 function findId(nameOrId: string, file: string, command: readonly string[], id: RegExp): number | undefined {
 	if (/^\d{1,9}$/.test(nameOrId)) return Number(nameOrId);
+
 	const line = readOrEmpty(file)
 		.split("\n")
 		.map((each) => each.split(":"))
 		.find(([name]) => name === nameOrId);
 	if (line !== undefined && /^\d+$/.test(line[2] ?? "")) return Number(line[2]);
+
 	const found = id.exec(run(command))?.[1];
 	return found === undefined ? undefined : Number(found);
 }
@@ -53,7 +59,10 @@ function readOrEmpty(file: string): string {
 	}
 }
 
-/** Returns the program's output; empty if it fails, which it also does for unknown names, or if it is not installed. */
+/**
+ * Returns the program's output. The result is empty if the program is not installed or fails, as it does for unknown
+ * names.
+ */
 function run([program = "", ...args]: readonly string[]): string {
 	try {
 		return execFileSync(program, args, {

@@ -1,6 +1,9 @@
 import type { Server, Socket } from "node:net";
 
-/** Closes the connections of other clients before anything is read. Call it after all other listeners for connections were added. */
+/**
+ * Closes the connections of clients that `admits` rejects, before anything is read. Call it after all other connection
+ * listeners have been added.
+ */
 export function admitClients(server: Server, admits: (address: string) => boolean): void {
 	const accept = server.listeners("connection") as ((this: Server, socket: Socket) => void)[];
 	server.removeAllListeners("connection");

@@ -2,15 +2,15 @@ import { renameSync } from "node:fs";
 import { open, rename, unlink } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 
-/** A temporary file next to its destination, which it does not replace yet. */
+/** A temporary file that is staged next to its destination, but has not replaced it yet. */
 export interface StagedFile {
-	/** Path of the temporary file, which has the new content until `swap`. */
+	/** The path of the temporary file, which holds the new content until `swap`. */
 	readonly temporary: string;
-	/** Replaces the destination in one step that survives a crash: `place`, then `settle`. */
+	/** Replaces the destination atomically and durably: `place`, then `settle`. */
 	swap(): Promise<void>;
 	/**
-	 * Replaces the destination synchronously, so that several files can be replaced almost simultaneously. The change survives a
-	 * crash only after `settle`.
+	 * Replaces the destination synchronously, so that several files can be replaced almost simultaneously. The change
+	 * survives a crash only after `settle`.
 	 */
 	place(): void;
 	settle(): Promise<void>;
@@ -25,16 +25,18 @@ export interface AtomicWriteOptions {
 }
 
 /**
- * Returns a name such as `.NAME.HEX.tmp`. The first eight digits are the writer's process ID, so that the files of a killed
- * process can be recognized. The others need not be secret, because an existing file is never opened, and loading `node:crypto` for them would
- * add 15 ms to a short run.
+ * Returns a name such as `.NAME.HEX.tmp`. The first eight digits are the writer's process ID, so that the files of a
+ * killed process can be recognized. The other digits need not be unpredictable, because an existing file is never
+ * opened. Loading `node:crypto` for them would add 15 ms to a short run.
  */
 function temporaryName(name: string): string {
 	const hex = (number: number, digits: number) => number.toString(16).padStart(digits, "0");
 	return `.${name}.${hex(process.pid, 8)}${hex(Math.floor(Math.random() * 2 ** 48), 12)}.tmp`;
 }
 
-/** Returns the name of the destination if `file` is a temporary file whose writer no longer runs; otherwise undefined. */
+/**
+ * Returns the destination's name if `file` is a temporary file whose writer is no longer running; otherwise undefined.
+ */
 export function leftBehind(file: string): string | undefined {
 	const [, name, pid] = /^\.(.+)\.([0-9a-f]{8})[0-9a-f]{12}\.tmp$/s.exec(file) ?? [];
 	if (name === undefined || pid === undefined || isAlive(Number.parseInt(pid, 16))) return undefined;
@@ -51,8 +53,8 @@ function isAlive(pid: number): boolean {
 }
 
 /**
- * Writes and syncs a temporary file (`.NAME.HEX.tmp`) in the folder of `path`, so that it can be checked before it replaces
- * `path`. The folder must exist. Fails with Node's error of the failed step, and then leaves no file behind.
+ * Writes and syncs a temporary file (`.NAME.HEX.tmp`) in the same directory as `path`, so that it can be checked before
+ * it replaces `path`. The directory must exist. If a step fails, it throws Node's error and leaves no file behind.
  */
 export async function stageFile(
 	path: string,
@@ -62,12 +64,13 @@ export async function stageFile(
 	const dir = dirname(path);
 	const temporary = join(dir, temporaryName(basename(path)));
 	const discard = () => unlink(temporary).catch(() => undefined);
+
 	try {
 		const file = await open(temporary, "wx", 0o600);
 		try {
 			await file.writeFile(content);
 			if (options.owner !== undefined) await file.chown(options.owner.uid, options.owner.gid);
-			// A change of the owner clears the setuid and setgid bits, so the mode comes after it.
+			// Changing the owner clears the setuid and setgid bits, so set the mode afterwards.
 			await file.chmod(options.mode);
 			await file.sync();
 		} finally {
@@ -77,6 +80,7 @@ export async function stageFile(
 		await discard();
 		throw error;
 	}
+
 	const settle = () => syncDir(dir);
 	return {
 		temporary,
@@ -96,10 +100,11 @@ export async function stageFile(
 }
 
 /**
- * Replaces `path` in one step: writes and syncs a temporary file in the same folder, renames it, and syncs the folder. After a
- * crash the file has either the complete old or the complete new content; at worst a `.NAME.HEX.tmp` file remains.
+ * Replaces `path` atomically: writes and syncs a temporary file in the same directory, renames it, and syncs the
+ * directory. After a crash, the file has either the complete old or the complete new content; at worst, a
+ * `.NAME.HEX.tmp` file remains.
  *
- * The folder must exist. Fails with Node's error of the failed step, and then leaves the old file unchanged.
+ * The directory must exist. If a step fails, it throws Node's error and leaves the old file unchanged.
  */
 export async function writeFileAtomic(
 	path: string,
@@ -110,7 +115,10 @@ export async function writeFileAtomic(
 	await staged.swap();
 }
 
-/** Makes a rename or removal in `dir` survive a crash. Windows cannot sync folders; NTFS keeps renames in its journal. */
+/**
+ * Makes a rename or removal in `dir` survive a crash. Windows cannot sync directories, but NTFS keeps renames in its
+ * journal.
+ */
 export async function syncDir(dir: string): Promise<void> {
 	if (process.platform === "win32") return;
 	const handle = await open(dir, "r");

@@ -1,7 +1,8 @@
 import { existsSync, readFileSync } from "node:fs";
 import { endianness } from "node:os";
 
-// Node leaves out the interfaces without a carrier, such as a bridge without containers, so these functions read the kernel's tables.
+// Node omits interfaces without a carrier, such as a bridge without containers, so these functions read the kernel's
+// tables.
 
 interface KernelRoute {
 	readonly device: string;
@@ -9,12 +10,15 @@ interface KernelRoute {
 	readonly mask: number;
 }
 
-/** Returns whether this machine sends the packets for an IPv4 address to one of its bridges for containers. */
+/** Returns whether this machine routes an IPv4 address to one of its container bridges. */
 export function isBridged(address: string): boolean {
 	return readBridged()(address);
 }
 
-/** Returns `isBridged` for the present routes. The result reads each file once, so it can be called for every packet. */
+/**
+ * Returns a version of `isBridged` for the current routes. It reads each file only once, so it can be called for every
+ * packet.
+ */
 export function readBridged(): (address: string) => boolean {
 	const routes = readRoutes();
 	const bridges = new Map<string, boolean>();
@@ -29,7 +33,7 @@ export function readBridged(): (address: string) => boolean {
 	};
 }
 
-/** Returns the address of Docker's default bridge, for which `host-gateway` stands. */
+/** Returns the address of Docker's default bridge, to which `host-gateway` resolves. */
 export function gatewayAddress(): string | undefined {
 	if (!existsSync("/proc/net/fib_trie")) return undefined;
 	const routes = readRoutes();
@@ -43,7 +47,7 @@ function deviceFor(address: string, routes: readonly KernelRoute[]): string | un
 	return routes.find(({ network, mask }) => (number & mask) >>> 0 === network)?.device;
 }
 
-/** Longer prefixes come first. */
+/** Reads the kernel's IPv4 routes, longest prefix first. */
 function readRoutes(): readonly KernelRoute[] {
 	const numberOf = (hex = "") => Buffer.from(hex, "hex")[`readUInt32${endianness()}`]();
 	const rows = readFileSync("/proc/net/route", "utf8").trim().split("\n").slice(1);

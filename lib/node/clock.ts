@@ -8,6 +8,7 @@ export const nodeClock: Clock = {
 	monotonicMs: () => performance.now(),
 	after(delayMs, callback) {
 		if (delayMs <= 0) return soon(callback);
+
 		const dueMs = performance.now() + delayMs;
 		let timeout: NodeJS.Timeout;
 		const arm = () => {
@@ -19,7 +20,10 @@ export const nodeClock: Clock = {
 	},
 };
 
-/** Calls back after the events that have already arrived were handled. `setTimeout` would wait for at least a millisecond. */
+/**
+ * Calls back once the events that have already arrived have been handled. `setTimeout` would wait for at least a
+ * millisecond.
+ */
 function soon(callback: () => void): Timer {
 	const immediate = setImmediate(callback);
 	return { cancel: () => clearImmediate(immediate) };

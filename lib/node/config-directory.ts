@@ -1,9 +1,12 @@
 import { readdirSync } from "node:fs";
 
-/** Files that editors leave next to the edited one, and directories to which Kubernetes links the files of a ConfigMap. */
+/**
+ * Matches the files that editors leave next to an edited file, and the directories to which Kubernetes links a
+ * ConfigMap's files.
+ */
 const leftover = /^\.\.|~$|^\..*\.sw[a-z]$|^#.*#$|^\.#/;
 
-/** Returns the sorted names in a directory of configuration files, whatever their extension. */
+/** Returns the sorted file names in a configuration directory, regardless of their extension. */
 export function configNames(directory: string): readonly string[] {
 	return readdirSync(directory)
 		.filter((name) => !leftover.test(name))

@@ -6,9 +6,9 @@ import { basename, dirname, join, resolve } from "node:path";
 import { errorCode } from "../errors.ts";
 import { type AtomicWriteOptions, type StagedFile, stageFile } from "./atomic-file.ts";
 
-/** The same limit as in Linux. */
+/** The maximum number of symbolic links to follow, as in Linux. */
 const linksMax = 40;
-/** Matches the names of open files, whose links do not lead to a path that can be replaced. */
+/** Matches the paths of open file descriptors, whose links do not lead to a path that can be replaced. */
 const descriptorPath = /^\/(?:dev\/std(?:out|err)|(?:dev|proc\/\w+)\/fd\/\d+)$/;
 
 export interface Destination {
@@ -23,7 +23,10 @@ export interface StagedContent extends Pick<StagedFile, "temporary" | "settle" |
 	place(): Promise<void>;
 }
 
-/** Returns what a write to `given` changes. Fails for a loop of links, for an untrusted link, and for a disk or a socket. */
+/**
+ * Follows symbolic links to find the file that a write to `given` would change. Fails for a loop of links, an untrusted
+ * link, a block device or a socket.
+ */
 export function resolveDestination(given: string): Destination {
 	let path = given;
 
@@ -33,11 +36,13 @@ export function resolveDestination(given: string): Destination {
 		const info = lstatSync(path, { throwIfNoEntry: false });
 		if (info === undefined || info.isFile() || info.isDirectory()) return { path, isStream: false };
 		if (info.isCharacterDevice() || info.isFIFO()) return { path, isStream: true };
-		if (!info.isSymbolicLink()) throw new Error("it is a block device or a socket; name a file instead");
+		if (!info.isSymbolicLink()) throw new Error("it is a block device or a socket; specify a file instead");
 
 		const target = resolve(realpathSync(dirname(path)), readlinkSync(path));
 		if (!isTrustedLink(info, target)) {
-			throw new Error(`${path} is another user's symbolic link to ${target}; name that file, or remove the link`);
+			throw new Error(
+				`${path} is another user's symbolic link to ${target}; specify that file directly, or remove the link`,
+			);
 		}
 		path = target;
 	}
@@ -45,12 +50,15 @@ export function resolveDestination(given: string): Destination {
 	throw new Error("its symbolic links form a loop");
 }
 
-/** A user who can write to the directory must not be able to redirect root's write to a file of someone else. */
+/** A user who can write to the directory must not be able to redirect root's write to someone else's file. */
 function isTrustedLink({ uid }: Stats, target: string): boolean {
 	return uid === 0 || uid === process.getuid?.() || uid === statSync(target, { throwIfNoEntry: false })?.uid;
 }
 
-/** Prepares a write. It is atomic, except for streams and for files that cannot be replaced because of a mount or a read-only directory. */
+/**
+ * Prepares a write. It is atomic, except for streams and for files that cannot be replaced because of a mount or a
+ * read-only directory.
+ */
 export async function stageContent(
 	{ path, isStream }: Destination,
 	content: Uint8Array,
@@ -81,7 +89,7 @@ export async function stageContent(
 	};
 }
 
-/** Writes the content without a check in between; see `stageContent`. */
+/** Writes the content without validating it first; see `stageContent`. */
 export async function writeContent(to: Destination, content: Uint8Array, options: AtomicWriteOptions): Promise<void> {
 	const staged = await stageContent(to, content, options);
 	await staged.place();
@@ -102,7 +110,7 @@ async function overwrite(path: string, content: Uint8Array, { mode, owner }: Ato
 		}
 		if ((before.mode & 0o7777) !== mode) await file.chmod(mode);
 
-		// The file grows first, so that a full disk leaves the old content intact.
+		// Grow the file first, so that a full disk leaves the old content intact.
 		const growth = content.subarray(before.size);
 		const { bytesWritten } = await file.write(growth, 0, growth.length, before.size);
 		if (bytesWritten < growth.length) {
@@ -125,7 +133,7 @@ async function writeStream(path: string, content: Uint8Array): Promise<void> {
 		return new Promise((done, fail) => stream.write(content, (error) => (error ? fail(error) : done())));
 	}
 
-	// This fails for a pipe without a reader, for which the write would wait forever.
+	// This open fails for a pipe without a reader, on which the write would wait forever.
 	const probe = await open(path, constants.O_WRONLY | constants.O_NONBLOCK | constants.O_NOCTTY);
 	const flag = constants.O_WRONLY | constants.O_APPEND | constants.O_NOCTTY;
 	await writeFile(path, content, { flag }).finally(() => probe.close());

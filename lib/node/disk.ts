@@ -20,7 +20,8 @@ export const nodeDisk: Disk = {
 	makeDir: async (dir) => {
 		const first = makeDirs(dir, 0o700);
 		if (first === undefined) return;
-		// A new folder survives a power failure only after its parent was synced.
+
+		// A new directory survives a power failure only after its parent has been synced.
 		for (let made = dir; ; made = dirname(made)) {
 			await syncDir(dirname(made));
 			if (made === first) return;
@@ -36,23 +37,24 @@ export const nodeDisk: Disk = {
 };
 
 /**
- * Whether a write with O_DSYNC reaches the drive itself. On macOS it stays in the drive's cache, which only Node's `fsync`
- * flushes.
+ * Whether a write with O_DSYNC reaches the drive itself. On macOS it stays in the drive's cache, which only Node's
+ * `fsync` flushes.
  */
 const writesReachDrive = process.platform !== "darwin";
 
 /**
- * Size of the zeros that are written after the data of a synced append, if the file has to grow. The next appends replace them, and then the drive has to
- * store only data. Without them, each append also stores the file's new size: on ext4 with its journal, that takes several times as long.
+ * The number of zero bytes that are reserved after a synced append if the file has to grow. Later appends overwrite
+ * them, so the drive only has to store data. Without them, each append also stores the file's new size, which takes
+ * several times as long on ext4 with its journal.
  */
 const reservedBytesMax = 256 * 1024;
-/** Larger appends reserve nothing, because the file's size is a small part of what they store. */
+/** Larger appends reserve nothing, because updating the file's size is a small part of their cost. */
 const reservingBytesMax = 32 * 1024;
 /** Never written to, so it takes almost no memory. */
 const zeros = new Uint8Array(reservedBytesMax);
 
 async function openAppend(path: string): Promise<AppendFile> {
-	// Not in append mode, in which Linux ignores positions.
+	// Do not use append mode, in which Linux ignores write positions.
 	const file = await open(path, constants.O_WRONLY | constants.O_CREAT, 0o600);
 	try {
 		const sizeBytes = (await file.stat()).size;
@@ -66,9 +68,12 @@ async function openAppend(path: string): Promise<AppendFile> {
 
 function appendFile(path: string, file: FileHandle, openedSizeBytes: number): AppendFile {
 	let sizeBytes = openedSizeBytes;
-	/** Size of the file with the zeros at its end. */
+	/** The size of the file, including the reserved zeros at its end. */
 	let fullSizeBytes = openedSizeBytes;
-	/** A second descriptor on which each write is synced when it returns. This needs one call in the thread pool instead of two. */
+	/**
+	 * A second descriptor, on which each write is synced before it returns. This takes one call in the thread pool
+	 * instead of two.
+	 */
 	let synced: number | undefined;
 	/** Whether earlier parts of the file may be unsynced, including those that a killed process has written. */
 	let isUnsynced = openedSizeBytes > 0;
@@ -76,6 +81,7 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 	let isBroken = false;
 	let canReserve = writesReachDrive;
 	let closed: Promise<void> | undefined;
+
 	return {
 		get sizeBytes() {
 			return sizeBytes;
@@ -87,10 +93,13 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 				await sync();
 				return;
 			}
+
 			synced ??= await promisify(openFile)(path, constants.O_WRONLY | constants.O_DSYNC);
 			const endBytes = sizeBytes + sizeOf(pieces);
 			const reserves = canReserve && endBytes > fullSizeBytes && endBytes - sizeBytes <= reservingBytesMax;
-			// A file system may refuse the zeros although it has space for the data. The caller repeats the append after a failure.
+
+			// A file system may reject the zeros although it has space for the data. The caller retries the append after a
+			// failure, so reserving stays off unless this write succeeds.
 			if (reserves) canReserve = false;
 			await writeAll(synced, reserves ? [...pieces, zeros] : pieces, endBytes);
 			if (reserves) canReserve = true;
@@ -117,7 +126,7 @@ function appendFile(path: string, file: FileHandle, openedSizeBytes: number): Ap
 	async function writeAll(descriptor: number, pieces: readonly Uint8Array[], endBytes: number): Promise<void> {
 		isBroken = true;
 		for (let rest = pieces; sizeBytes < endBytes; ) {
-			// On a nearly full disk only a part may be written; the next call then returns the error.
+			// On a nearly full disk, the write may be partial; the next call then returns the error.
 			const bytesWritten = await written(descriptor, rest, sizeBytes);
 			fullSizeBytes = Math.max(fullSizeBytes, sizeBytes + bytesWritten);
 			sizeBytes = Math.min(endBytes, sizeBytes + bytesWritten);

@@ -5,20 +5,20 @@ import { gatewayAddress } from "./bridges.ts";
 
 export const forContainersVariable = "DISCO_FOR_CONTAINERS";
 
-/** The interfaces of the agent that containers reach at Docker's gateway. */
+/** Specifies which of the agent's interfaces containers can reach at Docker's gateway address. */
 export interface ForContainers {
 	readonly gateway: string;
 	readonly dns: boolean;
 	readonly http: boolean;
 }
 
-/** Reads the variable; undefined if it is empty. Error: `OPTION_INVALID`. */
+/** Parses `DISCO_FOR_CONTAINERS`. Returns undefined if it is empty. Error: `OPTION_INVALID`. */
 export function readForContainers(env: Readonly<Record<string, string | undefined>>): ForContainers | undefined {
 	const names: readonly string[] = env[forContainersVariable]?.toLowerCase().match(/[^\s,"']+/g) ?? [];
 	if (names.length === 0) return undefined;
 
 	const unknown = names.find((name) => name !== "dns" && name !== "http");
-	if (unknown !== undefined) throw forContainersError(`${quoteShort(unknown)} is unknown; write dns, http or dns,http`);
+	if (unknown !== undefined) throw forContainersError(`${quoteShort(unknown)} is unknown; use dns, http or dns,http`);
 
 	const gateway = env["DISCO_GATEWAY"] || gatewayAddress();
 	if (gateway === undefined || !isIPv4(gateway))

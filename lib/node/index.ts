@@ -1,4 +1,7 @@
-/** Implements the interfaces of `lib/env` with Node. The core folders must not import this; the linter checks it. */
+/**
+ * Implements the interfaces of `lib/env` with Node. The core directories must not import this module, which the linter
+ * enforces.
+ */
 
 export { findGroupId, findUserId, type SocketPermissions } from "./accounts.ts";
 export { leftBehind, type StagedFile, stageFile, writeFileAtomic } from "./atomic-file.ts";

@@ -123,14 +123,14 @@ describe("disco doctor finds", () => {
 		await Promise.all(agents.map((each) => each.end("SIGKILL")));
 	});
 
-	it("a server that waits for others, and an agent that knows no server", async () => {
+	it("a server that waits for others, and an agent that has not found any servers", async () => {
 		const alone = startOne("alone", `${network}.1`, ["-server", "-bootstrap-expect=3"]);
 		await eventually("the first agent", () => alone.client.agent.members());
 		const [waiting] = await finds(`${network}.1`, ["NO_LEADER"]);
-		expect(waiting).toMatchObject({ Text: expect.stringContaining("waits for 3 servers, and 1 is here") });
+		expect(waiting).toMatchObject({ Text: expect.stringContaining("is waiting for 3 servers, and 1 is present") });
 		startOne("lost", `${network}.2`, []);
 		const [lost] = await finds(`${network}.2`, ["NO_LEADER"]);
-		expect(lost).toMatchObject({ Text: expect.stringContaining("knows no server") });
+		expect(lost).toMatchObject({ Text: expect.stringContaining("has not found any servers") });
 	});
 
 	it("names that differ only in case", async () => {

@@ -75,8 +75,8 @@ await finds([server], "127.0.0.1 by task", {
 });
 
 const closed = { AWS_EC2_METADATA_SERVICE_ENDPOINT: "http://127.0.0.1:9" };
-await finds([server], /region is unknown .*write region=NAME/, closed);
-await finds([`${server} region=${region}`], /no credentials for AWS .*IAM role/, closed);
+await finds([server], /failed to determine the AWS region .*specify region=NAME/, closed);
+await finds([`${server} region=${region}`], /no AWS credentials found .*IAM role/, closed);
 await finds([`${server} ${keys}wrong`], /status 401 and "AuthFailure"$/);
 await finds([`${server} ${keys}wrong`, "provider=gce", "10.0.0.7"], "10.0.0.7 by undefined");
 

@@ -169,7 +169,7 @@ describe("programs that depend on something, in Chromium", () => {
 		const tool = { Name: "disco-template", ID: "1", Host: "edge-1", Version: "", StartedAt: "", Summary: "" };
 		await agent.client.consumers.announce({ ...tool, Ready: false, Files: [], Routes: [], Problems });
 		const page = await ui.open("");
-		await page.getByRole("heading", { level: 1, name: "A balancer does not work" }).waitFor();
+		await page.getByRole("heading", { level: 1, name: "A balancer is not working" }).waitFor();
 		await page
 			.getByRole("row", { name: /edge-1.*Port in use.*port 80 is in use <b>/ })
 			.getByRole("button")

@@ -168,7 +168,7 @@ describe("services and nodes in Chromium", () => {
 		await page.getByRole("heading", { name: "A server is lost, and a service is down" }).waitFor();
 		await row(
 			page,
-			/fra-3 node Server lost No answer, so it was removed with 2 service instances .cron, db./,
+			/fra-3 node Server lost Stopped responding and was removed with 2 service instances .cron, db./,
 		).waitFor();
 		await row(page, /cron service No instance Lost with fra-3/)
 			.getByRole("link")

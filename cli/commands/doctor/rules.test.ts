@@ -184,7 +184,7 @@ it("names a server that started without its data", () => {
 	const { servers, ...rest } = cluster(["n1", "n2", "n3"], ["n2", "n3"]);
 	const replaced = servers?.map((server) => ({ ...server, isReplaced: server.id === "n3" }));
 	const [found] = findings({ ...healthy, ...rest, servers: replaced ?? [] }, nowMs);
-	expect(found?.advice).toContain("n3 runs without its previous data");
+	expect(found?.advice).toContain("n3 is running without its previous data");
 	expect(found?.advice).toContain("disco cluster recover -force");
 });
 
@@ -253,7 +253,7 @@ it("names expired certificates as the cause if no server leads", () => {
 		};
 		return findings(facts, nowMs).find(({ code }) => code === "NO_LEADER")?.advice;
 	};
-	expect(adviceFor(true)).toContain("replace the certificates");
+	expect(adviceFor(true)).toContain("replace the expired certificates");
 	expect(adviceFor(false)).toContain("try again");
 });
 
@@ -323,7 +323,7 @@ it("prints the verdict first, and one line for each service that is not healthy"
 			"DOWN      scheduler  0        4 min   lost with s3",
 			"DOWN      web        0/2      12 min  500 Internal Server Error long long long …",
 			"degraded  api        5/8      12 min  connection refused; some lost with s3",
-			"degraded  cart       3/3      12 min  1 warns: 429 Too Many Requests",
+			"degraded  cart       3/3      12 min  1 warning: 429 Too Many Requests",
 			"disco services NAME prints the whole cause",
 			"Losing s3 also degrades mailer.",
 			"",
@@ -359,6 +359,6 @@ it("says that everything is all right only if everything is known", () => {
 	expect(textOf({ unchecked: ["routes"] })).toMatch(/^OK {2}No problem was found, but.*Unknown: routes/s);
 	const unanswered = [{ code: "services-unknown", subject: "the services", error: "time-out" }] as const;
 	expect(textOf({ summaries: undefined, unanswered })).toMatch(
-		/^UNKNOWN {2}The health is partly unknown.*Unknown: services/s,
+		/^UNKNOWN {2}Some health information is missing.*Unknown: services/s,
 	);
 });

@@ -2,13 +2,16 @@ import { hostPort } from "../../net/ip-address.ts";
 import { joinCodes } from "../problems.ts";
 import type { EtcdFact, Facts, MemberFact, ServerFact } from "./facts.ts";
 
-// Turns answers into facts, both for the agent and for commands that ask it.
+// Converts API responses into facts. Both the agent and the commands that query it use this module.
 
 const alive = 1;
-/** The name of a configured server that no member has, as in Consul. */
+/** The name of a configured server that matches no gossip member, as in Consul. */
 const unknownNode = "(unknown)";
 
-/** The facts that only `disco doctor` reads, because they take long or need the user's machine. */
+/**
+ * Empty values for the facts that only `disco doctor` collects, because they are slow to read or require the user's
+ * machine.
+ */
 export const unexamined = {
 	dns: undefined,
 	resolver: undefined,
@@ -18,7 +21,7 @@ export const unexamined = {
 	nodes: [],
 } as const satisfies Partial<Facts>;
 
-/** The fields of `/v1/agent/self` that have facts. */
+/** The fields of `/v1/agent/self` from which facts are derived. */
 export interface SelfBody {
 	readonly Config: Readonly<Record<"Datacenter" | "NodeName" | "NodeID" | "Version" | "Revision", string>> & {
 		readonly Server: boolean;
@@ -28,6 +31,7 @@ export interface SelfBody {
 	readonly DebugConfig?: Readonly<Record<string, unknown>>;
 }
 
+/** Extracts the facts about an agent from its `/v1/agent/self` response. */
 export function selfFacts({ Config: config, Member: member, Stats: stats = {}, DebugConfig: debug = {} }: SelfBody) {
 	return {
 		datacenter: config.Datacenter,
@@ -54,7 +58,7 @@ export function selfFacts({ Config: config, Member: member, Stats: stats = {}, D
 	} satisfies Partial<Facts>;
 }
 
-/** Combines the servers of the replicated log with autopilot's opinion of them, and with the gossip pool. */
+/** Combines the servers in the Raft configuration with their autopilot health and their gossip status. */
 export function serverFacts(
 	configured: readonly {
 		readonly ID: string;
@@ -72,10 +76,12 @@ export function serverFacts(
 ): readonly ServerFact[] {
 	const judged = new Map(health.map((server) => [server.ID, server]));
 	const leaderIndex = Math.max(0, ...health.filter(({ Leader }) => Leader).map(({ LastIndex }) => LastIndex));
+
 	const status = new Map(members.map((member) => [member.Tags["id"] ?? member.Name, member.Status]));
 	const running = new Set(
 		members.filter(({ Status }) => Status === alive).map(({ Addr, Tags }) => hostPort(Addr, Number(Tags["port"]))),
 	);
+
 	return configured.map((server) => {
 		const found = judged.get(server.ID);
 		return {
@@ -91,12 +97,12 @@ export function serverFacts(
 	});
 }
 
-/** Returns whether the servers keep their log in etcd. They announce it in the gossip pool. */
+/** Returns whether the servers keep their log in etcd, which they announce in a gossip tag. */
 export function isOnEtcd(members: readonly MemberFact[]): boolean {
 	return members.some(({ Tags, Status }) => Status === alive && Tags["disco_engine"] === "etcd");
 }
 
-/** Returns the server ports that use TLS. */
+/** Returns the RPC addresses of the live servers that use TLS. */
 export function securedServers(members: readonly MemberFact[]) {
 	return members
 		.filter(({ Tags, Status }) => Tags["role"] === "consul" && Tags["use_tls"] === "1" && Status === alive)
@@ -110,6 +116,7 @@ export function texts(value: unknown): readonly string[] {
 function joinFailureOf(stats: Readonly<Record<string, string>> = {}): Facts["joinFailure"] {
 	const { join_failure: given, join_failure_text: text = "", join_failure_advice: advice = "" } = stats;
 	if (given === undefined) return undefined;
+
 	const code = joinCodes.find((each) => each === given.toLowerCase().replaceAll("_", "-")) ?? "join-failed";
 	return { code, text, advice };
 }
@@ -120,6 +127,7 @@ function numberOf(text: string | undefined): number | undefined {
 
 function etcdOf(stats: Readonly<Record<string, string>> | undefined): EtcdFact | undefined {
 	if (stats === undefined) return undefined;
+
 	return {
 		endpoint: stats["endpoint"] ?? "",
 		version: stats["version"] ?? "",
@@ -130,7 +138,7 @@ function etcdOf(stats: Readonly<Record<string, string>> | undefined): EtcdFact |
 	};
 }
 
-/** Returns the default policy of access control. Agents that do not report it are treated as if they denied. */
+/** Returns the default ACL policy, or "deny" if the agent does not report it. */
 function defaultPolicyOf(debug: Readonly<Record<string, unknown>>): unknown {
 	const settings = debug["ACLResolverSettings"];
 	return typeof settings === "object" && settings !== null && "ACLDefaultPolicy" in settings

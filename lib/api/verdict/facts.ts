@@ -22,10 +22,10 @@ export type CheckFact = Pick<
 	"Node" | "CheckID" | "Name" | "Status" | "Notes" | "Output" | "ServiceID" | "ServiceName"
 >;
 
-/** `found`: the name has an address; `unknown`: it has none; `silent`: the server does not answer. */
+/** `found`: the name resolves. `unknown`: it has no address. `silent`: the DNS server does not respond. */
 export type DnsAnswer = "found" | "unknown" | "silent";
 
-/** A node of the catalog, with the fields that the rules need. */
+/** A node in the catalog, with the fields that the rules need. */
 export interface NodeFact {
 	readonly node: string;
 	readonly address: string;
@@ -39,30 +39,30 @@ export interface NodeFact {
 	readonly hasAgentCheck: boolean;
 }
 
-/** A server of the replicated log, as the queried agent sees it. */
+/** A server in the Raft configuration, as the queried agent sees it. */
 export interface ServerFact {
 	readonly id: string;
 	readonly name: string;
-	/** `address:port` of the server port. */
+	/** The server's RPC address, as `address:port`. */
 	readonly address: string;
 	readonly isVoter: boolean;
-	/** Whether gossip reaches it. */
+	/** Whether gossip reports it as alive. */
 	readonly isAlive: boolean;
-	/** Whether another server, which lacks its data, runs at its address. */
+	/** Whether a different server, without this server's data, is now running at its address. */
 	readonly isReplaced: boolean;
 	/** Whether autopilot considers it healthy; undefined without a leader. */
 	readonly isHealthy: boolean | undefined;
-	/** Number of entries that it lacks, compared with the leader. */
+	/** How many log entries it is behind the leader. */
 	readonly behindCount: number;
 }
 
-/** What a server reports about the etcd cluster with its log. */
+/** A server's report on the etcd cluster that stores its log. */
 export interface EtcdFact {
 	/** `host:port` of the member in use. */
 	readonly endpoint: string;
 	readonly version: string;
 	readonly isReachable: boolean;
-	/** Whether etcd is not reachable because it refuses the server. */
+	/** Whether etcd is unreachable because it rejects the server. */
 	readonly isRefused: boolean;
 	readonly databaseBytes: number;
 	readonly hasNoSpace: boolean;
@@ -77,7 +77,7 @@ export interface KeyringFact {
 	readonly primary: readonly number[];
 }
 
-/** The difference between a machine's clock and this one's. HTTP has only whole seconds. */
+/** The difference between another machine's clock and the local clock. HTTP dates are accurate only to the second. */
 export interface ClockFact {
 	readonly name: string;
 	readonly aheadMs: number;
@@ -90,18 +90,21 @@ export interface Unanswered {
 	readonly error: string;
 }
 
-/** Everything that the rules check, read once. Only `disco doctor` reads what takes long in a large datacenter. */
+/**
+ * All the data that the rules check, read once up front. Facts that are slow to read in a large datacenter are
+ * collected only by `disco doctor`.
+ */
 export interface Facts {
 	readonly datacenter: string;
-	/** Whether the datacenter is not that of the queried agent. */
+	/** Whether the datacenter differs from the queried agent's own. */
 	readonly isRemote: boolean;
-	/** Time since the agent started, or since it began to lead. It is infinite if that is unknown. */
+	/** Time since the agent started or became the leader; infinite if unknown. */
 	readonly startedAgoMs: number;
 	/** The queried agent's own version, and the version of its API. */
 	readonly revision: string;
 	readonly apiVersion: string;
 	readonly clocks: readonly ClockFact[];
-	/** `address:port` of the leader; empty if no server leads. */
+	/** `address:port` of the leader; empty if there is no leader. */
 	readonly leader: string;
 	/** Name and ID of the queried agent's node; empty if the facts about the agent are hidden. */
 	readonly node: string;
@@ -110,7 +113,7 @@ export interface Facts {
 	readonly isDev: boolean;
 	readonly dataDir: string;
 	readonly advertiseAddress: string;
-	/** Whether the machine had that address when the agent started, and has lost it since. */
+	/** Whether the machine had the advertise address when the agent started, but has since lost it. */
 	readonly isAddressGone?: boolean;
 	readonly httpAddresses: readonly string[];
 	readonly remoteScripts: boolean;
@@ -119,37 +122,43 @@ export interface Facts {
 	readonly writersAllowed: readonly string[];
 	/** The known IP addresses of the agent's machine. */
 	readonly machineAddresses: readonly string[];
-	/** Whether access control is on and denies everything that no policy allows. */
+	/** Whether ACLs are enabled with a default policy of deny. */
 	readonly deniesByDefault: boolean;
 	readonly domain: string;
-	/** The answer of the agent's DNS for the agent's own node; undefined if DNS is off or was not queried. */
+	/** The result of looking up the agent's own node in the agent's DNS; undefined if DNS is off or was not queried. */
 	readonly dns: DnsAnswer | undefined;
-	/** The answer of `-resolver` to the same question. */
+	/** The result of the same lookup through `-resolver`. */
 	readonly resolver: { readonly address: string; readonly answer: DnsAnswer } | undefined;
 	readonly members: readonly MemberFact[];
-	/** Servers of the replicated log; empty if no server could be queried. */
+	/** The servers in the Raft configuration; empty if no server could be queried. */
 	readonly servers: readonly ServerFact[];
 	/** The reason why `servers` is empty, if the request for them failed. */
 	readonly serversError?: string | undefined;
 	/** Failed servers that autopilot removed, or the reason why the leader did not list them. */
 	readonly lostServers: readonly LostServer[] | { readonly error: string };
-	/** Whether the servers keep their log in etcd (`-engine`). Then they do not vote, and each of them can lead. */
+	/**
+	 * Whether the servers keep their log in etcd (`-engine`). If so, they do not vote, and any of them can become the
+	 * leader.
+	 */
 	readonly isOnEtcd: boolean;
-	/** Undefined if the queried agent is not such a server. */
+	/** Undefined unless the queried agent is a server that uses etcd. */
 	readonly etcd: EtcdFact | undefined;
 	/** Names that two agents used recently, with their addresses. */
 	readonly nameConflicts: readonly string[];
-	/** Why the queried agent could not join others when it last tried; undefined if it could. */
+	/** Why the queried agent's last attempt to join other agents failed; undefined if it succeeded. */
 	readonly joinFailure: { readonly code: ProblemCode; readonly text: string; readonly advice: string } | undefined;
-	/** Whether the queried server stopped its replicated log, for example because its disk can only be read. */
+	/** Whether the queried server has stopped its replicated log, for example because its disk is read-only. */
 	readonly isLogStopped: boolean;
-	/** How often the leader changed in the last ten minutes; undefined if the agent does not count that. */
+	/** How often the leader changed in the last ten minutes; undefined if the agent does not track this. */
 	readonly leaderChanges: number | undefined;
 	readonly keyrings: readonly KeyringFact[];
-	/** The services that are registered at the queried agent. */
+	/** The services that are registered with the queried agent. */
 	readonly services: readonly Pick<AgentService, "ID" | "Service" | "Address" | "Port" | "Meta">[];
 	readonly checks: readonly AgentCheck[];
-	/** Checks of the whole datacenter that do not pass. If the catalog cannot be read, only those of the queried agent. */
+	/**
+	 * The checks in the datacenter that are not passing. If the catalog cannot be read, only the queried agent's checks
+	 * are included.
+	 */
 	readonly unhealthy: readonly CheckFact[];
 	/** The services of the datacenter; undefined if the catalog cannot be read. */
 	readonly summaries: readonly BriefServiceSummary[] | undefined;
@@ -158,17 +167,17 @@ export interface Facts {
 	/** The tools whose agents the token may read, and the balancers among them. */
 	readonly tools: readonly Tool[];
 	readonly balancers: readonly Tool[];
-	/** Whether the leader has listed the tools, and has hidden none of them and none of their routes. */
+	/** Whether the leader has listed the tools without filtering out any tool or route. */
 	readonly knowsAllTools: boolean;
 	readonly routes: readonly MergedRoute[];
-	/** The progress of the projects whose locks no `disco deploy` holds. */
+	/** The deployment progress of each project whose lock is not held by a running `disco deploy`. */
 	readonly deployments?: ReadonlyMap<string, DeploymentProgress>;
-	/** Whether access control has hidden agents, nodes or services. */
+	/** Whether ACLs have filtered out any agents, nodes or services. */
 	readonly isFiltered: boolean;
 	readonly unanswered: readonly Unanswered[];
-	/** The things that cannot be checked from this machine or with this token, although nothing has failed. */
+	/** The things that cannot be checked from this machine or with this token. They are not failures. */
 	readonly unchecked: readonly string[];
-	/** IDs of services of the queried agent whose address refuses connections. */
+	/** IDs of the queried agent's services whose address refuses connections. */
 	readonly closedPorts: readonly string[];
 	readonly nodes: readonly NodeFact[];
 	readonly disk: DiskFact | undefined;
@@ -176,7 +185,7 @@ export interface Facts {
 	readonly certificates: readonly CertificateFact[];
 }
 
-/** Why no facts could be read: the agent does not answer, or the program that answers is not an agent. */
+/** The reason why no facts could be read: the agent does not respond, or the program that responds is not an agent. */
 export interface NoFacts {
 	readonly code: (typeof noAgentCodes)[number];
 	readonly text: string;

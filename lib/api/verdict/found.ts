@@ -1,11 +1,11 @@
 import type { Problem, ProblemCode } from "../problems.ts";
 
-/** A problem as a rule returns it. By default, its subject is the cluster, and it begins now. */
+/** A problem as a rule returns it. `Subject` defaults to the cluster, and `Since` to the current time. */
 export interface Found extends Omit<Problem, "Subject" | "Since">, Partial<Pick<Problem, "Subject" | "Since">> {}
 
 type More = Omit<Found, "Code" | "Severity" | "Text" | "Advice">;
 
-/** Limits the problems of one code in a verdict. Further ones are only counted. */
+/** The maximum number of problems per code in a verdict. Additional problems are only counted. */
 export const problemsPerCodeMax = 1_000;
 
 export function failure(code: ProblemCode, text: string, advice: string, more: More = {}): Found {
@@ -20,6 +20,6 @@ export function about(kind: Problem["Subject"]["Kind"], name: string): Pick<Prob
 	return { Subject: { Kind: kind, Name: name } };
 }
 
-/** Says how a server joins, for advice to add one. */
+/** Explains how to add a server. Several rules include it in their advice. */
 export const joinHint =
-	"disco cluster token create server prints the line; in an open cluster, use -server -retry-join";
+	"disco cluster token create server prints the join command; in an open cluster, use -server -retry-join";

@@ -1,21 +1,24 @@
 import { noAgentCodes, type Problem, type ProblemCode, unknownCodes, type Verdict } from "../problems.ts";
 
-/** A kind of problems, with its words for one problem, and for several if they differ. A severity stands for all codes that no other kind has. */
-type Kind = readonly [codes: readonly ProblemCode[] | Problem["Severity"], one: string, several?: string];
+/**
+ * A kind of problem, with its singular phrase and, if that differs, its plural phrase. A severity in place of the codes
+ * matches every code that no other kind lists.
+ */
+type Kind = readonly [codes: readonly ProblemCode[] | Problem["Severity"], singular: string, plural?: string];
 
-/** The worst kind is first. */
+/** Ordered from worst to least severe. */
 const kinds: readonly Kind[] = [
 	[noAgentCodes, "the agent cannot be queried"],
-	[["two-incarnations"], "servers of two incarnations run"],
-	[["no-leader"], "no server leads"],
+	[["two-incarnations"], "servers of two incarnations are running"],
+	[["no-leader"], "there is no leader"],
 	[["disk-full"], "a disk is full", "disks are full"],
 	[["server-stopped"], "a server cannot write", "servers cannot write"],
 	[["state-full"], "the state is full"],
 	[["server-lost"], "a server is lost", "servers are lost"],
 	[["server-failed"], "a server has failed", "servers have failed"],
 	[["member-failed"], "an agent has failed", "agents have failed"],
-	[["balancer-missing"], "no balancer reports"],
-	[["port-in-use", "balancer-down", "balancer-not-ready"], "a balancer does not work"],
+	[["balancer-missing"], "no balancer is reporting"],
+	[["port-in-use", "balancer-down", "balancer-not-ready"], "a balancer is not working"],
 	[["service-down"], "a service is down", "services are down"],
 	[["route-down", "route-refused"], "a route is down", "routes are down"],
 	["failure", "a problem needs attention", "problems need attention"],
@@ -24,7 +27,7 @@ const kinds: readonly Kind[] = [
 	[["service-degraded"], "a service is degraded", "services are degraded"],
 	[["route-degraded"], "a route is degraded", "routes are degraded"],
 	[["starting"], "something is still starting"],
-	[unknownCodes, "the health is partly unknown"],
+	[unknownCodes, "some health information is missing"],
 	["warning", "there is a warning", "warnings need attention"],
 	[["service-maintenance"], "a service is in maintenance", "services are in maintenance"],
 ];
@@ -34,19 +37,25 @@ function kindOf(code: ProblemCode, severity: Problem["Severity"]): Kind | undefi
 	return named ?? kinds.find(([codes]) => codes === severity);
 }
 
-/** Names the two worst kinds of problems. `leftOut` counts those that `problems` lacks. */
+/**
+ * Builds a sentence that describes the two worst kinds of problems. `leftOut` counts the problems that were omitted
+ * from `problems`.
+ */
 export function headlineOf(
 	problems: readonly Problem[],
 	{ leftOut, isAllChecked }: { readonly leftOut: Verdict["Counts"]; readonly isAllChecked: boolean },
 ): string {
 	if (problems.length === 0)
 		return isAllChecked ? "Everything is all right" : "No problem was found, but not everything could be checked";
-	// The checks and the service are read one after the other, so a detail may lack the problem that covers it.
+
+	// Checks and services are read one after the other, so a detail may be listed without the problem that covers it.
 	const main = problems.some(({ IsDetail }) => !IsDetail) ? problems.filter(({ IsDetail }) => !IsDetail) : problems;
+
 	const counts = new Map<Kind | undefined, number>();
 	const count = (kind: Kind | undefined, by: number) => counts.set(kind, (counts.get(kind) ?? 0) + by);
 	for (const { Code, Severity } of main) count(kindOf(Code, Severity), 1);
 	for (const [code, number] of Object.entries(leftOut)) count(kindOf(code as ProblemCode, "warning"), number);
+
 	const sentence = kinds
 		.filter((kind) => counts.has(kind))
 		.slice(0, 2)
@@ -55,5 +64,6 @@ export function headlineOf(
 			return counts.get(kind) === 1 || several === undefined ? one : `${counts.get(kind)} ${several}`;
 		})
 		.join(", and ");
+
 	return `${sentence.charAt(0).toUpperCase()}${sentence.slice(1)}`;
 }

@@ -2,20 +2,25 @@ import { hideUrlSecrets } from "../../net/url-secrets.ts";
 
 const hidden = "<hidden>";
 const words = String.raw`\w{0,40}pass(?:word|wd|phrase)|pass|pwd|\w{0,40}secret(?:[_-]?(?:access[_-]?)?(?:id|key))?|\w{0,40}token|credentials?|authorization|cookie|(?:api|access|private|encrypt(?:ion)?)[_-]?key|encrypt`;
-/** Matches names of fields whose value is a secret: `Authorization`, `X-Consul-Token`, `DB_PASSWORD`, `clientSecret`. */
-const secretName = new RegExp(`(?:^|[_.\\- ])(?:${words}|auth)s?$`, "i");
+
 /**
- * Matches secrets in a line of text: `Authorization: Basic ...`, `password=...`, `--password ...`. The scheme of an authorization is not
- * secret.
+ * Matches names of fields whose value is a secret: `Authorization`, `X-Consul-Token`, `DB_PASSWORD`, `clientSecret`.
+ */
+const secretName = new RegExp(`(?:^|[_.\\- ])(?:${words}|auth)s?$`, "i");
+
+/**
+ * Matches secrets in a line of text: `Authorization: Basic ...`, `password=...`, `--password ...`. The authorization
+ * scheme (`Basic`, `Bearer`) stays visible.
  */
 const secretInText = new RegExp(
 	String.raw`((?:^|[^a-z\d])(?:(?:${words})"?\s*[=:]\s*(?:(?:basic|bearer)\s+)?|--(?:[a-z]+-)*(?:${words})\s+))("[^"]*"|[^\s"',;&)\]}]+)`,
 	"gi",
 );
+
 /** Matches an address without a scheme, such as `user:PASSWORD@host:80`. */
 const plainAddress = /(?<![\w.-])([\w.-]{1,255}):[^\s:@/"]{1,1000}@(?=[\w.[-]{1,255}:\d)/g;
 
-/** Hides the passwords and tokens in addresses. It is used for errors, whose other words must not change. */
+/** Hides the passwords and tokens in addresses and leaves all other text intact, as error messages require. */
 export function hidePasswords(text: string): string {
 	return hideUrlSecrets(text).replace(plainAddress, "$1:***@");
 }
@@ -25,7 +30,7 @@ export function hideSecrets(text: string): string {
 	return hidePasswords(text).replace(secretInText, `$1${hidden}`);
 }
 
-/** Hides the secrets in a value that was parsed from JSON: in fields with secret names, and in every text. */
+/** Hides the secrets in a parsed JSON value: the values of fields with secret names, and secrets within any string. */
 export function hideSecretFields(value: unknown, name = ""): unknown {
 	if (typeof value === "string") return value !== "" && isSecretName(name) ? hidden : hideSecrets(value);
 	if (Array.isArray(value)) return value.map((each, at) => hideSecretFields(argument(each, value[at - 1]), name));
@@ -33,12 +38,12 @@ export function hideSecretFields(value: unknown, name = ""): unknown {
 	return Object.fromEntries(Object.entries(value).map(([field, each]) => [field, hideSecretFields(each, field)]));
 }
 
-/** Returns whether a field with this name has a secret. `clientSecret` is treated like `client_secret`. */
+/** Returns whether a field with this name holds a secret. `clientSecret` is treated like `client_secret`. */
 function isSecretName(name: string): boolean {
 	return secretName.test(name.replace(/([a-z\d])([A-Z])/g, "$1_$2"));
 }
 
-/** Hides a word of a command line if the option before it takes a secret, as in `--password X` and `-u USER:X`. */
+/** Hides a command-line argument if the preceding option takes a secret, as in `--password X` and `-u USER:X`. */
 function argument(word: unknown, before: unknown): unknown {
 	if (typeof word !== "string" || typeof before !== "string" || !/^--?[a-z]/i.test(before)) return word;
 	if (/^(?:-u|--user)$/.test(before)) return word.replace(/^([^:]*):.+$/s, "$1:***");

@@ -6,7 +6,7 @@ import { quorumOf } from "./rules/server-rules.ts";
 
 const memberStatus = { alive: 1, left: 3, failed: 4 } as const;
 
-/** Returns the figures that accompany the problems. `services` counts the healthy services. */
+/** Builds the figures that accompany the problems. `services` counts the healthy services. */
 export function overviewOf(
 	facts: Facts,
 	services: VerdictOverview["Healthy"]["Services"],
@@ -17,9 +17,11 @@ export function overviewOf(
 		members.filter(({ Status }) => Status === memberStatus[wanted]).map(({ Name }) => Name);
 	const agents = { Alive: named("alive"), Failed: named("failed"), Left: named("left") };
 	const lost = "error" in lostServers ? [] : lostServers.map(({ Name }) => Name);
+
 	const canWrite = (name: string) =>
 		members.every(({ Name, Tags }) => Name !== name || Tags[conditionTags.fault] === undefined);
 	const working = servers.filter(({ name, isAlive, isHealthy }) => isAlive && isHealthy !== false && canWrite(name));
+
 	return {
 		Node: facts.node,
 		Datacenter: facts.datacenter,
@@ -62,7 +64,7 @@ export function overviewOf(
 	};
 }
 
-/** Returns how many servers may fail before nothing can be written. */
+/** Returns how many more servers can fail before writes stop. */
 function failureTolerance(facts: Facts): number {
 	const voters = facts.servers.filter(({ isVoter }) => isVoter);
 	if (facts.leader === "") return 0;

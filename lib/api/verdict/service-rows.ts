@@ -7,15 +7,15 @@ const states = ["DOWN", "degraded", "maint", "healthy"] as const;
 export interface ServiceRow {
 	readonly name: string;
 	readonly state: (typeof states)[number];
-	/** The number of instances that get clients. */
+	/** The number of instances that receive traffic. */
 	readonly servingCount: number;
-	/** The number of registered instances. Those of a lost server are no longer registered. */
+	/** The number of registered instances. Instances on a lost server are no longer registered. */
 	readonly instanceCount: number;
 	readonly tags: readonly string[];
 	/** When the service last changed; NaN if that is unknown. */
 	readonly changedMs: number;
 	readonly cause: string;
-	/** Whether its only fault is that it had further instances on a lost server. */
+	/** Whether the service's only problem is that some of its instances were on a lost server. */
 	readonly isOnlyReduced: boolean;
 }
 
@@ -32,7 +32,7 @@ export type ServiceCounts = Pick<
 	| "ChangedAt"
 >;
 
-/** Returns whether the summaries count the instances that work. Those of Consul's agents do not. */
+/** Returns whether the summaries include instance counts by status. Summaries from Consul agents do not. */
 export function hasCounts(summaries: readonly BriefServiceSummary[]): boolean {
 	return summaries[0] === undefined || Object.hasOwn(summaries[0], "Status");
 }
@@ -42,19 +42,20 @@ export function isOfUser({ Name }: { readonly Name: string }): boolean {
 	return Name !== "consul";
 }
 
-/** Returns the services, worst first, including those that were lost with a server. */
+/** Builds a row for each service, worst first, including the services that were lost with a server. */
 export function rowsOf(services: readonly ServiceCounts[], lost: readonly LostServer[]): readonly ServiceRow[] {
 	const rows = new Map(services.map((each) => [each.Name, rowOf(each)]));
 	for (const name of new Set(lost.flatMap(({ Services }) => Services))) {
 		const servers = lost.filter(({ Services }) => Services.includes(name));
 		rows.set(name, afterLoss(name, rows.get(name), servers));
 	}
+
 	return [...rows.values()].sort(
 		(a, b) => states.indexOf(a.state) - states.indexOf(b.state) || (a.name < b.name ? -1 : 1),
 	);
 }
 
-/** Returns how many instances get clients, such as `5/8`. */
+/** Formats how many of the instances receive traffic, such as `5/8`. */
 export function servingText({
 	servingCount,
 	instanceCount,
@@ -71,9 +72,12 @@ export function stateOf(summary: ServiceCounts): ServiceRow["state"] {
 function rowOf(summary: ServiceCounts): ServiceRow {
 	const { Name, InstanceCount, InstancesCritical, InstancesWarning, InstancesMaintenance, Reason, ChangedAt } = summary;
 	const servingCount = InstanceCount - InstancesCritical - InstancesMaintenance;
+
 	const isFailing = InstancesCritical + InstancesWarning > 0;
-	const warns =
-		isFailing && InstancesCritical === 0 ? `${InstancesWarning} ${InstancesWarning === 1 ? "warns" : "warn"}: ` : "";
+	const hasOnlyWarnings = isFailing && InstancesCritical === 0;
+	const warningCount = `${InstancesWarning} ${InstancesWarning === 1 ? "warning" : "warnings"}`;
+	const prefix = hasOnlyWarnings ? `${warningCount}: ` : "";
+
 	return {
 		name: Name,
 		state: stateOf(summary),
@@ -81,12 +85,12 @@ function rowOf(summary: ServiceCounts): ServiceRow {
 		instanceCount: InstanceCount,
 		tags: summary.Tags ?? [],
 		changedMs: Date.parse(ChangedAt ?? ""),
-		cause: `${warns}${causeFirst(Reason)}`,
+		cause: `${prefix}${causeFirst(Reason)}`,
 		isOnlyReduced: false,
 	};
 }
 
-/** Returns the row of a service that had instances on lost servers. `row` is undefined if it has no others. */
+/** Returns the row of a service that had instances on lost servers. `row` is undefined if it has no other instances. */
 function afterLoss(name: string, row: ServiceRow | undefined, servers: readonly LostServer[]): ServiceRow {
 	const loss = `lost with ${servers.map(({ Name }) => Name).join(", ")}`;
 	if (row === undefined) {
@@ -102,6 +106,7 @@ function afterLoss(name: string, row: ServiceRow | undefined, servers: readonly 
 			isOnlyReduced: false,
 		};
 	}
+
 	return {
 		...row,
 		state: row.servingCount === 0 ? "DOWN" : "degraded",
@@ -110,7 +115,7 @@ function afterLoss(name: string, row: ServiceRow | undefined, servers: readonly 
 	};
 }
 
-/** Returns a check's output without secrets, and without the request at its beginning, so that it begins with the cause. */
+/** Removes secrets and the leading request description from a check's output, so that it begins with the cause. */
 export function causeFirst(reason: string): string {
 	return hideSecrets(reason)
 		.replace(/^(?:HTTP \w+ \S+|\w+ "[^"]*"): /, "")

@@ -19,7 +19,7 @@ import { serviceRules } from "./rules/service-rules.ts";
 import { toolRules } from "./rules/tool-rules.ts";
 import { unknownRules } from "./rules/unknown-rules.ts";
 
-/** A rule returns problems for the facts, and none for a healthy datacenter. */
+/** A rule returns the problems that it finds in the facts. It returns an empty list for a healthy datacenter. */
 type Rule = (facts: Facts, nowMs: number) => readonly Found[];
 
 const rules: readonly Rule[] = [
@@ -39,11 +39,14 @@ const rules: readonly Rule[] = [
 
 const healthCodes: readonly Found["Code"][] = ["service-down", "service-degraded", "service-critical"];
 
+/** Makes the queried agent's node the default subject of a rule's problems. */
 function aboutOwnNode(rule: Rule): Rule {
 	return (facts, nowMs) => rule(facts, nowMs).map((found) => ({ ...about("node", facts.node), ...found }));
 }
 
-/** Turns everything that is known into the list of problems. Commands, the web UI and the metric only display its result. */
+/**
+ * Runs all rules on the facts and returns the verdict. Commands, the web UI and the metric only display this result.
+ */
 export function verdictOf(facts: Facts, nowMs: number): Verdict {
 	const health = healthProblems(facts);
 	const defaults = { ...about("cluster", facts.datacenter), Since: new Date(nowMs).toISOString() };
@@ -52,6 +55,7 @@ export function verdictOf(facts: Facts, nowMs: number): Verdict {
 	const isEarly = ({ Code, Subject }: Found) =>
 		Subject?.Kind === "service" && early.has(Subject.Name) && healthCodes.includes(Code);
 	const found = [...rules.flatMap((rule) => rule(facts, nowMs)), ...health.found].filter((each) => !isEarly(each));
+
 	return {
 		...summarized(
 			found.map(({ Subject = defaults.Subject, Since = defaults.Since, ...rest }) => ({ ...rest, Subject, Since })),
@@ -63,15 +67,15 @@ export function verdictOf(facts: Facts, nowMs: number): Verdict {
 
 const adviceWithoutFacts: Readonly<Record<NoFacts["code"], string>> = {
 	"agent-unreachable":
-		"start it (disco agent), or give its address with -http-addr. If it ended by itself, the last lines of its log say why. Keep its data directory",
-	"agent-silent": "it hangs, or a firewall drops the packets; look at its log and at the machine's load",
-	"not-an-agent": "another program has the port; give the agent's address with -http-addr",
+		"start the agent (disco agent), or specify its address with -http-addr. If it exited unexpectedly, the last lines of its log say why. Keep its data directory",
+	"agent-silent": "the agent is hung, or a firewall is dropping packets; check the agent's log and the machine's load",
+	"not-an-agent": "another program is using the port; specify the agent's address with -http-addr",
 	"port-taken": "stop the other program (ss -lntup shows it), or choose another port in the agent's configuration",
 	"token-refused":
-		"give a token that may read agents, nodes and services with -token; in a secure cluster, run disco login -server, or with disco-edge disco login -docker",
+		"use -token to pass a token that can read agents, nodes and services; in a secure cluster, run disco login -server (with disco-edge: disco login -docker)",
 };
 
-/** Returns the verdict of a command that cannot query the agent. */
+/** Returns the verdict for a command that cannot query the agent. */
 export function verdictWithoutFacts({ code, text }: NoFacts, nowMs: number): Verdict {
 	const found = failure(code, text, adviceWithoutFacts[code]);
 	const problem = { ...found, ...about("node", ""), Since: new Date(nowMs).toISOString() };
@@ -84,9 +88,13 @@ function summarized(
 ): Verdict {
 	const isFailure = ({ Severity }: Problem) => Severity === "failure";
 	const sorted = [...all.filter(isFailure), ...all.filter((problem) => !isFailure(problem))];
+
 	const isUnknown = all.every(({ Code }) => unknownCodes.some((code) => code === Code));
+	const statusWithoutFailures = isUnknown ? "unknown" : "warning";
+	const statusWithProblems = all.some(isFailure) ? "failure" : statusWithoutFailures;
+
 	return {
-		Status: all.length === 0 ? "ok" : all.some(isFailure) ? "failure" : isUnknown ? "unknown" : "warning",
+		Status: all.length === 0 ? "ok" : statusWithProblems,
 		Headline: headlineOf(all, { leftOut, isAllChecked: unchecked.length === 0 }),
 		Problems: firstOfEachCode(sorted, problemsPerCodeMax),
 		Counts: countsOf(all, leftOut),
@@ -100,7 +108,10 @@ function countsOf(problems: readonly Problem[], leftOut: Verdict["Counts"]): Ver
 	return counts;
 }
 
-/** Returns the first problems of each code. Details are counted apart, so that they take the place of no other problem. */
+/**
+ * Returns the first `limit` problems of each code. Details are counted separately, so that they never displace another
+ * problem.
+ */
 export function firstOfEachCode(problems: readonly Problem[], limit: number): readonly Problem[] {
 	const counts = new Map<`${ProblemCode} ${boolean}`, number>();
 	return problems.filter(({ Code, IsDetail = false }) => {

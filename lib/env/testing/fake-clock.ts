@@ -2,8 +2,8 @@ import type { Clock, Timer } from "../clock.ts";
 import { TimerHeap } from "./timer-heap.ts";
 
 /**
- * A clock that moves only when a test moves it. Timers run in the order in which they are due, and then in the order of their
- * creation.
+ * A clock that moves only when a test moves it. Timers run in the order in which they are due, and then in the order of
+ * their creation.
  */
 export class FakeClock implements Clock {
 	readonly #epochMs: number;
@@ -49,7 +49,9 @@ export class FakeClock implements Clock {
 		return true;
 	}
 
-	/** Moves the clock by `ms`, and runs every timer that is due until then, including timers that these timers create. */
+	/**
+	 * Advances the clock by `ms`, and runs every timer that falls due on the way, including any timers that those create.
+	 */
 	advance(ms: number): void {
 		const untilMs = this.#nowMs + ms;
 		while ((this.nextDueMs ?? Number.POSITIVE_INFINITY) <= untilMs) this.runNext();
@@ -57,8 +59,8 @@ export class FakeClock implements Clock {
 	}
 
 	/**
-	 * Like `advance`, but after each timer it lets promises settle, so that code that awaited the timer sees the time at which it
-	 * was woken. Everything that the code awaits must also be simulated.
+	 * Like `advance`, but after each timer it lets promises settle, so that code that awaited the timer sees the time at
+	 * which it was woken. Everything that the code awaits must also be simulated.
 	 */
 	async advanceAsync(ms: number): Promise<void> {
 		const untilMs = this.#nowMs + ms;

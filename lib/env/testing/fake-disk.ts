@@ -3,12 +3,12 @@ import type { AppendFile, Disk } from "../disk.ts";
 import type { Random } from "../random.ts";
 import { between } from "./fake-random.ts";
 
-/** The operations of the disk, in which a test can cause errors. */
+/** The disk operations into which a test can inject errors. */
 export type DiskOperation = "read" | "write" | "rename" | "open" | "append" | "sync" | "truncate" | "list" | "remove";
 
 interface File {
 	bytes: Uint8Array;
-	/** The part of the file that certainly survives a crash. */
+	/** The length of the part that is guaranteed to survive a crash. */
 	syncedSizeBytes: number;
 	/** Whether a crash leaves zeros at the end of the file (see `AppendFile.appendSynced`). */
 	hasReserve?: boolean;
@@ -18,8 +18,8 @@ interface File {
 const sectorSizeBytes = 512;
 
 /**
- * A disk in memory that guarantees only what `Disk` promises: a crash can remove unsynced data completely, partly, or with gaps.
- * Operations take no time unless `delay` delays them.
+ * An in-memory disk that guarantees only what `Disk` promises: a crash can lose unsynced data completely or partly, or
+ * leave gaps in it. Operations take no time unless the `delay` option is set.
  */
 export class FakeDisk implements Disk {
 	readonly #files = new Map<string, File>();
@@ -28,7 +28,7 @@ export class FakeDisk implements Disk {
 	#fault: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined;
 	readonly #inFlight = new Set<() => void>();
 	#crashed = false;
-	/** Writes that would make all files together larger than this fail with `ENOSPC`. */
+	/** Writes that would grow the total size of all files beyond this fail with `ENOSPC`. */
 	sizeBytesMax = Number.POSITIVE_INFINITY;
 
 	constructor(options: { readonly delay?: (operation: DiskOperation) => Promise<void> } = {}) {
@@ -36,20 +36,21 @@ export class FakeDisk implements Disk {
 	}
 
 	/**
-	 * Sets a function that is called before each operation and returns the error with which it fails, or undefined. Undefined as
-	 * argument ends this.
+	 * Installs a function that is called before each operation. It returns the error with which the operation should
+	 * fail, or undefined. Pass undefined to remove the function.
 	 */
 	plant(fault: ((operation: DiskOperation, path: string) => DiscoError | undefined) | undefined): void {
 		this.#fault = fault;
 	}
 
 	/**
-	 * Simulates a power failure. Operations of this object never resolve again. Returns the disk as it is after the restart;
-	 * `random` decides which of the unfinished and unsynced writes it contains.
+	 * Simulates a power failure. Operations of this object never resolve again. Returns the disk as it is after the
+	 * restart; `random` decides which of the unfinished and unsynced writes it contains.
 	 */
 	crash(random: Random): FakeDisk {
 		this.#crashed = true;
 		for (const effect of this.#inFlight) if (random.next() < 0.5) effect();
+
 		const found = new FakeDisk({ delay: this.#delay });
 		for (const [path, file] of this.#files) found.#files.set(path, whatIsLeft(file, random));
 		for (const dir of this.#dirs) found.#dirs.add(dir);
@@ -62,7 +63,7 @@ export class FakeDisk implements Disk {
 		return [...this.#files.keys()].sort();
 	}
 
-	/** Size of all files. */
+	/** The total size of all files. */
 	get sizeBytes(): number {
 		let sum = 0;
 		for (const { bytes } of this.#files.values()) sum += bytes.length;
@@ -70,12 +71,14 @@ export class FakeDisk implements Disk {
 	}
 
 	/**
-	 * Damages the synced part of a file, as a failing drive does: one bit changes, or a sector gets random content. Returns false if no byte of the
-	 * file is synced. `lastBytes` limits the damage's first byte to the end of the synced part.
+	 * Damages the synced part of a file as a failing drive would: either one bit flips, or a sector is filled with random
+	 * data. Returns false if no part of the file is synced. With `lastBytes`, the damage starts within that many bytes of
+	 * the end of the synced part.
 	 */
 	damage(path: string, random: Random, lastBytes = Number.POSITIVE_INFINITY): boolean {
 		const file = this.#files.get(normal(path));
 		if (file === undefined || file.syncedSizeBytes === 0) return false;
+
 		const at = between(random, Math.max(0, file.syncedSizeBytes - lastBytes), file.syncedSizeBytes - 1);
 		const bytes = file.bytes.slice();
 		if (random.next() < 0.5) bytes[at] = (bytes[at] as number) ^ (1 << between(random, 0, 7));
@@ -83,6 +86,7 @@ export class FakeDisk implements Disk {
 			const sectorBegin = at - (at % sectorSizeBytes);
 			bytes.set(random.bytes(Math.min(nextSector(at), file.syncedSizeBytes) - sectorBegin), sectorBegin);
 		}
+
 		file.bytes = bytes;
 		return true;
 	}
@@ -121,6 +125,7 @@ export class FakeDisk implements Disk {
 			this.#files.set(normal(path), existing);
 			return existing;
 		});
+
 		const run = <Value>(operation: DiskOperation, effect: () => Value) => this.#run(operation, path, effect);
 		const append = (pieces: readonly Uint8Array[]) =>
 			run("append", () => {
@@ -129,12 +134,14 @@ export class FakeDisk implements Disk {
 				file.hasReserve = false;
 				throw noSpace();
 			});
+
 		const sync = () => {
 			const sizeBytes = file.bytes.length;
 			return run("sync", () => {
 				file.syncedSizeBytes = Math.max(file.syncedSizeBytes, Math.min(sizeBytes, file.bytes.length));
 			});
 		};
+
 		return {
 			get sizeBytes() {
 				return file.bytes.length;
@@ -184,6 +191,7 @@ export class FakeDisk implements Disk {
 		if (this.#crashed) return new Promise(() => undefined);
 		const fault = this.#fault?.(operation, path);
 		if (fault !== undefined) throw fault;
+
 		const quietly = () => {
 			try {
 				effect();
@@ -191,6 +199,7 @@ export class FakeDisk implements Disk {
 				// The disk has crashed, so no caller can receive this error.
 			}
 		};
+
 		this.#inFlight.add(quietly);
 		await this.#delay(operation);
 		if (this.#crashed) return new Promise(() => undefined);
@@ -199,16 +208,18 @@ export class FakeDisk implements Disk {
 	}
 }
 
-/** Appends as much as `freeBytes` allows. Returns the number of bytes that are left over. */
+/** Appends as much as `freeBytes` allows. Returns the number of bytes that did not fit. */
 function appendTo(file: File, pieces: readonly Uint8Array[], freeBytes: number): number {
 	const sizeBytes = pieces.reduce((sum, piece) => sum + piece.length, 0);
 	const grown = new Uint8Array(file.bytes.length + sizeBytes);
+
 	grown.set(file.bytes);
 	let at = file.bytes.length;
 	for (const piece of pieces) {
 		grown.set(piece, at);
 		at += piece.length;
 	}
+
 	const left = Math.max(0, sizeBytes - freeBytes);
 	file.bytes = left === 0 ? grown : grown.slice(0, grown.length - left);
 	return left;
@@ -219,18 +230,20 @@ function noSpace(): DiscoError {
 }
 
 /**
- * Returns what remains of a file after a crash: the synced part and some of the rest, in which sectors can be missing (filled
- * with zeros) although later ones were written.
+ * Returns what remains of a file after a crash: the synced part and some of the rest, in which sectors can be missing
+ * (filled with zeros) although later ones were written.
  */
 function whatIsLeft({ bytes, syncedSizeBytes, hasReserve = false }: File, random: Random): File {
 	const cutAt = syncedSizeBytes + between(random, 0, bytes.length - syncedSizeBytes);
-	// Not random, so that a seed leads to the same events as on a disk that reserves nothing.
+	// This choice is not random, so that a seed produces the same events as on a disk that reserves nothing.
 	const reserves = hasReserve && cutAt % 3 > 0;
 	// A file that does not grow loses whole sectors only.
 	const left = bytes.slice(0, reserves && cutAt > syncedSizeBytes ? nextSector(cutAt) : cutAt);
+
 	const holes = random.next() < 0.5;
 	for (let from = syncedSizeBytes; holes && from < left.length; from = nextSector(from))
 		if (random.next() < 0.5) left.fill(0, from, Math.min(nextSector(from), left.length));
+
 	if (!reserves) return { bytes: left, syncedSizeBytes: left.length };
 	const reserved = new Uint8Array(left.length + 2 * sectorSizeBytes);
 	reserved.set(left);

@@ -2,7 +2,7 @@ import { DiscoError } from "../../errors.ts";
 import type { Clock } from "../clock.ts";
 import type { Address, Connection, DatagramSocket, Listener, Network } from "../network.ts";
 
-/** The conditions between two hosts. The methods are called for each packet. */
+/** The network conditions between two hosts. The methods are called for each packet. */
 export interface Weather {
 	/** Returns the delay in milliseconds of each copy that arrives; empty if the packet is lost. */
 	datagram(from: string, to: string): readonly number[];
@@ -13,9 +13,9 @@ export interface Weather {
 /** Everything arrives immediately and in order. */
 const fairWeather: Weather = { datagram: () => [0], stream: () => 0 };
 
-/** Pause before a chunk that could not be delivered is sent again. */
+/** The pause before an undelivered chunk is retried. */
 const streamRetryMs = 200;
-/** Number of unread bytes of a connection above which `write` waits. */
+/** `write` waits while a connection has more unread bytes than this. */
 const bufferedBytesMax = 64 * 1024;
 const ephemeralPortMin = 49_152;
 
@@ -27,8 +27,8 @@ interface Host {
 }
 
 /**
- * A network in memory between hosts that are named by their addresses. All delays come from the clock, and all randomness from
- * the weather.
+ * An in-memory network between hosts that are identified by their addresses. All delays run on the clock, and all
+ * randomness comes from the `Weather`.
  */
 export class FakeNetwork {
 	readonly #clock: Clock;
@@ -49,6 +49,7 @@ export class FakeNetwork {
 			nextPort: ephemeralPortMin,
 		};
 		for (const address of addresses) this.#hosts.set(address, host);
+
 		return {
 			bindDatagram: async (local, onPacket) => this.#bindDatagram(host, addresses, local, onPacket),
 			listen: async (local, onConnection) => this.#listen(host, addresses, local, onConnection),
@@ -74,6 +75,7 @@ export class FakeNetwork {
 		const local = take(host, host.datagramSockets, addresses, wanted);
 		host.datagramSockets.set(local.port, onPacket);
 		const isOpen = () => host.datagramSockets.get(local.port) === onPacket;
+
 		return {
 			local,
 			send: (packet, to) => {
@@ -97,6 +99,7 @@ export class FakeNetwork {
 	): Listener {
 		const local = take(host, host.listeners, addresses, wanted);
 		host.listeners.set(local.port, onConnection);
+
 		return {
 			local,
 			close: async () => {
@@ -108,6 +111,7 @@ export class FakeNetwork {
 	#connect(host: Host, from: string, to: Address, timeoutMs: number): Promise<Connection> {
 		return new Promise((resolve, reject) => {
 			const timeout = this.#clock.after(timeoutMs, () => reject(connectTimeout(to, timeoutMs)));
+
 			const attempt = () => {
 				const delayMs = this.#weather.stream(from, to.host);
 				const peer = this.#hosts.get(to.host);
@@ -129,6 +133,7 @@ export class FakeNetwork {
 		const delay = (from: string, to: string) => () => this.#weather.stream(from, to);
 		const there = new Pipe(this.#clock, delay(local.host, remote.host));
 		const back = new Pipe(this.#clock, delay(remote.host, local.host));
+
 		for (const pipe of [there, back]) {
 			host.connections.add(pipe);
 			peer.connections.add(pipe);
@@ -137,6 +142,7 @@ export class FakeNetwork {
 				peer.connections.delete(pipe);
 			};
 		}
+
 		return [connection(remote, there, back), connection(local, back, there)];
 	}
 }
@@ -157,7 +163,7 @@ function connection(remote: Address, outgoing: Pipe, incoming: Pipe): Connection
 class Pipe {
 	readonly #clock: Clock;
 	readonly #delayMs: () => number | undefined;
-	/** Chunks on their way, in order; null is the end of the stream. */
+	/** Chunks in transit, in order; null marks the end of the stream. */
 	readonly #travelling: (Uint8Array | null)[] = [];
 	readonly #arrived: (Uint8Array | null)[] = [];
 	#unreadBytes = 0;
@@ -166,7 +172,7 @@ class Pipe {
 	#broken = false;
 	#onArrival: () => void = () => undefined;
 	#onDrain: (() => void)[] = [];
-	/** Called when the end of the stream has arrived, so that the connection cannot break any more. */
+	/** Called when the end of the stream has arrived, after which the connection can no longer break. */
 	onDone: () => void = () => undefined;
 
 	constructor(clock: Clock, delayMs: () => number | undefined) {
@@ -176,9 +182,11 @@ class Pipe {
 
 	async write(bytes: Uint8Array): Promise<void> {
 		if (this.#broken || this.#ended) throw connectionLost();
+
 		this.#unreadBytes += bytes.length;
 		this.#travelling.push(bytes.slice());
 		this.#move();
+
 		if (this.#unreadBytes > bufferedBytesMax) await new Promise<void>((resolve) => this.#onDrain.push(resolve));
 		if (this.#broken) throw connectionLost();
 	}
@@ -207,6 +215,7 @@ class Pipe {
 				yield chunk;
 				continue;
 			}
+
 			if (this.#broken) throw connectionLost();
 			await new Promise<void>((resolve) => {
 				this.#onArrival = resolve;
@@ -218,9 +227,10 @@ class Pipe {
 		for (const resume of this.#onDrain.splice(0)) resume();
 	}
 
-	/** Delivers one chunk after the other to keep their order; a chunk that is not delivered is sent again. */
+	/** Delivers chunks one at a time to keep them in order. A chunk that cannot be delivered is retried. */
 	#move(): void {
 		if (this.#moving || this.#travelling.length === 0 || this.#broken) return;
+
 		this.#moving = true;
 		const delayMs = this.#delayMs();
 		this.#clock.after(delayMs ?? streamRetryMs, () => {
@@ -236,18 +246,20 @@ class Pipe {
 	}
 }
 
+/** Picks the local address for a new socket. Fails if the host does not have the address, or if the port is in use. */
 function take(host: Host, taken: Map<number, unknown>, addresses: readonly string[], wanted: Address): Address {
 	if (!addresses.includes(wanted.host)) {
 		const text = `${wanted.host}:${wanted.port}`;
 		throw new DiscoError("ADDRESS_NOT_AVAILABLE", `cannot listen on ${text}: this host has ${addresses.join(", ")}`);
 	}
+
 	const port = wanted.port === 0 ? host.nextPort++ : wanted.port;
 	if (taken.has(port)) throw new DiscoError("ADDRESS_IN_USE", `cannot listen on ${wanted.host}:${port}: it is in use`);
 	return { host: wanted.host, port };
 }
 
 function connectTimeout({ host, port }: Address, timeoutMs: number): DiscoError {
-	return new DiscoError("CONNECT_TIMEOUT", `${host}:${port} did not answer within ${timeoutMs} ms`, {
+	return new DiscoError("CONNECT_TIMEOUT", `${host}:${port} did not respond within ${timeoutMs} ms`, {
 		retryable: true,
 	});
 }

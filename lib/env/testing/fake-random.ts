@@ -1,6 +1,9 @@
 import type { Random } from "../random.ts";
 
-/** Returns a random generator in which the same seed always produces the same numbers (mulberry32). Do not use it for keys. */
+/**
+ * Returns a seeded random generator (mulberry32): the same seed always produces the same numbers. Do not use it for
+ * keys.
+ */
 export function fakeRandom(seed: number): Random {
 	let state = seed | 0;
 	const next = () => {
@@ -12,7 +15,7 @@ export function fakeRandom(seed: number): Random {
 	return { next, bytes: (count) => Uint8Array.from({ length: count }, () => Math.floor(next() * 256)) };
 }
 
-/** Returns a whole number from `low` to `high`, inclusive. */
+/** Returns an integer from `low` to `high`, inclusive. */
 export function between(random: Random, low: number, high: number): number {
 	return low + Math.floor(random.next() * (high - low + 1));
 }

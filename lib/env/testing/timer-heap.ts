@@ -3,14 +3,14 @@ export interface Pending {
 	readonly dueMs: number;
 	/** Creation order: if two timers are due at the same time, the one that was created first runs first. */
 	readonly order: number;
-	/** Replaced when the timer is cancelled, because it can keep much memory in use. */
+	/** Replaced when the timer is cancelled, because the closure can retain a lot of memory. */
 	callback: () => void;
 	cancelled: boolean;
 	/** The timer is running or has run, so it is too late to cancel it. */
 	taken: boolean;
 }
 
-/** A binary heap of timers with the next one first. Cancelled timers are skipped when they are due. */
+/** A binary heap of timers, earliest first. Cancelled timers are skipped when they are due. */
 export class TimerHeap {
 	readonly #heap: Pending[] = [];
 	#cancelled = 0;
@@ -23,12 +23,14 @@ export class TimerHeap {
 	push(timer: Pending): void {
 		const heap = this.#heap;
 		let at = heap.push(timer) - 1;
+
 		while (at > 0) {
 			const parent = (at - 1) >> 1;
 			if (!isBefore(timer, heap[parent] as Pending)) break;
 			heap[at] = heap[parent] as Pending;
 			at = parent;
 		}
+
 		heap[at] = timer;
 	}
 
@@ -60,6 +62,7 @@ export class TimerHeap {
 		const heap = this.#heap;
 		const last = heap.pop() as Pending;
 		if (heap.length === 0) return;
+
 		let at = 0;
 		for (;;) {
 			let child = 2 * at + 1;
@@ -69,12 +72,13 @@ export class TimerHeap {
 			heap[at] = heap[child] as Pending;
 			at = child;
 		}
+
 		heap[at] = last;
 	}
 }
 
 function nothing(): void {
-	// A cancelled timer.
+	// This replaces the callback of a cancelled timer.
 }
 
 function isBefore(a: Pending, b: Pending): boolean {

@@ -155,7 +155,7 @@ export const edgeEvents = {
 		renameSync(needed, `${needed}.away`);
 		const added = await addProtectedSite(system, machine);
 		await system.converges("the status reports it", async () =>
-			/refuses its new file/.test(`${await edge.problems()}`),
+			/rejected its new configuration/.test(`${await edge.problems()}`),
 		);
 		renameSync(`${needed}.away`, needed);
 

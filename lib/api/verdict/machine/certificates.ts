@@ -7,22 +7,26 @@ export interface CertificateFact {
 	readonly source: string;
 	readonly notBeforeMs: number;
 	readonly notAfterMs: number;
-	/** Whether a server shows it to other agents. */
+	/** Whether a server presents it to other agents. */
 	readonly isOfServer?: boolean;
 }
 
-/** Reads the first certificate of a PEM text. Throws if it has none. */
+/** Parses the first certificate in PEM data. Throws if there is no certificate. */
 export function certificateFact(source: string, pem: string | Buffer): CertificateFact {
 	return factOf(source, new X509Certificate(pem));
 }
 
 const handshakeMsMax = 2_000;
-/** On the server port, a client without a certificate sends this byte before the TLS handshake. With the usual one, the server would log a refusal. */
+
+/**
+ * On the server port, a client without a certificate sends this byte before the TLS handshake. With the usual TLS byte,
+ * the server would log a rejected connection.
+ */
 const tlsMark = 7;
 
 /**
- * Reads the certificate of a TLS port. `isServerPort` is true for the RPC port, where a first byte precedes the handshake. Returns
- * undefined if the port cannot be reached or does not use TLS.
+ * Reads the certificate that a TLS port presents. `isServerPort` is true for the RPC port, where a marker byte precedes
+ * the handshake. Returns undefined if the port is unreachable or does not use TLS.
  */
 export function servedCertificate(
 	host: string,
@@ -37,13 +41,15 @@ export function servedCertificate(
 		};
 		socket.setTimeout(handshakeMsMax, giveUp);
 		socket.on("error", giveUp);
+
 		socket.once("connect", () => {
 			if (isServerPort) socket.write(Uint8Array.of(tlsMark));
-			// Accept certificates that are not trusted, because only their dates are read.
+
+			// Accept untrusted certificates, because only their dates are read.
 			const secure = connectTls({ socket, rejectUnauthorized: false }, () => {
 				const certificate = secure.getPeerX509Certificate();
 				resolve(certificate && { ...factOf(source, certificate), isOfServer: isServerPort });
-				// The server must get the end of the handshake, or it logs a failure.
+				// Close gracefully, because the server logs a failure unless it receives the end of the handshake.
 				secure.resume().end();
 			});
 			secure.on("error", giveUp);

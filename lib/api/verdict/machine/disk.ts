@@ -1,6 +1,6 @@
 import { access, constants, stat, statfs } from "node:fs/promises";
 
-/** The data folder, as this process sees it. It is unknown if the agent runs on another machine. */
+/** The state of the data directory, as this process sees it. It is unknown if the agent runs on another machine. */
 export interface DiskFact {
 	readonly dir: string;
 	readonly freeBytes: number;
@@ -15,6 +15,7 @@ export async function diskOf(dir: string): Promise<DiskFact | undefined> {
 	try {
 		const { bavail, bsize, files, ffree } = await statfs(dir);
 		const { mode } = await stat(dir);
+
 		return {
 			dir,
 			freeBytes: bavail * bsize,

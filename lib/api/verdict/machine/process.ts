@@ -10,22 +10,27 @@ export interface ProcessFact {
 	readonly openFilesMax: number;
 }
 
-/** Reads the process that has locked a data folder. Returns undefined if the agent runs on another machine or has no such folder. */
+/**
+ * Inspects the process that has locked a data directory. Returns undefined if the agent runs on another machine or has
+ * no data directory.
+ */
 export async function processOf(dataDir: string): Promise<ProcessFact | undefined> {
 	try {
 		const holder = parseFirstJson(await readFile(join(dataDir, "lock"), "utf8"));
 		if (!isObject(holder) || holder.get("host") !== hostname()) return undefined;
+
 		const pid = Number(holder.get("pid"));
 		const limits = await readFile(`/proc/${pid}/limits`, "utf8");
 		const [, soft] = /^Max open files\s+(\d+|unlimited)/m.exec(limits) ?? [];
 		if (soft === undefined) return undefined;
+
 		return {
 			pid,
 			openFiles: (await readdir(`/proc/${pid}/fd`)).length,
 			openFilesMax: soft === "unlimited" ? Number.POSITIVE_INFINITY : Number(soft),
 		};
 	} catch {
-		// Another machine, another user, or a system without /proc: nothing is known.
+		// The process belongs to another machine or user, or the system has no /proc.
 		return undefined;
 	}
 }

@@ -9,29 +9,31 @@ export const accessRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			? [
 					failure(
 						"scripts-open",
-						"every machine that reaches the HTTP API can run commands here: enable_script_checks is on, the API does not listen on loopback alone, and ACLs do not deny by default",
+						"any machine that can reach the HTTP API can run commands here: enable_script_checks is on, the API is not restricted to loopback, and ACLs do not deny by default",
 						"set enable_local_script_checks instead, which allows scripts only in configuration files",
 					),
 				]
 			: [],
+
 	(facts) =>
 		facts.remoteExec && isOpen(facts)
 			? [
 					failure(
 						"remote-exec-open",
-						"every machine that reaches the HTTP API can run commands on all agents that allow disco exec: disable_remote_exec is false, the API does not listen on loopback alone, and ACLs do not deny by default",
+						"any machine that can reach the HTTP API can run commands on all agents that allow disco exec: disable_remote_exec is false, the API is not restricted to loopback, and ACLs do not deny by default",
 						'set disable_remote_exec = true, or client_addr = "127.0.0.1"',
 					),
 				]
 			: [],
+
 	(facts) => {
 		const reached = publicAddresses(facts);
 		return reached.length > 0 && isOpen(facts)
 			? [
 					warning(
 						"api-open",
-						`the HTTP API listens on the public address ${reached[0]}, and ACLs do not deny by default: unless a firewall is in front, everybody can change services and keys`,
-						'set client_addr = "127.0.0.1", or let only your networks write: http_config { allow_write_http_from = ["10.0.0.0/8"] }',
+						`the HTTP API listens on the public address ${reached[0]}, and ACLs do not deny by default: unless a firewall protects it, anyone can change services and keys`,
+						'set client_addr = "127.0.0.1", or allow writes only from your networks: http_config { allow_write_http_from = ["10.0.0.0/8"] }',
 					),
 				]
 			: [];

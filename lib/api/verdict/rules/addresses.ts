@@ -1,6 +1,9 @@
 import { BlockList, isIP, isIPv6 } from "node:net";
 
-/** Returns whether only this machine can reach the address. Accepts `127.0.0.1`, `tcp://127.0.0.1:8500` and `unix://` paths. */
+/**
+ * Returns whether only this machine can reach the address. Accepts `127.0.0.1`, `tcp://127.0.0.1:8500` and `unix://`
+ * paths.
+ */
 export function isLoopback(address: string): boolean {
 	if (address.startsWith("unix://")) return true;
 	const host = hostOf(address);
@@ -31,7 +34,7 @@ for (const [network, prefix] of [
 ] as const)
 	inner.addSubnet(network, prefix, "ipv6");
 
-/** Returns whether the internet may reach the address. */
+/** Returns whether the address may be reachable from the internet. */
 export function isPublic(address: string): boolean {
 	const host = hostOf(address);
 	const version = isIP(host);

@@ -6,19 +6,27 @@ import { about, type Found, failure, warning } from "../found.ts";
 
 type Pool = Pick<Facts, "node" | "members" | "leader">;
 
-/** A backup counts as old after two intervals and this time, which saving it may take. */
+/**
+ * A backup counts as old after two intervals plus this grace period, which allows for the time it takes to save one.
+ */
 const graceMs = 60_000;
 
 function aliveMembers({ members }: Pool) {
 	return members.filter(({ Status }) => Status === 1);
 }
 
-/** Returns the incarnation that the queried agent uses. If the token hides the agent, that of another member stands for it. */
+/**
+ * Returns the incarnation that the queried agent uses. If the token cannot see that agent, another member's incarnation
+ * is used instead.
+ */
 export function ownIncarnation({ members, node }: Omit<Pool, "leader">): number {
 	return incarnationOf((members.find(({ Name }) => Name === node) ?? members[0])?.Tags ?? {});
 }
 
-/** Returns the servers that make backups, the one with the newest first. The files of a server that is not alive may be lost. */
+/**
+ * Returns the live servers that make backups, newest backup first. Other servers are ignored, because their files may
+ * be lost.
+ */
 function backupsOf(facts: Pool, nowMs: number) {
 	const own = ownIncarnation(facts);
 	return aliveMembers(facts)
@@ -26,6 +34,7 @@ function backupsOf(facts: Pool, nowMs: number) {
 		.flatMap(({ Name: name, Addr: host, Tags: tags }) => {
 			const state = backupStateOf(tags);
 			if (state === undefined) return [];
+
 			const leads = [`${host}:${tags["port"]}`, `[${host}]:${tags["port"]}`].includes(facts.leader);
 			return [{ ...state, name, leads, newestMs: isFromFuture(state.newestMs, nowMs) ? 0 : state.newestMs }];
 		})
@@ -35,6 +44,7 @@ function backupsOf(facts: Pool, nowMs: number) {
 export function backupOverview(facts: Pool, nowMs: number): Pick<VerdictOverview, "MakesBackups" | "Backup"> {
 	const [newest] = backupsOf(facts, nowMs);
 	if (newest === undefined || newest.newestMs === 0) return { MakesBackups: newest !== undefined, Backup: null };
+
 	const ageSeconds = Math.max(0, Math.round((nowMs - newest.newestMs) / 1000));
 	return {
 		MakesBackups: true,
@@ -46,6 +56,7 @@ function backups(facts: Pool, nowMs: number): readonly Found[] {
 	const servers = backupsOf(facts, nowMs);
 	const [newest] = servers;
 	if (newest === undefined) return [];
+
 	const found = servers
 		.filter(({ failed }) => failed !== "")
 		.map(({ name, failed }) =>
@@ -53,24 +64,26 @@ function backups(facts: Pool, nowMs: number): readonly Found[] {
 				"backup-failed",
 				failed === "save"
 					? `${name} failed to save a backup`
-					: `backup.command failed on ${name}, so the newest backup is only there`,
-				`the log of ${name} has the reason (agent.backup); the server tries again every minute`,
+					: `backup.command failed on ${name}, so the newest backup exists only on that server`,
+				`look for agent.backup in the log on ${name}; the server retries every minute`,
 				about("node", name),
 			),
 		);
+
 	const leader = servers.find(({ leads }) => leads);
 	const ageMs = nowMs - newest.newestMs;
-	// A leader that has none yet saves one within seconds, or reports why it cannot.
+	// A leader without a backup saves one within seconds, or reports why it cannot.
 	const isOld =
 		newest.newestMs === 0
 			? leader === undefined && facts.leader !== ""
 			: ageMs > 2 * (leader ?? newest).intervalMs + graceMs;
 	if (!isOld) return found;
+
 	const text = newest.newestMs === 0 ? "no server has a backup" : `the newest backup is ${duration(ageMs)} old`;
 	const advice =
 		leader === undefined
 			? "only the leader saves backups; set backup { enabled = true } on every server"
-			: `look for agent.backup in the log of ${leader.name}; disco snapshot save FILE saves one now`;
+			: `look for agent.backup in the log on ${leader.name}; disco snapshot save FILE saves one now`;
 	return [...found, warning("backup-old", text, advice)];
 }
 
@@ -81,6 +94,7 @@ function twoIncarnations(facts: Pool): readonly Found[] {
 	const alive = aliveIncarnations(members);
 	const own = ownIncarnation(facts);
 	if ([...alive.keys()].every((each) => each === own)) return [];
+
 	const clientsOf = (incarnation: number) =>
 		members.filter(({ tags }) => tags["role"] !== "consul" && incarnationOf(tags) === incarnation).length;
 	const groups = [...alive]
@@ -88,10 +102,11 @@ function twoIncarnations(facts: Pool): readonly Found[] {
 		.map(
 			([each, names]) => `${incarnationName(each)} (servers: ${names.join(", ")}; client agents: ${clientsOf(each)})`,
 		);
+
 	return [
 		failure(
 			"two-incarnations",
-			`servers with different data belong to this cluster, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${incarnationName(own)}`,
+			`this cluster has servers with different data, because a backup was restored. Running: ${groups.join(" and ")}. This agent uses only ${incarnationName(own)}`,
 			"save a snapshot of each incarnation, and stop the servers of the one that you do not want.\nClient agents move to a restored cluster when their own servers are gone, unless both ran side by side for two minutes; they never move back. Those that do not move have to join again (docs/operate/lost-machine.md#two-incarnations)",
 		),
 	];

@@ -3,36 +3,37 @@ import type { Facts } from "../facts.ts";
 import { about, type Found, failure, warning } from "../found.ts";
 
 const alive = 1;
+
 export const diskAdvice =
 	"remove other files (old logs, images) or enlarge the disk. Do not remove files of the data directory";
 const memoryAdvice =
-	"delete keys or services, or restart one server after the other with more memory (docs/operate/capacity.md)";
+	"delete keys or services, or restart the servers one at a time with more memory (docs/operate/capacity.md)";
 
-/** Rules about the faults and the memory that servers announce in gossip, so that every agent knows them. */
+/** Rules about the failures and memory usage that servers announce through gossip, where every agent can see them. */
 export const conditionRules: readonly ((facts: Facts) => readonly Found[])[] = [
 	(facts) =>
 		livingServers(facts).flatMap(({ Name, Tags }) => {
 			const found = faultOf(Name, Tags[conditionTags.fault], facts);
 			return found === undefined ? [] : { ...found, ...about("node", Name) };
 		}),
+
 	(facts) => {
 		const servers = livingServers(facts);
 		const percent = Math.max(0, ...servers.map(({ Tags }) => Number(Tags[conditionTags.state]) || 0));
 		if (percent < stateWarningPercent) return [];
+
 		const [smallest] = servers
 			.map(({ Name, Tags }) => ({ name: Name, bytes: Number(Tags[conditionTags.quota]) }))
 			.filter(({ bytes }) => bytes > 0)
 			.sort((a, b) => a.bytes - b.bytes);
-		const quota = `its quota${smallest === undefined ? "" : ` (${Math.round(smallest.bytes / 1024 ** 2)} MiB on ${smallest.name})`}`;
-		return percent >= 100
-			? [
-					failure(
-						"state-full",
-						`the state has reached ${quota}, so the leader refuses writes that grow it`,
-						memoryAdvice,
-					),
-				]
-			: [warning("state-large", `the state uses more than ${percent}% of ${quota}`, memoryAdvice)];
+		const size = smallest === undefined ? "" : ` (${Math.round(smallest.bytes / 1024 ** 2)} MiB on ${smallest.name})`;
+		const quota = `its quota${size}`;
+
+		if (percent >= 100) {
+			const text = `the state has reached ${quota}, so the leader rejects writes that would grow it`;
+			return [failure("state-full", text, memoryAdvice)];
+		}
+		return [warning("state-large", `the state uses more than ${percent}% of ${quota}`, memoryAdvice)];
 	},
 ];
 
@@ -53,6 +54,7 @@ function faultOf(
 	{ node, etcd, isLogStopped, leader }: Facts,
 ): Found | undefined {
 	if (fault === undefined) return undefined;
+
 	if (fault === "disk-full")
 		return failure("disk-full", `server ${name} cannot write: no space is left on its disk`, diskAdvice);
 	if (fault === "disk-low")
@@ -61,16 +63,23 @@ function faultOf(
 			`server ${name} has less than ${freeBytesMin / 1024 ** 2} MiB left on its disk`,
 			diskAdvice,
 		);
-	// Other rules report these faults of the queried server with more details.
-	if (name === node && (fault === "log-failed" ? isLogStopped && leader === "" : etcd !== undefined)) return undefined;
-	const details = `run disco doctor on ${name}, and look at its log`;
+
+	// Other rules report these failures in more detail for the queried server.
+	const isReportedElsewhere = fault === "log-failed" ? isLogStopped && leader === "" : etcd !== undefined;
+	if (name === node && isReportedElsewhere) return undefined;
+
+	const details = `run disco doctor on ${name} and check its log`;
 	if (fault === "etcd-full")
 		return failure("etcd-no-space", `server ${name} cannot write: etcd is out of space`, details);
 	if (fault === "etcd-unreachable")
-		return failure("etcd-unreachable", `server ${name} cannot write: etcd does not answer it, or refuses it`, details);
+		return failure(
+			"etcd-unreachable",
+			`server ${name} cannot write: etcd is not responding or is rejecting its requests`,
+			details,
+		);
 	return failure(
 		"server-stopped",
-		`server ${name} cannot write: it stopped its log`,
-		"its log file says why, for example a disk that can only be read. Remove the cause, then restart the server with its data directory",
+		`server ${name} cannot write: it has stopped its replicated log`,
+		"its log file shows the cause, such as a read-only disk. Fix the cause, then restart the server with its data directory",
 	);
 }

@@ -12,7 +12,10 @@ const codes = {
 
 interface Health {
 	readonly found: readonly Found[];
-	/** The problems that exceed the limit. They are not built, so that 100,000 failing services cost little time. */
+	/**
+	 * Counts the problems that exceed the limit. They are never built, which keeps the rule fast even with 100,000
+	 * failing services.
+	 */
 	readonly leftOut: Verdict["Counts"];
 	readonly share: VerdictOverview["Healthy"]["Services"];
 }
@@ -20,8 +23,10 @@ interface Health {
 /** Returns one problem for each service that is not healthy, including those that were lost with a server. */
 export function healthProblems({ summaries, lostServers }: Pick<Facts, "summaries" | "lostServers">): Health {
 	if (summaries === undefined || !hasCounts(summaries)) return { found: [], leftOut: {}, share: null };
+
 	const lost = "error" in lostServers ? [] : lostServers;
 	const reduced = new Set(lost.flatMap(({ Services }) => Services));
+
 	const counts = { DOWN: 0, degraded: 0, maint: 0, healthy: 0 };
 	const leftOut: Partial<Record<ProblemCode, number>> = {};
 	const listed: ServiceCounts[] = [];
@@ -35,6 +40,7 @@ export function healthProblems({ summaries, lostServers }: Pick<Facts, "summarie
 			if (state !== "healthy") leftOut[codes[state]] = counts[state] - problemsPerCodeMax;
 		}
 	}
+
 	const rows = rowsOf(listed, lost);
 	return {
 		found: rows.flatMap(problemOf),
@@ -46,6 +52,7 @@ export function healthProblems({ summaries, lostServers }: Pick<Facts, "summarie
 function problemOf(row: ServiceRow): readonly Found[] {
 	const { name, state, servingCount, instanceCount, changedMs, cause, isOnlyReduced } = row;
 	if (state === "healthy") return [];
+
 	const words = { DOWN: "is down", degraded: "is degraded", maint: "has instances in maintenance" }[state];
 	return [
 		(state === "DOWN" ? failure : warning)(

@@ -4,30 +4,40 @@ import { about, type Found, failure, joinHint, warning } from "../found.ts";
 import { shellWord } from "../shell-word.ts";
 
 const namesMax = 10;
-const unknownAdvice = "try again; with access control, use a token with operator:read";
+const unknownAdvice = "try again; if ACLs are enabled, use a token with operator:read";
 
-/** Reports a failed request for the servers or their health, because all other rules then see none. Without a leader, `no-leader` is the cause. */
+/**
+ * Reports a failed request for the servers or their health, because the other rules then see no servers at all. Without
+ * a leader, `no-leader` reports the cause instead.
+ */
 export function unknownServers({ serversError, servers, lostServers: lost, leader }: Facts): readonly Found[] {
 	if (leader === "") return [];
+
 	if (serversError === undefined) {
 		const unknown = servers
 			.filter(({ isAlive, isHealthy }) => isAlive && isHealthy === undefined)
 			.map(({ name }) => name);
-		// `lostServers` has the same advice.
+
+		// If the request for the lost servers failed too, `lostServers` already gives the same advice.
 		if (unknown.length === 0 || "error" in lost) return [];
 		return [warning("servers-unknown", `the leader did not report the health of ${unknown.join(", ")}`, unknownAdvice)];
 	}
+
 	return [warning("servers-unknown", `failed to read the list of servers: ${serversError}`, unknownAdvice)];
 }
 
-/** Reports the failed servers that autopilot removed. All other facts look as if these servers and their services had never existed. */
+/**
+ * Reports the failed servers that autopilot removed. In all other facts, these servers and their services appear never
+ * to have existed.
+ */
 export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }: Facts): readonly Found[] {
 	if ("error" in all) {
-		// `unknownServers` has the same advice, and without a leader, `no-leader` is the cause.
+		// `unknownServers` already gives the same advice. Without a leader, `no-leader` reports the cause.
 		if (serversError !== undefined || leader === "") return [];
-		const text = `failed to ask the leader whether servers were lost: ${all.error}`;
+		const text = `failed to get the list of lost servers from the leader: ${all.error}`;
 		return [warning("servers-unknown", text, unknownAdvice)];
 	}
+
 	return all.map((lost) =>
 		(lost.Instances === 0 ? warning : failure)(
 			"server-lost",
@@ -37,7 +47,7 @@ export function lostServers({ lostServers: all, isOnEtcd, serversError, leader }
 			{
 				...about("node", lost.Name),
 				Since: lost.Removed,
-				Reason: `No answer, so it was removed${instancesText(lost)}`,
+				Reason: `Stopped responding and was removed${instancesText(lost)}`,
 			},
 		),
 	);

@@ -6,91 +6,69 @@ import { shellWord } from "../shell-word.ts";
 import { announcesFullDisk, diskAdvice } from "./condition-rules.ts";
 
 const freeFilesMin = 1_000;
-/** Smallest limit for open files that causes no warning. A few hundred clients with blocking queries would exhaust a lower one. */
+/**
+ * The lowest open-file limit that causes no warning. A few hundred clients with blocking queries would exhaust a lower
+ * one.
+ */
 const openFilesMin = 4_096;
 const openFilesShareMax = 0.8;
 export const certificateLeftMsMin = 14 * 24 * 3_600_000;
-const renewal = "make a new one (disco tls cert create), put it in place of the old one and run disco reload";
+const renewal = "create a new certificate (disco tls cert create), replace the old one with it, and run disco reload";
 
 /** Rules about the agent's machine, its DNS and certificates. */
 export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly Found[])[] = [
 	({ notifyFailures = [] }) => notifyFailures.map((text) => warning("notify-failed", text, "disco notify test")),
+
 	({ dns, node, domain, leader, deniesByDefault, revision }) => {
 		if (dns === "silent")
 			return [
 				failure(
 					"dns-silent",
-					"the agent's DNS does not answer",
-					"look for a firewall on its UDP port, and at dns in ports and addresses",
+					"the agent's DNS is not responding",
+					"check whether a firewall blocks its UDP port, and check the ports.dns and addresses.dns settings",
 				),
 			];
+
 		if (dns === "unknown" && leader !== "" && deniesByDefault) {
-			// Consul's agents have no token only for DNS.
+			// Consul agents have no dedicated DNS token.
 			const token = revision.startsWith("disco") ? "dns" : "default";
 			return [
 				warning(
 					"dns-denied",
-					"DNS finds nothing, because the agent has no token that may read nodes and services",
-					`disco acl token create -templated-policy builtin/dns creates one; write its SecretID to a file and run disco acl set-agent-token ${token} @FILE`,
+					"DNS lookups find nothing, because the agent has no token that can read nodes and services",
+					`create a token with disco acl token create -templated-policy builtin/dns, write its SecretID to a file, and run disco acl set-agent-token ${token} @FILE`,
 				),
 			];
 		}
+
 		// Without a leader, no-leader already reports the cause.
 		if (dns === "unknown" && leader !== "")
 			return [
 				failure(
 					"dns-node-unknown",
-					`the agent's DNS address does not know ${node}.node.${domain}`,
-					"look whether another program answers there (ss -lunp), and in the agent's log for what keeps it from registering its node",
+					`the server at the agent's DNS address cannot resolve ${node}.node.${domain}`,
+					"check whether another program is listening there (ss -lunp), and check the agent's log to see why it cannot register its node",
 				),
 			];
 		return [];
 	},
+
 	({ resolver, domain }) =>
 		resolver === undefined || resolver.answer === "found"
 			? []
 			: [
 					warning(
 						"dns-not-forwarded",
-						`the resolver ${resolver.address} does not forward questions for ${domain} to the agent (${resolver.answer})`,
-						`forward ${domain} to the agent's DNS port: a server line of dnsmasq, a stub-zone of unbound, or Domains of systemd-resolved`,
+						`the resolver ${resolver.address} does not forward queries for ${domain} to the agent (${resolver.answer})`,
+						`forward ${domain} to the agent's DNS port: use a server line in dnsmasq, a stub-zone in unbound, or Domains in systemd-resolved`,
 					),
 				],
-	({ disk, members, node }) => {
-		if (disk === undefined) return [];
-		const { dir, freeBytes, freeFiles, isWritable, mode } = disk;
-		const room =
-			freeBytes < freeBytesMin
-				? `${Math.floor(freeBytes / 1024 / 1024)} MiB`
-				: freeFiles !== undefined && freeFiles < freeFilesMin
-					? `room for ${freeFiles} files`
-					: undefined;
-		return [
-			...(room === undefined || announcesFullDisk({ members }, node)
-				? []
-				: [failure("disk-full", `${dir} has ${room} left; an agent that cannot write stops`, diskAdvice)]),
-			...(isWritable
-				? []
-				: [
-						failure(
-							"folder-unwritable",
-							`this user cannot write to ${dir}`,
-							"run disco doctor as the agent's user; if the agent cannot write either, make it the directory's owner (chown)",
-						),
-					]),
-			...((mode & 0o022) === 0
-				? []
-				: [
-						warning(
-							"folder-open",
-							`other users may write to ${dir} (mode ${mode.toString(8)})`,
-							`chmod 700 ${shellWord(dir)}`,
-						),
-					]),
-		];
-	},
+
+	diskProblems,
+
 	({ process }) => {
 		if (process === undefined) return [];
+
 		const { openFiles, openFilesMax } = process;
 		const isNearlyFull = openFiles > openFilesMax * openFilesShareMax;
 		return openFilesMax < openFilesMin || isNearlyFull
@@ -103,9 +81,41 @@ export const machineRules: readonly ((facts: Facts, nowMs: number) => readonly F
 				]
 			: [];
 	},
+
 	({ certificates }, nowMs) => certificates.flatMap((certificate) => certificateProblems(certificate, renewal, nowMs)),
 ];
 
+function diskProblems({ disk, members, node }: Facts): readonly Found[] {
+	if (disk === undefined) return [];
+	const { dir, isWritable, mode } = disk;
+	const problems: Found[] = [];
+
+	const room = describeLowSpace(disk);
+	if (room !== undefined && !announcesFullDisk({ members }, node))
+		problems.push(failure("disk-full", `${dir} has ${room} left; the agent stops if it cannot write`, diskAdvice));
+
+	if (!isWritable) {
+		const advice =
+			"run disco doctor as the agent's user; if the agent cannot write either, make it the directory's owner (chown)";
+		problems.push(failure("folder-unwritable", `this user cannot write to ${dir}`, advice));
+	}
+
+	if ((mode & 0o022) !== 0) {
+		const text = `other users may write to ${dir} (mode ${mode.toString(8)})`;
+		problems.push(warning("folder-open", text, `chmod 700 ${shellWord(dir)}`));
+	}
+
+	return problems;
+}
+
+/** Describes the remaining space if the disk is nearly full. Otherwise returns undefined. */
+function describeLowSpace({ freeBytes, freeFiles }: NonNullable<Facts["disk"]>): string | undefined {
+	if (freeBytes < freeBytesMin) return `${Math.floor(freeBytes / 1024 / 1024)} MiB`;
+	if (freeFiles !== undefined && freeFiles < freeFilesMin) return `room for ${freeFiles} files`;
+	return undefined;
+}
+
+/** Reports a certificate that has expired, is not valid yet, or expires soon. */
 export function certificateProblems(
 	{ source, notBeforeMs, notAfterMs }: CertificateFact,
 	renew: string,
@@ -113,16 +123,14 @@ export function certificateProblems(
 ): readonly Found[] {
 	if (notAfterMs <= nowMs) {
 		const since = { Since: new Date(notAfterMs).toISOString() };
-		return [failure("certificate-expired", `${source} has been invalid since ${date(notAfterMs)}`, renew, since)];
+		return [failure("certificate-expired", `${source} expired on ${date(notAfterMs)}`, renew, since)];
 	}
+
 	if (notBeforeMs > nowMs)
 		return [
-			failure(
-				"certificate-early",
-				`${source} is not valid before ${date(notBeforeMs)}`,
-				"look at this machine's clock",
-			),
+			failure("certificate-early", `${source} is not valid before ${date(notBeforeMs)}`, "check this machine's clock"),
 		];
+
 	return notAfterMs - nowMs < certificateLeftMsMin
 		? [warning("certificate-expires", `${source} is valid only until ${date(notAfterMs)}`, renew)]
 		: [];

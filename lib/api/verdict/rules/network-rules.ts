@@ -6,18 +6,23 @@ import { shellWord } from "../shell-word.ts";
 /** Rules about Docker's networks. */
 export const networkRules: readonly ((facts: Pick<Facts, "services">) => readonly Found[])[] = [unconnectedNetworks];
 
-/** Returns one problem for each network that the registrator has marked, because one command mends all of its services. */
+/**
+ * Returns one problem for each network that the registrator has marked as unconnected, because one command fixes all of
+ * its services.
+ */
 function unconnectedNetworks({ services }: Pick<Facts, "services">): readonly Found[] {
 	const byCommand = new Map<string, { readonly network: string; readonly names: Set<string> }>();
 	for (const { Service, Meta } of services) {
 		const network = Meta?.[unconnectedKeys.network];
 		const balancer = Meta?.[unconnectedKeys.balancer];
 		if (network === undefined || balancer === undefined) continue;
+
 		const command = `docker network connect ${shellWord(network)} ${shellWord(balancer)}`;
 		const found = byCommand.get(command) ?? { network, names: new Set() };
 		found.names.add(Service);
 		byCommand.set(command, found);
 	}
+
 	return [...byCommand].map(([command, { network, names }]) =>
 		failure(
 			"network-not-connected",

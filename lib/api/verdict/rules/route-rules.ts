@@ -20,7 +20,7 @@ function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Fo
 		routes.flatMap(({ Address, State }) => (State === "ok" || State === "degraded" ? Address : [])),
 	);
 
-	// HAProxy serves a moment before its balancer knows that. The balancer's own problem covers that time.
+	// HAProxy starts serving shortly before its balancer notices. The balancer's own problem covers that period.
 	const isStarting = balancers.some(
 		(balancer) => isToolStarting(balancer, nowMs) && balancer.Problems?.some(({ Code }) => Code === "balancer-down"),
 	);
@@ -28,12 +28,12 @@ function routeProblems({ routes, balancers }: Facts, nowMs: number): readonly Fo
 	return failing.map((route) => routeProblem(route, served.has(route.Address)));
 }
 
-/** `isServed`: this or another service answers at the address. */
+/** Describes a route's problem. `isServed` is true if this service or another one responds at the route's address. */
 function routeProblem(
 	{ Address, Service, Project = "-", State, Ready, Total, Problems, Cause, Since }: MergedRoute,
 	isServed: boolean,
 ): Found {
-	const [reason = "it does not work"] = Problems;
+	const [reason = "it is not working"] = Problems;
 	const project = Project === "-" ? "" : ` in project ${Project}`;
 	const route = `${Address === "" ? "a route" : `route ${Address}`} of service ${Service}${project}`;
 	const advice = `disco routes${Address === "" ? "" : ` ${shellWord(Address)}`}`;
@@ -41,31 +41,37 @@ function routeProblem(
 	// `disco status` shows only the address and `Reason`, and several projects can have one address.
 	const whose = project && ` (service ${Service}${project})`;
 	const isVacant = Cause === "no-instance" && Total === 0;
-	const hint = isVacant ? `; if that is on purpose, run disco routes remove ${shellWord(Address)}` : "";
+	const hint = isVacant ? `; if this is intentional, run disco routes remove ${shellWord(Address)}` : "";
 	const more = {
 		...about("route", Address),
 		Reason: reason + whose + hint,
 		Instances: { Ready, Total },
 		...(Since && { Since }),
 	};
-	// With blue and green, one version always waits for the reservation.
+
+	// In a blue-green setup, one version is always waiting for the reservation.
 	if (Cause === "reserved" && isServed)
 		return warning("route-degraded", `${route} is not in use: ${reason}`, advice, more);
 	if (State === "refused") return failure("route-refused", `${route} is refused: ${reason}`, advice, more);
 	if (State === "down") return failure("route-down", `${route} is down: ${reason}`, advice, more);
-	// The route answers, and the problem of its service or container has the reason.
+
+	// The route still responds, and the problem reported for its service or container already gives the reason.
 	const detail = (Cause === "check-failing" || isCrashCode(Cause)) && { IsDetail: true as const };
 	return warning("route-degraded", `${route} has a problem: ${reason}`, advice, { ...more, ...detail });
 }
 
-/** The balancer renews other certificates itself, and reports it if that fails. */
+/**
+ * Reports expired certificates, and certificate files that expire soon. The balancer renews other certificates itself,
+ * and reports any failure to do so.
+ */
 function routeCertificate({ Address, State, Certificate }: MergedRoute, nowMs: number): readonly Found[] {
 	if (Certificate === undefined || State === "down" || State === "refused") return [];
 
-	// Balancers up to 0.5.0 call a route with an expired certificate only degraded.
+	// Balancers up to 0.5.0 report a route with an expired certificate as merely degraded.
 	const notAfterMs = Date.parse(Certificate.NotAfter);
 	const isFile = Certificate.Source === "file";
-	if (!(notAfterMs <= nowMs || (isFile && State === "ok"))) return [];
+	const isExpired = notAfterMs <= nowMs;
+	if (!isExpired && !(isFile && State === "ok")) return [];
 
 	const renew = isFile
 		? "replace its file in the balancer's certificate directory"
@@ -75,30 +81,35 @@ function routeCertificate({ Address, State, Certificate }: MergedRoute, nowMs: n
 	);
 }
 
-/** Finds services that have routes in their labels, but not in the report of a balancer. */
+/** Finds services whose labels declare routes that no balancer reports. */
 function unreportedRoutes(facts: Facts, nowMs: number): readonly Found[] {
 	const { summaries = [], balancers, routes, knowsAllTools, startedAgoMs } = facts;
 	if (!knowsAllTools || balancers.some(({ Ready, RoutesLeftOut = 0 }) => !Ready || RoutesLeftOut > 0)) return [];
+
 	const reported = new Set(routes.map(({ Service }) => Service.toLowerCase()));
 	const missing = summaries.filter(({ Name, HasRoutes }) => HasRoutes === true && !reported.has(Name.toLowerCase()));
 	if (missing.length === 0) return [];
+
 	const names = missing.slice(0, namesMax).map(({ Name }) => Name);
 	const more = missing.length > namesMax ? ` and ${missing.length - namesMax} more` : "";
 	const services = `${missing.length === 1 ? "service" : "services"} ${names.join(", ")}${more}`;
+
 	if (balancers.length > 0) {
-		const advice = "if this lasts, look in the balancer's log, and check that its token may read these services";
+		const advice = "if this persists, check the balancer's log, and make sure that its token can read these services";
 		const isNew = balancers.some((balancer) => isToolStarting(balancer, nowMs));
 		return [
 			warning(isNew ? "starting" : "route-missing", `no balancer has read the routes of ${services} yet`, advice),
 		];
 	}
+
 	if (startedAgoMs < balancerStartMsMax)
 		return [warning("starting", `no balancer has reported the routes of ${services} yet`, "try again in a moment")];
+
 	return [
 		failure(
 			"balancer-missing",
-			`no balancer reports, so the routes of ${services} are probably not served`,
-			'if a balancer should run, its log says why it ended (docker logs disco). "disco-template balancer" starts one',
+			`no balancer is reporting, so the routes of ${services} are probably not being served`,
+			'if a balancer should be running, its log says why it exited (docker logs disco). To start one, run "disco-template balancer"',
 		),
 	];
 }

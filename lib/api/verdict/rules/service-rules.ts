@@ -9,10 +9,11 @@ import { isLoopback } from "./addresses.ts";
 
 type Check = Facts["unhealthy"][number];
 
-/** Rules about checks, services and nodes of the catalog. */
+/** Rules about the checks, services and nodes in the catalog. */
 export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 	({ unhealthy, summaries }) => {
-		// If the summaries count instances, each service that is not healthy has a problem of its own.
+		// If the summaries include instance counts, each unhealthy service is already reported, so its checks are only
+		// details.
 		const detail = summaries !== undefined && hasCounts(summaries) && { IsDetail: true as const };
 		return unhealthy.flatMap((check) =>
 			checkProblems(check).map((found) =>
@@ -22,39 +23,43 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			),
 		);
 	},
+
 	({ services, closedPorts, checks }) =>
 		services
-			// If the service has a check, its result is more reliable than one attempt from here.
+			// If the service has a check, that is more reliable than a single connection attempt from here.
 			.filter(({ ID }) => closedPorts.includes(ID) && !checks.some(({ ServiceID }) => ServiceID === ID))
 			.map(({ ID, Address, Port }) =>
 				failure(
 					"port-closed",
-					`clients are sent to service ${ID}, but no program listens at ${Address || "the node's address"}:${Port}`,
-					"start the program, deregister the service, or give it a check",
+					`clients are sent to service ${ID}, but nothing is listening at ${Address || "the node's address"}:${Port}`,
+					"start the program, deregister the service, or add a check to it",
 				),
 			),
+
 	({ services }) =>
 		services
 			.filter(({ Service }) => !isLabel(Service) && !Service.split(".").every(isLabel))
 			.map(({ Service, ID }) =>
 				warning(
 					"name-not-dns",
-					`many programs cannot find service ${ID} by DNS: ${JSON.stringify(Service)} is not a host name`,
+					`many programs cannot find service ${ID} by DNS: ${JSON.stringify(Service)} is not a valid host name`,
 					"use letters, digits and hyphens",
 					about("service", Service),
 				),
 			),
+
 	({ node }) =>
 		node === "" || isLabel(node)
 			? []
 			: [
 					warning(
 						"node-name-not-dns",
-						`many programs cannot find the node by DNS: ${JSON.stringify(node)} is not a host name`,
-						"give -node a name of letters, digits and hyphens",
+						`many programs cannot find the node by DNS: ${JSON.stringify(node)} is not a valid host name`,
+						"set -node to a name that contains only letters, digits and hyphens",
 						about("node", node),
 					),
 				],
+
 	({ nodes, node, services }) => {
 		const here = new Set(services.map(({ ID }) => ID));
 		const own = nodes.find((each) => each.node === node)?.services ?? [];
@@ -64,10 +69,11 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 				warning(
 					"service-orphaned",
 					`the catalog has service ${id} on this node, but the agent does not`,
-					"the agent removes it within two minutes; if it stays, look in the agent's log",
+					"the agent removes it within two minutes; if it remains, check the agent's log",
 				),
 			);
 	},
+
 	({ nodes }) =>
 		nodes
 			.filter((each) => !each.hasAgentCheck && !each.isExternal && each.services.length > 0)
@@ -78,14 +84,16 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 					'remove it (PUT /v1/catalog/deregister), or mark it with external-node = "true" in its Meta',
 				),
 			),
+
 	({ nodes }) =>
 		doubles(nodes.map(({ node, address }) => [address, node])).map(([address, names]) =>
 			warning(
 				"node-address-double",
 				`nodes ${names.join(", ")} have the same address ${address}`,
-				"remove those that no longer exist; every agent needs an address of its own",
+				"remove the nodes that no longer exist; every agent needs its own address",
 			),
 		),
+
 	({ nodes }) =>
 		doubles(
 			nodes.flatMap((each) =>
@@ -100,32 +108,33 @@ export const serviceRules: readonly ((facts: Facts) => readonly Found[])[] = [
 			warning(
 				"instance-double",
 				`${place} is registered ${ids.length} times: ${ids.join(", ")}`,
-				"it gets more than its share of the requests; deregister all but one",
+				"it receives more than its share of the requests; deregister all but one",
 			),
 		),
 ];
 
-/** Codes and advice for the output of failed checks. The first match counts. */
+/** Maps patterns in the output of a failed check to a problem code and advice. The first match wins. */
 const causes: readonly (readonly [RegExp, ProblemCode | undefined, string])[] = [
 	[
 		/timed out|i\/o timeout|deadline exceeded|DeadlineExceeded/i,
 		"check-timeout",
-		"the program responds too late, or a firewall drops the packets. Try the check by hand; raise its timeout only if such slow responses are normal",
+		"the program responds too slowly, or a firewall is dropping packets. Run the check manually; raise its timeout only if such slow responses are normal",
 	],
-	[/connection refused/i, undefined, "no program listens there: start it, or correct the check's address and port"],
 	[
-		/no such host|server misbehaving/i,
+		/connection refused/i,
 		undefined,
-		"the host name of the check cannot be resolved on the agent's machine",
+		"nothing is listening there: start the program, or correct the check's address and port",
 	],
+	[/no such host|server misbehaving/i, undefined, "the check's host name cannot be resolved on the agent's machine"],
 	[/x509|certificate/i, undefined, "the check does not trust the certificate: renew it, or set tls_server_name"],
-	[/^HTTP \w+ \S+ 5\d\d|: 5\d\d /i, undefined, "the program reports an error of its own: look in its log"],
+	[/^HTTP \w+ \S+ 5\d\d|: 5\d\d /i, undefined, "the program itself returned an error: check its log"],
 ];
 
 function checkProblems(check: Check): readonly Found[] {
 	const { CheckID, Name, Status, ServiceID, Node } = check;
-	// This check follows gossip, which the rules about members cover.
+	// This check mirrors gossip, which the member rules already cover.
 	if (CheckID === "serfHealth") return [];
+
 	const isService = ServiceID !== "";
 	const who = isService ? describeInstance(check) : `node ${Node}`;
 	if (isMaintenanceCheck(CheckID)) {
@@ -134,23 +143,25 @@ function checkProblems(check: Check): readonly Found[] {
 			warning(
 				"maintenance",
 				`${who} is in maintenance: ${lastLine(check)}`,
-				`when the work is done, run ${disable} at ${Node}`,
+				`when the work is done, run ${disable} on ${Node}`,
 			),
 		];
 	}
+
 	const isCritical = Status === "critical";
 	const make = isCritical ? failure : warning;
-	const effect = isCritical ? `${who} gets no clients` : `${who} is in state warning`;
+	const effect = isCritical ? `${who} receives no traffic` : `${who} is in the warning state`;
 	if (isCritical && check.Output.startsWith("TTL expired")) {
 		return [
 			make(
 				"ttl-expired",
-				`${effect}: no program reported to check ${JSON.stringify(Name || CheckID)} in time`,
-				"look at the program that should report, or remove the check",
+				`${effect}: check ${JSON.stringify(Name || CheckID)} was not updated before its TTL expired`,
+				"inspect the program that should update the check, or remove the check",
 			),
 		];
 	}
-	const [, code, advice = "look in the program's log, and try the check by hand"] =
+
+	const [, code, advice = "look at the program's log, and run the check manually"] =
 		causes.find(([pattern]) => pattern.test(check.Output)) ?? [];
 	const general = `${isService ? "service" : "node"}-${isCritical ? "critical" : "warning"}` as const;
 	return [make(code ?? general, `${effect}: check ${JSON.stringify(Name || CheckID)}: ${lastLine(check)}`, advice)];
@@ -163,14 +174,17 @@ function describeInstance({ ServiceName, ServiceID, Node }: Check): string {
 
 const outputLengthMax = 160;
 
-/** The last line of the output, which usually has the reason, without passwords. */
+/** Returns the last line of a check's output, which usually contains the reason, with secrets hidden. */
 function lastLine({ Output, Notes }: Check): string {
 	const lines = (Output.trim() || Notes.trim() || "no result yet").split("\n");
 	const text = hideSecrets(lines.at(-1)?.trim() ?? "");
 	return text.length > outputLengthMax ? `${text.slice(0, outputLengthMax)}...` : text;
 }
 
-/** Returns whether a name is a host name's label (RFC 1123): letters, digits and hyphens, at most 63, no hyphen at the ends. */
+/**
+ * Returns whether a name is a valid host name label (RFC 1123): up to 63 letters, digits and hyphens, with no hyphen at
+ * either end.
+ */
 function isLabel(name: string): boolean {
 	return /^[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?$/i.test(name);
 }

@@ -6,7 +6,10 @@ import { about, type Found, failure, warning } from "../found.ts";
 /** A tool that is not ready counts as starting for this long. */
 const startMsMax = 10_000;
 
-/** The codes that announcements can have. With the warnings, sites keep answering as before. */
+/**
+ * The severity of each code that a tool can announce. Warnings are the problems during which sites keep responding as
+ * before.
+ */
 const severities = new Map<ProblemCode, Problem["Severity"]>([
 	["port-in-use", "failure"],
 	["balancer-down", "failure"],
@@ -43,7 +46,8 @@ function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
 	const isBalancer = tool.Routes !== undefined;
 	const who = `${isBalancer ? "the balancer" : Name} on ${Host}`;
 	const subject = about("tool", `${Name} on ${Host}`);
-	const look = `look in the log of ${who}`;
+	const look = `check the log of ${who}`;
+
 	if (Problems.length > 0) {
 		return Problems.map(({ Code, Text, Advice = look, Container }) => {
 			if (isCrashCode(Code) && Container !== undefined)
@@ -59,9 +63,13 @@ function toolProblems(tool: Tool, nowMs: number): readonly Found[] {
 			return (severity === "failure" ? failure : warning)(code, `${who}: ${Text}`, Advice, more);
 		});
 	}
+
 	const outdated = Files.filter(({ State }) => State !== "rendered");
 	if (Ready && outdated.length === 0) return [];
-	const reason = Ready ? `${outdated.length} of its ${Files.length} files failed or lack current data` : Summary;
+
+	const reason = Ready
+		? `${outdated.length} of its ${Files.length} files failed to render or are missing current data`
+		: Summary;
 	const more = { ...subject, Reason: reason };
 	if (isToolStarting(tool, nowMs)) return [warning("starting", `${who} is starting: ${reason}`, look, more)];
 	const text = `${who} is not ready: ${reason}`;

@@ -1,28 +1,30 @@
 import type { Facts } from "../facts.ts";
 import { type Found, warning } from "../found.ts";
 
-/** Tools that run report within this time after their agent has started, or after another server has begun to lead. */
+/** Running tools report within this time after their agent starts or a new leader is elected. */
 const reportMsMax = 3_000;
 
-/** Rules about answers that are missing or incomplete. Without them, the other rules would see no fault. */
+/** Rules about data that is missing or incomplete. Without them, missing data would look like a healthy cluster. */
 export const unknownRules: readonly ((facts: Facts) => readonly Found[])[] = [
-	// Without a leader, no-leader is the cause.
+	// Without a leader, `no-leader` reports the cause.
 	({ unanswered, leader }) =>
 		leader === ""
 			? []
 			: unanswered.map(({ code, subject, error }) =>
-					warning(code, `failed to read ${subject}: ${error}`, "try again; if it lasts, look at the agent's log"),
+					warning(code, `failed to read ${subject}: ${error}`, "try again; if this persists, check the agent's log"),
 				),
+
 	({ isFiltered }) =>
 		isFiltered
 			? [
 					warning(
 						"token-limited",
-						"the token may not read all agents, nodes and services, so the health of the others is unknown",
+						"the token cannot read all agents, nodes and services, so the health of the hidden ones is unknown",
 						'use a token with agent_prefix "", node_prefix "" and service_prefix "" set to read',
 					),
 				]
 			: [],
+
 	({ startedAgoMs, leader }) =>
 		startedAgoMs < reportMsMax && leader !== ""
 			? [
@@ -33,13 +35,14 @@ export const unknownRules: readonly ((facts: Facts) => readonly Found[])[] = [
 					),
 				]
 			: [],
+
 	({ isRemote, datacenter }) =>
 		isRemote
 			? [
 					warning(
 						"datacenter-remote",
-						`only the agents of ${datacenter} know its disks, quota, backups and certificates`,
-						`run disco status at an agent of ${datacenter}`,
+						`only the agents in ${datacenter} can check its disks, quota, backups and certificates`,
+						`run disco status on an agent in ${datacenter}`,
 					),
 				]
 			: [],

@@ -15,7 +15,7 @@ export function member(
 	} as unknown as AgentMember;
 }
 
-/** Returns a server. With `isAlive: false`, it has failed. */
+/** Builds the facts for a healthy server. Pass `isAlive: false` for a failed one. */
 export function server(name: string, change: Partial<ServerFact> = {}): ServerFact {
 	const address = `${name}:8300`;
 	return {
@@ -30,10 +30,11 @@ export function server(name: string, change: Partial<ServerFact> = {}): ServerFa
 		...change,
 	};
 }
+
 export const serverMember = (name: string, status = 1, tags = {}) =>
 	member(name, { status, tags: { role: "consul", id: name, ...tags } });
 
-/** The facts of a single server without a problem. */
+/** The facts for a single server without any problems. */
 export const healthy: Facts = {
 	lostServers: [],
 	isRemote: false,
