@@ -1,15 +1,17 @@
-/** The accessor ID of the anonymous token, which requests without a token have. */
+/** The accessor ID of the anonymous token, which applies to requests without a token. */
 const anonymous = "00000000-0000-0000-0000-000000000002";
 
-/** Returns what to do after a refusal by access control, to be added to its text, or an empty text. */
+/** Returns advice to append to an ACL denial message, or an empty string if there is none. */
 export function refusalAdvice(refusal: string): string {
 	if (refusal.includes("ACL not found"))
 		return "; the token was deleted, has expired or never existed: use another one";
+
 	const [, accessor, permission, name] =
 		/token with AccessorID '([\w-]+)' lacks permission '(\w+:[\w-]+)'(?: on "(.*)")?/s.exec(refusal) ?? [];
 	if (accessor === undefined || permission === undefined) return "";
 	if (accessor === anonymous)
 		return "; the request had no token: set CONSUL_HTTP_TOKEN_FILE, or with disco-edge run disco login -docker";
+
 	const words = name === undefined ? permission : `${permission} ${shellWord(name)}`;
 	return `; disco acl explain -accessor-id ${accessor} ${words} shows what the token needs`;
 }

@@ -11,7 +11,7 @@ export interface Session {
 	readonly Node: string;
 	readonly LockDelay: number;
 	readonly Behavior: "release" | "delete";
-	/** A Go duration; empty without one. */
+	/** A Go duration string, or empty if the session has no TTL. */
 	readonly TTL: string;
 	readonly NodeChecks: readonly string[] | null;
 	readonly ServiceChecks: readonly { readonly ID: string; readonly Namespace?: string }[] | null;
@@ -19,7 +19,7 @@ export interface Session {
 	readonly ModifyIndex: number;
 }
 
-/** The body of `PUT /v1/session/create`; durations are Go texts. */
+/** The body of `PUT /v1/session/create`. Durations are Go duration strings. */
 export interface SessionRequest {
 	readonly Name?: string;
 	readonly Node?: string;
@@ -35,13 +35,16 @@ export interface SessionClient {
 	/** Creates a session and returns its ID. */
 	create(request?: SessionRequest, options?: CallOptions): Promise<string>;
 	destroy(id: string, options?: CallOptions): Promise<void>;
-	/** Restarts the time-to-live of a session. Returns undefined if the session no longer exists. */
+	/** Resets the TTL of a session. Returns undefined if the session no longer exists. */
 	renew(id: string, options?: CallOptions): Promise<Session | undefined>;
-	/** Returns undefined if it does not exist. */
+	/** Returns undefined if the session does not exist. */
 	info(id: string, options?: ReadOptions): Promise<ReadResult<Session | undefined>>;
 	node(name: string, options?: ReadOptions): Promise<ReadResult<readonly Session[]>>;
 	list(options?: ReadOptions): Promise<ReadResult<readonly Session[]>>;
-	/** Lists sessions with the keys that they have locked. Only disco has this. It does not wait for changes. */
+	/**
+	 * Lists sessions with the keys that they have locked. This endpoint is specific to disco and does not support
+	 * blocking queries.
+	 */
 	locks(options?: ReadOptions): Promise<ReadResult<readonly SessionLocks[]>>;
 }
 

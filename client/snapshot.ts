@@ -8,14 +8,17 @@ type SnapshotFormat = "consul" | "consul-before-join";
 /** `/v1/snapshot`: the whole state as one compressed file. */
 export interface SnapshotClient {
 	/**
-	 * Returns a snapshot in pieces. Read it to the end or call `cancel()`. With `stale`, any server can create it. Consul can restore it with the
-	 * format `consul`; the header `X-Disco-Left-Out` then says what Consul does not have. The format `consul-before-join` is for servers of Consul that
-	 * the other agents have not joined yet: it leaves out the health of these agents, because Consul would remove their nodes.
+	 * Streams a snapshot. Read it to the end or call `cancel()`. With `stale`, any server can create it.
+	 *
+	 * The format `consul` produces a snapshot that Consul can restore; the `X-Disco-Left-Out` header then lists what was
+	 * omitted because Consul does not support it. The format `consul-before-join` is for Consul servers that the other
+	 * agents have not joined yet. It also omits the health of those agents, because Consul would otherwise remove their
+	 * nodes.
 	 */
 	save(
 		options?: CallOptions & { readonly stale?: boolean; readonly format?: SnapshotFormat | undefined },
 	): Promise<StreamedAnswer>;
-	/** Replaces the whole state by a snapshot. */
+	/** Replaces the whole state with a snapshot. */
 	restore(snapshot: Uint8Array, options?: CallOptions): Promise<void>;
 }
 

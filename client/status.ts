@@ -8,17 +8,20 @@ export interface VerdictOptions extends CallOptions {
 	readonly limit?: number;
 	/** Whether to return the routes, too. */
 	readonly routes?: boolean;
-	/** Whether a difference between this machine's clock and the agent's is a problem. */
+	/** Whether to report clock skew between this machine and the agent as a problem. */
 	readonly compareClock?: boolean;
 }
 
-/** `/v1/status`: the servers of the cluster, and the verdict about it. */
+/** `/v1/status`: the cluster's servers and its overall status. */
 export interface StatusClient {
-	/** Returns `address:port` of the leader, or an empty text if the cluster has none. */
+	/** Returns the leader's `address:port`, or an empty string if the cluster has no leader. */
 	leader(options?: CallOptions): Promise<string>;
 	/** Lists `address:port` of every server. */
 	peers(options?: CallOptions): Promise<readonly string[]>;
-	/** Lists the problems that the token may see. It also works without a leader. Consul and agents up to 0.3.0 answer 404. */
+	/**
+	 * Lists the problems that the token may see. Works even without a leader. Consul, and disco agents up to 0.3.0,
+	 * return 404.
+	 */
 	verdict(options?: VerdictOptions): Promise<Verdict>;
 }
 
@@ -30,7 +33,7 @@ export function createStatusClient(requester: Requester): StatusClient {
 			const query = { limit, routes, clock: compareClock === true ? Date.now() : undefined };
 			const { value } = await read<Verdict | null>(requester, v1("disco", "verdict"), options, query);
 			if (value === null || !Array.isArray(value.Problems))
-				throw new DiscoError("ANSWER_INVALID", `the answer of ${requester.address} is not a verdict`);
+				throw new DiscoError("ANSWER_INVALID", `the response from ${requester.address} is not a status report`);
 			return value;
 		},
 	};

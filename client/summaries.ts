@@ -12,17 +12,17 @@ import { type Requester, v1 } from "./http/request.ts";
 /** `/v1/internal/ui`: summaries of the whole catalog, for status pages. */
 export interface SummariesClient {
 	services(options?: ReadOptions): Promise<ReadResult<readonly ServiceSummary[]>>;
-	/** Returns how many instances of each service work. Only disco has this. */
+	/** Returns the number of healthy instances of each service. Specific to disco. */
 	briefServices(options?: ReadOptions): Promise<ReadResult<readonly BriefServiceSummary[]>>;
 	/** Lists nodes with their services and checks. */
 	nodes(options?: ReadOptions): Promise<ReadResult<readonly NodeSummary[]>>;
-	/** Returns the state of each node and the number of its services. Only disco has this. */
+	/** Returns the state of each node and the number of its services. Specific to disco. */
 	briefNodes(options?: ReadOptions): Promise<ReadResult<readonly BriefNodeSummary[]>>;
 	/** Returns undefined for an unknown node. */
 	node(name: string, options?: ReadOptions): Promise<ReadResult<NodeSummary | undefined>>;
 	/** Counts nodes, instances and checks by their health. */
 	overview(options?: ReadOptions): Promise<ReadResult<CatalogOverview>>;
-	/** Returns the best matches of each kind for a text, such as a name or an address. Only disco has this. */
+	/** Returns the best matches of each kind for a search term, such as a name or an address. Specific to disco. */
 	search(text: string, options?: ReadOptions): Promise<ReadResult<SearchResults>>;
 }
 

@@ -5,22 +5,22 @@ import { type Requester, v1 } from "./http/request.ts";
 export interface TimelineOptions extends ReadOptions {
 	/** Return only changes after this time (RFC 3339), or within this duration, such as `1h`. */
 	readonly since?: string;
-	/** Return only changes of this service, its instances and their checks. */
+	/** Return only changes to this service, its instances and their checks. */
 	readonly service?: string;
 	readonly node?: string;
-	/** Return only changes of keys with this prefix. */
+	/** Return only changes to keys with this prefix. */
 	readonly key?: string;
 	readonly session?: string;
 	readonly kinds?: readonly TimelineKind[];
-	/** Words that must all be in the names, the output, the author or the note. */
+	/** Search words. Each must appear in the names, the output, the author or the note. */
 	readonly search?: string;
 	/** Maximum number of entries: 200 by default, at most 1,000. */
 	readonly limit?: number;
-	/** Return only entries that are older than this one: `Next` of the page before. */
+	/** Return only entries that are older than this cursor, which is the `Next` value of the previous page. */
 	readonly after?: string;
 }
 
-/** `/v1/disco/timeline`: what changed, when, and who did it. Only disco has this. */
+/** `/v1/disco/timeline`: what changed, when, and who did it. Specific to disco. */
 export interface TimelineClient {
 	changes(options?: TimelineOptions): Promise<ReadResult<Timeline>>;
 }

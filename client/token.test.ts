@@ -26,9 +26,9 @@ test.each([
 
 test.each([
 	["a second line", `${token}\n# dev\n`, "has more than one line"],
-	["a blank", `token ${token}`, "has a blank inside"],
-	["a curly quote", `\u201c${token}\u201d`, "has the character U+201C"],
-	["a zero-width character", `${token.slice(0, 5)}\u200b${token.slice(5)}`, "has the character U+200B"],
+	["a blank", `token ${token}`, "contains whitespace"],
+	["a curly quote", `\u201c${token}\u201d`, "contains the character U+201C"],
+	["a zero-width character", `${token.slice(0, 5)}\u200b${token.slice(5)}`, "contains the character U+200B"],
 	["Latin-1", Buffer.from([0x61, 0xfc]), "not UTF-8"],
 ])("names a token file with %s, but does not show the token", (_name, content, reason) => {
 	writeFileSync(file, content);

@@ -3,18 +3,19 @@ import { DiscoError, errorCode, errorMessage } from "../lib/errors.ts";
 import { readTextFileSync } from "../lib/node/read-text.ts";
 import { printedSecret } from "../lib/options/printed-secret.ts";
 
-/** Maximum size of a token file; a larger file is certainly another one. */
+/** Maximum size of a token file. A larger file cannot be a token file. */
 const fileBytesMax = 64 * 1024;
 
 const reasons: Readonly<Record<string, string>> = {
 	ENOENT: "the file does not exist",
-	EACCES: "no permission",
-	EISDIR: "it is a folder",
+	EACCES: "permission denied",
+	EISDIR: "it is a directory",
 };
 
 /**
- * Returns the token in a file without surrounding spaces. The file can also contain a token as `disco acl token create` prints it. `what` is the
- * option or variable that names the file. Errors: `TOKEN_FILE_UNREADABLE`, and `TOKEN_INVALID` if the file contains more than a token.
+ * Reads the token from a file and trims it. The file may also contain the output of `disco acl token create`. `what` is
+ * the option or variable that specified the file, for error messages. Errors: `TOKEN_FILE_UNREADABLE`, and
+ * `TOKEN_INVALID` if the file contains more than a token.
  */
 export function readTokenFile(path: string, what = "token file"): string {
 	let text: string;
@@ -24,50 +25,60 @@ export function readTokenFile(path: string, what = "token file"): string {
 		const reason = reasons[errorCode(error) ?? ""] ?? errorMessage(error).split(", open")[0];
 		throw new DiscoError(
 			"TOKEN_FILE_UNREADABLE",
-			`${what} ${path} cannot be read (${reason}); give a readable file that holds only the token`,
+			`${what} ${path} cannot be read (${reason}); specify a readable file that contains only the token`,
 		);
 	}
+
 	return checkedToken(printedSecret(text) ?? text, `${what} ${path}`);
 }
 
 /**
- * Returns a token without surrounding spaces. Refuses tokens that cannot be in a header, because they were probably copied
- * together with other text. The error names the source of the token but does not contain it. Error: `TOKEN_INVALID`.
+ * Returns the trimmed token. Rejects a token that cannot be sent in a header, because it was probably copied together
+ * with other text. The error (`TOKEN_INVALID`) says where the token came from, but never includes it.
  */
 export function checkedToken(text: string, where: string): string {
 	const token = text.trim();
 	const strange = /[^\x21-\x7e]/u.exec(token)?.[0];
 	if (strange === undefined) return token;
-	const found = /[\r\n]/.test(strange)
-		? "has more than one line"
-		: /\s/.test(strange)
-			? "has a blank inside"
-			: `has the character U+${(strange.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0")}`;
-	throw new DiscoError("TOKEN_INVALID", `${where} ${found}, which no token has; keep only the token`);
+
+	const problem = describeInvalidCharacter(strange);
+	throw new DiscoError("TOKEN_INVALID", `${where} ${problem}, which is not valid in a token; keep only the token`);
+}
+
+function describeInvalidCharacter(character: string): string {
+	if (/[\r\n]/.test(character)) return "has more than one line";
+	if (/\s/.test(character)) return "contains whitespace";
+
+	const codePoint = (character.codePointAt(0) ?? 0).toString(16).toUpperCase().padStart(4, "0");
+	return `contains the character U+${codePoint}`;
 }
 
 /**
- * Returns a function that returns the token in a file, and reads the file again when it has changed. The last token stays while the
- * file is missing, empty or invalid, because it may be in the middle of a change. Errors: those of `readTokenFile`, at the start.
+ * Returns a getter for the token in a file, which reads the file again whenever it has changed. The getter keeps
+ * returning the last token while the file is missing, empty or invalid, because the file may be in the middle of an
+ * update. Only the initial read can fail, with the errors of `readTokenFile`.
  */
 export function followTokenFile(path: string, what?: string): () => string {
 	let version = versionOf(path);
 	let token = readTokenFile(path, what);
+
 	return () => {
 		const found = versionOf(path);
 		if (found === version) return token;
+
 		try {
 			token = readTokenFile(path, what) || token;
 			version = found;
 		} catch {
 			// The next call tries again.
 		}
+
 		return token;
 	};
 }
 
-/** Returns a text that changes when the file is written or replaced. */
+/** Returns a string that changes when the file is written or replaced. */
 function versionOf(path: string): string {
-	const found = statSync(path, { throwIfNoEntry: false, bigint: true });
-	return found === undefined ? "" : `${found.ino} ${found.size} ${found.mtimeNs}`;
+	const stats = statSync(path, { throwIfNoEntry: false, bigint: true });
+	return stats === undefined ? "" : `${stats.ino} ${stats.size} ${stats.mtimeNs}`;
 }

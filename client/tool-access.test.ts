@@ -44,5 +44,5 @@ it("reads a profile that an editor has saved, and does not quote a damaged one",
 	writeFileSync(profilePath, `\ufeff${JSON.stringify(profile)}\r\n`, "utf16le");
 	expect(withToolAccess({}, env)).toEqual(profile);
 	writeFileSync(profilePath, '{"token": secret}');
-	expect(() => withToolAccess({}, env)).toThrow(/^(?!.*secret).*profile\.json: it is not a JSON object/);
+	expect(() => withToolAccess({}, env)).toThrow(/^(?!.*secret).*profile\.json: expected a JSON object/);
 });

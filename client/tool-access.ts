@@ -7,10 +7,12 @@ import { trustProfile, withProfile } from "./profile.ts";
 const loopback = /^(?:127\.\d+\.\d+\.\d+|::1|localhost)$/i;
 
 /**
- * Adds a token to options that have none, as disco-template, disco-env and disco-registrator do: that of the user's profile (`withProfile`).
+ * Adds the token from the user's profile (see `withProfile`) to options that have no token. disco-template, disco-env
+ * and disco-registrator all do this.
  *
- * If `DISCO_LOCAL_TOKEN_FILE` is set, it is used instead of the profile. It lists files like `PATH` lists folders. The first one that exists has
- * the token, which is sent only to an agent on this machine. Errors: `PROFILE_INVALID`, `ADDRESS_INVALID`.
+ * If `DISCO_LOCAL_TOKEN_FILE` is set, it is used instead of the profile. It is a list of files, delimited like `PATH`.
+ * The token comes from the first file that exists, and is sent only to an agent on this machine. Errors:
+ * `PROFILE_INVALID`, `ADDRESS_INVALID`.
  */
 export function withToolAccess(
 	options: ClientOptions,
@@ -18,9 +20,11 @@ export function withToolAccess(
 ): ClientOptions {
 	const files = env["DISCO_LOCAL_TOKEN_FILE"] ?? "";
 	if (files === "") return withProfile(options, env);
+
 	const tokenFile = files.split(delimiter).find((file) => existsSync(file));
 	const { host, socketPath } = parseAgentAddress(options.address ?? defaultAddress);
 	const isLocal = socketPath !== undefined || loopback.test(host);
 	const hasToken = options.token !== undefined || options.tokenFile !== undefined;
+
 	return trustProfile(tokenFile === undefined || hasToken || !isLocal ? options : { ...options, tokenFile }, env);
 }

@@ -38,7 +38,7 @@ export interface TxnNodeOperation {
 
 export interface TxnServiceOperation {
 	readonly verb: TxnCatalogVerb;
-	/** Name of its node. */
+	/** The name of the service's node. */
 	readonly node: string;
 	readonly service: Partial<ServiceRecord>;
 }
@@ -52,14 +52,16 @@ export interface TxnCheckOperation {
 	};
 }
 
-/** An operation of a transaction: on a key, or on a record of the catalog. */
+/** An operation in a transaction, either on a key or on a catalog record. */
 export type TxnOperation =
 	| { readonly kv: TxnKvOperation }
 	| { readonly node: TxnNodeOperation }
 	| { readonly service: TxnServiceOperation }
 	| { readonly check: TxnCheckOperation };
 
-/** The record after an operation, in one of these fields. Deletes and successful checks return none. */
+/**
+ * The record that results from an operation, in one of these fields. Deletes and successful checks return no record.
+ */
 export interface TxnRecord {
 	readonly KV?: KvPair;
 	readonly Node?: NodeRecord;
@@ -70,7 +72,7 @@ export interface TxnRecord {
 /** The transaction changed nothing because of these errors. */
 export interface TxnRefusal {
 	readonly committed: false;
-	/** `OpIndex` counts operations from 0. */
+	/** `OpIndex` is the zero-based index of the operation. */
 	readonly errors: readonly { readonly OpIndex: number; readonly What: string }[];
 }
 
@@ -81,7 +83,7 @@ export type TxnMixedResult = { readonly committed: true; readonly records: reado
 export interface TxnClient {
 	/** Runs operations on keys. */
 	kv(operations: readonly TxnKvOperation[], options?: CallOptions): Promise<TxnResult>;
-	/** Reads keys. Fails as a whole if one of them does not exist. With `stale`, any server answers. */
+	/** Reads keys. The whole call fails if any key does not exist. With `stale`, any server can respond. */
 	get(
 		keys: readonly string[],
 		options?: CallOptions & Pick<ReadOptions, "consistency">,
@@ -92,6 +94,7 @@ export interface TxnClient {
 
 export function createTxnClient(requester: Requester): TxnClient {
 	const path = v1("txn");
+
 	async function send(operations: readonly TxnOperation[], options: Partial<RequestOptions>): Promise<Answer> {
 		const response = await requester.request({
 			method: "PUT",
@@ -103,19 +106,22 @@ export function createTxnClient(requester: Requester): TxnClient {
 		if (response.status !== 200 && response.status !== 409) throw statusError(requester.address, "PUT", path, response);
 		return response;
 	}
-	function outcome({ status, body }: Answer): TxnMixedResult {
+
+	function parseOutcome({ status, body }: Answer): TxnMixedResult {
 		const text = body.toString("utf8");
 		if (status === 409) {
 			return { committed: false, errors: parseJson<{ readonly Errors: TxnRefusal["errors"] }>(text, path).Errors };
 		}
+
 		const { Results } = parseWithFlags<{ readonly Results: readonly TxnRecord[] | null }>(text, path);
 		return { committed: true, records: Results ?? [] };
 	}
+
 	return {
-		apply: async (operations, options = {}) => outcome(await send(operations, callOptions(options))),
+		apply: async (operations, options = {}) => parseOutcome(await send(operations, callOptions(options))),
 		async kv(operations, options = {}) {
 			const records = operations.map((kv) => ({ kv }));
-			return withPairs(outcome(await send(records, callOptions(options))));
+			return withPairs(parseOutcome(await send(records, callOptions(options))));
 		},
 		async get(keys, options = {}) {
 			const { consistency } = options;
@@ -127,7 +133,7 @@ export function createTxnClient(requester: Requester): TxnClient {
 					isRead: true,
 				},
 			);
-			return result(response, withPairs(outcome(response)));
+			return result(response, withPairs(parseOutcome(response)));
 		},
 	};
 }
@@ -142,11 +148,15 @@ function operationJson(operation: TxnOperation): string {
 	if ("check" in operation) {
 		return JSON.stringify({ Check: { Verb: operation.check.verb, Check: operation.check.check } });
 	}
+
 	const { verb, node, service } = operation.service;
 	return JSON.stringify({ Service: { Verb: verb, Node: node, Service: service } });
 }
 
-/** Returns the JSON of an operation. `Flags` are inserted as text, because `JSON.stringify` does not support bigints. */
+/**
+ * Serializes a KV operation. `Flags` is spliced into the JSON by hand, because `JSON.stringify` does not support
+ * bigints.
+ */
 function kvJson(operation: TxnKvOperation): string {
 	const fields = {
 		Verb: operation.verb,
@@ -155,6 +165,7 @@ function kvJson(operation: TxnKvOperation): string {
 		Index: operation.index,
 		Session: operation.session,
 	};
+
 	const json = JSON.stringify(fields);
 	const flags = operation.flags === undefined ? "" : `,"Flags":${operation.flags}`;
 	return `{"KV":${json.slice(0, -1)}${flags}}}`;

@@ -4,7 +4,7 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import { mayBeCutOff } from "./cut-off.ts";
 import type { ReadResult } from "./http/read.ts";
 
-/** The options that the loop sets for each read; pass them to the read. */
+/** The options that the watch loop sets for each read. The `read` callback must pass them on. */
 export interface WatchQuery {
 	readonly index: number;
 	readonly waitMs: number;
@@ -14,7 +14,7 @@ export interface WatchQuery {
 /** A failed read. */
 export interface WatchFailure {
 	readonly error: DiscoError;
-	/** Number of failures in a row, this one included. */
+	/** Number of consecutive failures, including this one. */
 	readonly attempt: number;
 	/** Time until the next attempt. */
 	readonly retryInMs: number;
@@ -22,44 +22,52 @@ export interface WatchFailure {
 
 export interface WatchOptions {
 	readonly clock: Clock;
-	/** For the random part of pauses. */
+	/** Adds jitter to the retry delays. */
 	readonly random: Pick<Random, "next">;
-	/** Ends the loop without an error. */
+	/** Stops the loop without an error. */
 	readonly signal?: AbortSignal;
-	/** Longest time that a read waits for a change (default: 60 s). */
+	/** Maximum time that a read waits for a change (default: 60 s). */
 	readonly waitMs?: number;
 	/**
-	 * Decides after each failure whether to continue. Default: repeat reads with `retryable` errors, and end the loop with any other
-	 * error.
+	 * Decides after each failure whether to continue. By default, `retryable` errors are retried, and any other error
+	 * stops the loop and is thrown.
 	 */
 	readonly onError?: (failure: WatchFailure) => "retry" | "stop";
-	/** The pause after the first failure doubles with each further one, up to `maxMs` (default: 250 ms and 60 s). */
+	/** The delay starts at `firstMs` and doubles after each failure, up to `maxMs` (defaults: 250 ms and 60 s). */
 	readonly backoff?: { readonly firstMs?: number; readonly maxMs?: number };
-	/** The pause between the answers of a long burst of changes (default: 200 ms). */
+	/** The pause between reads during a long burst of changes (default: 200 ms). */
 	readonly burstPauseMs?: number;
 }
 
 const waitMsDefault = 60_000;
-/** Longest wait after an answer that lacks entries because of the token, as a new right does not end a blocking query. */
+/**
+ * Maximum wait after a response that was filtered by ACLs. It is short because granting a permission does not wake a
+ * blocking query.
+ */
 const filteredWaitMs = 5_000;
 const backoffFirstMsDefault = 250;
 const backoffMaxMsDefault = 60_000;
-/** An answer that arrives within this time did not block. */
+/** A response that arrives within this time is assumed not to have blocked. */
 const quickMs = 50;
-/** Number of consecutive answers without blocking that are treated as a burst of changes. Each further one is followed by a pause. */
+/**
+ * After this many consecutive quick responses, the loop assumes a burst of changes and pauses after each additional
+ * one.
+ */
 const quickResponsesMax = 20;
 const quickPauseMs = 200;
-/** Pause after an answer without an index, because such data cannot be watched with blocking queries. */
+/** Polling interval after a response without an index, because such data cannot be watched with blocking queries. */
 const pollPauseMs = 2_000;
 
 /**
- * Repeats a read with blocking queries, and yields the first answer, each answer with a new index, and each one that lacks entries
- * because of the token, since its rights can change without a new index. The value may be the same as
- * before, because an index can cover more than the read; compare it if that matters.
+ * Watches a resource by running `read` as a blocking query in a loop. Yields the first response and every response with
+ * a new index. It also yields every response that was filtered by ACLs, because a token's permissions can change while
+ * the index stays the same. A yielded value may equal the previous one, because an index can cover more data than the
+ * read does; compare the values if that matters.
  *
- * Follows the rules of the API's documentation: if the index goes backwards, the loop starts again from 0. The first read after an
- * outage does not block, because an agent that has lost its data would not answer for the old index until the wait is over. Agents that
- * answer without waiting, and failures, make the loop pause. A quiet query that a proxy cuts off is not a failure.
+ * The loop follows the rules in the API documentation: if the index goes backwards, it starts again from 0. The first
+ * read after an outage does not block, because an agent that has lost its data would hold a query with the old index
+ * until the wait expires. The loop pauses after failures, and when the agent keeps responding without blocking. An idle
+ * query that a proxy cuts off does not count as a failure.
  */
 export async function* watch<T>(
 	read: (query: WatchQuery) => Promise<ReadResult<T>>,
@@ -67,18 +75,24 @@ export async function* watch<T>(
 ): AsyncGenerator<ReadResult<T>, void, undefined> {
 	const signal = options.signal ?? new AbortController().signal;
 	const waitMs = options.waitMs ?? waitMsDefault;
+
 	let index = 0;
 	let given = -1;
 	let failures = 0;
 	let quickResponses = 0;
 	let filtered = false;
-	/** The agent was unreachable and may have lost its data. Its indexes would then take a long time to reach ours. */
+	/**
+	 * Set if the agent was unreachable. It may have lost its data, and its index would then take a long time to catch up
+	 * with ours.
+	 */
 	let wasGone = false;
 	let wasCutOff = false;
+
 	while (!signal.aborted) {
 		const askedAtMs = options.clock.monotonicMs();
 		const askedIndex: number = wasGone || wasCutOff ? 0 : index;
 		wasCutOff = false;
+
 		let response: ReadResult<T>;
 		try {
 			response = await read({
@@ -102,27 +116,33 @@ export async function* watch<T>(
 			await pause(retryInMs, options.clock, signal);
 			continue;
 		}
+
 		const quick = options.clock.monotonicMs() - askedAtMs < quickMs;
 		quickResponses = quick ? quickResponses + 1 : 0;
+
 		const backwards = response.index < index;
-		// If the agent has lost its data, the same index can mean another state.
+		// If the agent has lost its data, the same index can refer to a different state.
 		if (wasGone) given = -1;
 		wasGone = false;
+
 		const wasFiltered = filtered;
 		filtered = response.filteredByAcls === true;
-		if (!backwards && (response.index !== given || response.index === 0 || wasFiltered || filtered)) {
+		const mayHaveChanged = response.index !== given || response.index === 0 || wasFiltered || filtered;
+		if (!backwards && mayHaveChanged) {
 			given = response.index;
 			yield response;
 		}
+
 		index = backwards ? 0 : response.index;
 		if (backwards) given = -1;
+
 		if (response.index === 0) await pause(pollPauseMs, options.clock, signal);
 		else if (quickResponses > quickResponsesMax)
 			await pause(options.burstPauseMs ?? quickPauseMs, options.clock, signal);
 	}
 }
 
-/** Returns the pause after this number of failures in a row. A random part of up to one half is subtracted. */
+/** Returns the delay after the given number of consecutive failures. Jitter shortens it by up to half. */
 export function retryDelayMs(failures: number, options: Pick<WatchOptions, "backoff" | "random">): number {
 	const firstMs = options.backoff?.firstMs ?? backoffFirstMsDefault;
 	const maxMs = options.backoff?.maxMs ?? backoffMaxMsDefault;
@@ -130,7 +150,7 @@ export function retryDelayMs(failures: number, options: Pick<WatchOptions, "back
 	return wholeMs / 2 + (wholeMs / 2) * options.random.next();
 }
 
-/** Returns an error with a code for anything that was thrown. */
+/** Converts any thrown value to a `DiscoError`. */
 export function asDiscoError(thrown: unknown): DiscoError {
 	return thrown instanceof DiscoError
 		? thrown

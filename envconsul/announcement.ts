@@ -4,7 +4,10 @@ import type { Use } from "../lib/api/index.ts";
 import type { Config } from "./config.ts";
 import type { Source } from "./source.ts";
 
-/** Returns the state that the web UI shows: names of keys and services, but neither values nor the command's arguments. */
+/**
+ * Returns the state that the web UI shows. It includes the names of keys and services, but never their values or the
+ * command's arguments.
+ */
 export function announcedState(
 	{ sources, command, file }: Pick<Config, "sources" | "command" | "file">,
 	answered: { has(id: string): boolean },
@@ -15,9 +18,10 @@ export function announcedState(
 	const isReady = missing.length === 0;
 	const program = programOf(command?.words ?? []);
 	const destination = file === undefined || file.path === "-" ? "" : file.path;
+
 	return {
 		Ready: isReady && problem === undefined,
-		Summary: problem ?? `Sources that have answered: ${sources.length - missing.length} of ${sources.length}`,
+		Summary: problem ?? `Sources loaded: ${sources.length - missing.length} of ${sources.length}`,
 		Files: [
 			{
 				Name: program === "" ? "environment" : `environment of ${program}`,
@@ -35,8 +39,8 @@ export function announcedState(
 }
 
 /**
- * Returns the name of the program. It is empty if a command line begins with anything else, because that may be a variable with a secret
- * (`TOKEN=... ./run`).
+ * Returns the name of the program. Returns an empty string if the command line starts with anything other than a plain
+ * path, because that may be a variable assignment with a secret (`TOKEN=... ./run`).
  */
 function programOf([first = "", ...others]: readonly string[]): string {
 	const path = others.length > 0 ? first : (first.trim().split(/\s/, 1)[0] ?? "");
@@ -46,7 +50,7 @@ function programOf([first = "", ...others]: readonly string[]): string {
 export function nameOf(source: Source): string {
 	switch (source.kind) {
 		case "prefix":
-			return `keys below ${source.prefix}`;
+			return `keys under ${source.prefix}`;
 		case "secret":
 			return `secret ${source.request.path}`;
 		case "key":

@@ -4,7 +4,7 @@ import type { Wanted } from "./wanted.ts";
 
 function wanted(values: Readonly<Record<string, string>>): Wanted {
 	const child = new Map(Object.entries(values));
-	return { child, given: child, sources: child, version: "" };
+	return { child, forFile: child, sources: child, version: "" };
 }
 
 test("variables are applied when they are known and have changed", () => {
@@ -32,7 +32,7 @@ test("after a reload the same variables are applied once more, also if this requ
 	variables.force(true);
 	variables.apply(wanted({ A: "1" }));
 	expect(variables.differFrom(wanted({ A: "1" }))).toBe(true);
-	expect(variables.reasonFor(wanted({ A: "1" }))).toBe("the configuration was read again");
+	expect(variables.reasonFor(wanted({ A: "1" }))).toBe("the configuration was reloaded");
 	variables.force(false);
 	expect(variables.differFrom(wanted({ A: "1" }))).toBe(false);
 });

@@ -1,13 +1,19 @@
 import { changedNames, sameVariables } from "./environment.ts";
 import type { Wanted } from "./wanted.ts";
 
-/** The variables of the running command, or of the file if there is no command, compared with those that they should have. */
+/**
+ * Tracks the variables that the running command has (or the file, if there is no command), and decides whether new ones
+ * must be applied.
+ */
 export class AppliedVariables {
 	#applied: Wanted | undefined;
-	/** Variables that were not applied, because that failed here or in other programs. The next change is applied again. */
+	/**
+	 * Variables that were rejected because applying them failed, here or in another instance. The next change is
+	 * attempted as usual.
+	 */
 	#refused: Wanted | undefined;
 	#isForced = false;
-	/** Whether a failed command may have applied a part of other variables. */
+	/** Whether a failed command may have partly applied a different set of variables. */
 	#isUncertain = false;
 
 	/** The variables that were applied last. */
@@ -20,12 +26,12 @@ export class AppliedVariables {
 		return this.#isForced;
 	}
 
-	/** Sets whether the next variables are applied even if they are equal. */
+	/** Sets whether the next variables are applied even if they are unchanged. */
 	force(isForced: boolean): void {
 		this.#isForced = isForced;
 	}
 
-	/** Returns whether the variables are known and must be applied. */
+	/** Returns whether `next` is available and needs to be applied. */
 	differFrom(next: Wanted | undefined): next is Wanted {
 		if (next === undefined) return false;
 		if (this.#isForced) return true;
@@ -35,8 +41,8 @@ export class AppliedVariables {
 
 	/** Returns why the variables must be applied, for the log. */
 	reasonFor(next: Wanted): string {
-		if (this.#isForced) return "the configuration was read again";
-		if (this.#isUncertain) return "the previous change has failed";
+		if (this.#isForced) return "the configuration was reloaded";
+		if (this.#isUncertain) return "the previous change failed";
 		return this.#applied === undefined ? "the file is not up to date" : changedNames(this.#applied.child, next.child);
 	}
 
@@ -46,18 +52,18 @@ export class AppliedVariables {
 		this.#refused = undefined;
 	}
 
-	/** Records that a command has failed, so that even a return to the last variables must be applied. */
+	/** Records that a command failed. After that, even a change back to the last applied variables must be applied. */
 	invalidate(): void {
 		this.#isUncertain = true;
 		this.#refused = undefined;
 	}
 
-	/** Lets variables that were refused be applied after all. */
+	/** Allows rejected variables to be tried again. */
 	reconsider(): void {
 		this.#refused = undefined;
 	}
 
-	/** Keeps the old variables until there are others than these. */
+	/** Rejects these variables, so that the old ones stay in use until the next change. */
 	refuse(next: Wanted): void {
 		this.#refused = next;
 		this.#isForced = false;

@@ -17,7 +17,7 @@ test("the cache returns what was written, including bytes, and only the owner ca
 	await writeCache(path, ["prefix a/@", "map X"], variables);
 	expect(statSync(path).mode & 0o777).toBe(0o600);
 	expect(readCache(path, ["map X", "prefix a/@"])).toEqual(variables);
-	expect(() => readCache(path, ["prefix b/@"])).toThrow("has the values of other sources");
+	expect(() => readCache(path, ["prefix b/@"])).toThrow("was written for other sources");
 });
 
 test("returns nothing without a file, and refuses other files", () => {

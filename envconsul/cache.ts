@@ -8,15 +8,15 @@ const fileBytesMax = 64 * 1024 * 1024;
 
 interface CacheFile {
 	readonly version: 1;
-	/** IDs of the sources. A cache with other sources is refused. */
+	/** IDs of the sources. A cache that was written for other sources is rejected. */
 	readonly sources: readonly string[];
 	/** Pairs of name and text, or of name and base64 if the value is not valid UTF-8. */
 	readonly variables: readonly (readonly [string, string] | readonly [string, { readonly base64: string }])[];
 }
 
 /**
- * Saves the sources' variables, so that the program can start without the agent. Only the owner can read the file. Fails with
- * Node's error.
+ * Saves the sources' variables, so that the program can start without the agent. Only the owner can read the file. File
+ * system errors are passed through.
  */
 export async function writeCache(path: string, sources: readonly string[], variables: Variables): Promise<void> {
 	const file: CacheFile = {
@@ -29,15 +29,18 @@ export async function writeCache(path: string, sources: readonly string[], varia
 	await writeFileAtomic(path, `${JSON.stringify(file)}\n`, { mode: 0o600 });
 }
 
-/** Returns the variables that `writeCache` saved for these sources; undefined if the file does not exist. Error: `CACHE_INVALID`. */
+/**
+ * Returns the variables that `writeCache` saved for these sources, or undefined if the file does not exist. Error:
+ * `CACHE_INVALID`.
+ */
 export function readCache(path: string, sources: readonly string[]): Variables | undefined {
 	let file: CacheFile;
 	try {
 		const bytes = readFileSync(path);
-		if (bytes.length > fileBytesMax) throw new Error(`it has more than ${fileBytesMax} bytes`);
+		if (bytes.length > fileBytesMax) throw new Error(`it is larger than ${fileBytesMax} bytes`);
 		file = JSON.parse(bytes.toString("utf8")) as CacheFile;
 		if (file?.version !== 1 || !Array.isArray(file.sources) || !Array.isArray(file.variables)) {
-			throw new Error("disco-env did not write it");
+			throw new Error("it was not written by disco-env");
 		}
 	} catch (error) {
 		if (errorCode(error) === "ENOENT") return undefined;
@@ -45,12 +48,14 @@ export function readCache(path: string, sources: readonly string[]): Variables |
 			cause: error,
 		});
 	}
+
 	if ([...file.sources].sort().join("\n") !== [...sources].sort().join("\n")) {
 		throw new DiscoError(
 			"CACHE_INVALID",
-			`cache ${path} has the values of other sources; use one file for each set of sources`,
+			`cache ${path} was written for other sources; use a separate file for each set of sources`,
 		);
 	}
+
 	return new Map(file.variables.map(([name, value]): [string, Value] => [name, cachedValue(value, path)]));
 }
 
@@ -58,5 +63,5 @@ function cachedValue(value: unknown, path: string): Value {
 	if (typeof value === "string") return value;
 	const base64 = (value as { readonly base64?: unknown } | null)?.base64;
 	if (typeof base64 === "string") return Buffer.from(base64, "base64");
-	throw new DiscoError("CACHE_INVALID", `cache ${path} is damaged: a value is neither text nor base64; delete it`);
+	throw new DiscoError("CACHE_INVALID", `cache ${path} is corrupt: a value is neither text nor base64; delete it`);
 }

@@ -24,13 +24,13 @@ interface Change {
 	readonly line: string;
 	readonly next: Wanted;
 	readonly config: Config;
-	/** Returns whether other variables are wanted by now. */
+	/** Returns whether a newer change has replaced this one. */
 	readonly isSuperseded: () => boolean;
 }
 
 type Outcome = "applied" | "failed" | "abandoned";
 
-/** The outcome of one run, with the reason if it has not succeeded. */
+/** The outcome of one run, with the reason if it did not succeed. */
 interface Run {
 	readonly outcome: CommandOutcome;
 	readonly reason: string;
@@ -42,7 +42,7 @@ export class ChangeCommand {
 	#isClosing = false;
 	#running: SupervisedProgram | undefined;
 	#applying: Promise<Outcome> | undefined;
-	/** Ends the pause before a retry if the retry has become pointless. */
+	/** Cuts the delay before a retry short if the retry is no longer needed. */
 	#review: (() => void) | undefined;
 	#hasFailed = false;
 
@@ -50,18 +50,18 @@ export class ChangeCommand {
 		this.#dependencies = dependencies;
 	}
 
-	/** Whether the last run has not succeeded. */
+	/** Whether the last run did not succeed. */
 	get hasFailed(): boolean {
 		return this.#hasFailed;
 	}
 
-	/** Records that a restart of the child makes the failed command obsolete. */
+	/** Clears the failure, because restarting the child has made it irrelevant. */
 	forgetFailure(): void {
 		this.#hasFailed = false;
 	}
 
 	/**
-	 * Writes the file and runs the command. After each failure, it restores the previous file. Errors: those of
+	 * Writes the file and runs the command, restoring the previous file after each failure. Errors: those of
 	 * `Outputs.write` and `checkVariables`.
 	 */
 	apply(change: Change): Promise<Outcome> {
@@ -78,7 +78,7 @@ export class ChangeCommand {
 		this.#running?.kill();
 	}
 
-	/** Stops a running command, which may need time to undo its work, and resolves when it has ended. */
+	/** Stops a running command, which may need time to undo its work, and resolves when it has exited. */
 	async close(): Promise<void> {
 		this.#isClosing = true;
 		this.#review?.();
@@ -89,14 +89,14 @@ export class ChangeCommand {
 		const { outputs, clock, logger } = this.#dependencies;
 		const isObsolete = () => this.#isClosing || isSuperseded();
 
-		// No retry would help if the command cannot get these variables.
+		// Fail early if these variables cannot be passed to the command, because no retry would help.
 		checkVariables(next.child);
 
 		const mark = await outputs.attemptsFor(JSON.stringify([line, config.changeLimits.timeoutMs]), next, config);
 		const attempts = new CommandAttempts({ clock, retries: config.retriesCommands, record: mark?.record });
 		if (attempts.isExhausted) {
 			this.#hasFailed = true;
-			logger.error(`the -on-change command does not run, because ${exhaustedText(mark?.path ?? "")}`);
+			logger.error(`the -on-change command was not run because ${exhaustedText(mark?.path ?? "")}`);
 			return "failed";
 		}
 
@@ -117,7 +117,7 @@ export class ChangeCommand {
 			if (this.#isClosing) break;
 
 			if (pauseMs === undefined || config.once) {
-				const result = outcome === "failed" ? "is not applied" : "may not be applied";
+				const result = outcome === "failed" ? "was not applied" : "may not have been applied";
 				logger.error(`${reason}; the change ${result}${config.once ? "" : ", waiting for the next one"}`);
 				return "failed";
 			}
@@ -161,13 +161,13 @@ export class ChangeCommand {
 		this.#running = undefined;
 
 		if (program.wasAskedToEnd) {
-			const reason = `the -on-change command did not end within ${formatDuration(timeoutMs)} (exec.timeout)`;
+			const reason = `the -on-change command did not finish within ${formatDuration(timeoutMs)} (exec.timeout)`;
 			return { outcome: "unknown", reason };
 		}
 		if (code === 0) return { outcome: "applied", reason: "" };
 
 		const advice = exitAdvice(invocationOf({ text: line }), code, path);
 		const outcome = signal !== null || this.#isClosing ? "unknown" : "failed";
-		return { outcome, reason: `the -on-change command ended with ${signal ?? code}${advice}` };
+		return { outcome, reason: `the -on-change command exited with ${signal ?? code}${advice}` };
 	}
 }

@@ -13,36 +13,39 @@ import { checkSize, checkVariables } from "./start-check.ts";
 /** The running command. */
 export interface Child {
 	readonly program: SupervisedProgram;
-	/** The first word of the command, if it named a file at the start. */
+	/** The first word of the command, if it referred to a file when the command was started. */
 	readonly fileName: string | undefined;
-	/** Resolves when the program has exited, and the processes that must end with it have ended too. */
+	/** Resolves when the program has exited, along with any processes that must stop with it. */
 	readonly ended: Promise<ChildEnd>;
 }
 
 interface StartOptions {
 	readonly command: Command;
 	readonly variables: Variables;
-	/** This program's own PATH, in which the command is searched. */
+	/** disco-env's own PATH, which is used to look up the command. */
 	readonly path: string | undefined;
 	readonly scope: StopScope;
 	readonly clock: Clock;
 }
 
-/** Starts a command with exactly these variables. Errors: those of `prepare`. */
+/** Starts a command with exactly these variables. Errors: those of `prepareExecution`. */
 export async function startProgram(options: StartOptions): Promise<SupervisedProgram> {
 	const { command, variables, path, scope, clock } = options;
 	const { killSignal, killTimeoutMs } = command;
 	const { shell } = commandInvocation(command);
-	const { file, started } = prepare(command, variables, path);
+	const { file, spawnOptions } = prepare(command, variables, path);
 
 	try {
-		return await SupervisedProgram.start({ ...started, shell, scope, killSignal, killTimeoutMs }, clock);
+		return await SupervisedProgram.start({ ...spawnOptions, shell, scope, killSignal, killTimeoutMs }, clock);
 	} catch (error) {
 		throw notStarted(file, error);
 	}
 }
 
-/** Checks everything that can be known about a start, before the running child is stopped. Errors: those of `prepare`. */
+/**
+ * Checks that the command can be started, as far as that can be known before the running child is stopped. Errors:
+ * those of `prepareExecution`.
+ */
 export function checkStart(
 	command: Pick<Command, "words">,
 	variables: Variables,
@@ -57,18 +60,21 @@ export function checkStart(
 	if (obstacle !== undefined) throw new DiscoError("COMMAND_NOT_STARTED", `command ${invocation.program}: ${obstacle}`);
 }
 
-/** Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`, `VARIABLE_UNUSABLE`. */
+/**
+ * Finds the executable and builds its arguments and environment. Errors: `COMMAND_NOT_FOUND`, `COMMAND_NOT_EXECUTABLE`,
+ * `VARIABLE_UNUSABLE`.
+ */
 function prepare(command: Pick<Command, "words">, variables: Variables, path: string | undefined) {
 	const { file: name, args } = commandInvocation(command);
 	checkVariables(variables);
 
 	const file = findExecutable(name.trim(), path);
-	const started = execution(file, args, variables, () => findExecutable("env", path));
-	checkSize(started, variables);
-	return { file, started };
+	const spawnOptions = execution(file, args, variables, () => findExecutable("env", path));
+	checkSize(spawnOptions, variables);
+	return { file, spawnOptions };
 }
 
-/** Returns the PATH in which the shell searches the programs of a command line. */
+/** Returns the PATH that the shell uses to look up the programs in a command line. */
 function pathIn(variables: Variables): string | undefined {
 	const path = variables.get("PATH");
 	return typeof path === "string" ? path : undefined;
@@ -82,7 +88,7 @@ export async function startChild(options: StartOptions): Promise<Child> {
 	const ended = program.exited.then(async (end) => {
 		await program.cleanUp();
 
-		// The background jobs of a command line get time to finish their work.
+		// Give the background jobs of a shell command time to finish their work.
 		const awaitsJobs = commandInvocation(command).shell && scope !== "child";
 		if (awaitsJobs) await groupEnded(program.pid, command.killTimeoutMs, clock);
 		return end;
@@ -93,22 +99,21 @@ export async function startChild(options: StartOptions): Promise<Child> {
 	return { program, ended, fileName: isFile ? name : undefined };
 }
 
-/** A single word can be a whole command line. */
+/** Determines how to invoke the command. A single word may be a whole command line. */
 export function commandInvocation({ words }: Pick<Command, "words">): Invocation {
 	return invocationOf(words.length === 1 ? { text: words[0] ?? "" } : { argv: words });
 }
 
 function notStarted(file: string, error: unknown): DiscoError {
-	const code = errorCode(error);
-	const reason =
-		code === "E2BIG"
-			? "its environment is too large (the limit for one variable is 128 KiB)"
-			: code === "EACCES"
-				? "no permission to run it"
-				: code === "EINVAL" && /\.(bat|cmd)$/i.test(file)
-					? "it is a batch file; put cmd /c before it"
-					: code === "ENOEXEC" || code === "UNKNOWN"
-						? "it is not a program that this machine can run"
-						: errorMessage(error) + startAdvice(file, undefined);
+	const reason = describeStartFailure(file, error);
 	return new DiscoError("COMMAND_NOT_STARTED", `command ${file} cannot be started: ${reason}`, { cause: error });
+}
+
+function describeStartFailure(file: string, error: unknown): string {
+	const code = errorCode(error);
+	if (code === "E2BIG") return "its environment is too large (the limit for one variable is 128 KiB)";
+	if (code === "EACCES") return "no permission to run it";
+	if (code === "EINVAL" && /\.(bat|cmd)$/i.test(file)) return "it is a batch file; put cmd /c before it";
+	if (code === "ENOEXEC" || code === "UNKNOWN") return "it is not a program that this machine can run";
+	return errorMessage(error) + startAdvice(file, undefined);
 }

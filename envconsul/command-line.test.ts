@@ -31,7 +31,7 @@ test("a format belongs to the query before it", () => {
 	const { service } = parse("-service-query", "web", "-service-format-port", "P", "-service-query", "db").layer;
 	expect(service).toEqual([{ query: "web", format_port: "P" }, { query: "db" }]);
 	expect(() => parse("-service-format-port", "P", "-service-query", "web")).toThrow(
-		/write it after the -service-query/,
+		/must come after the -service-query/,
 	);
 });
 
@@ -63,7 +63,7 @@ test.each<[string[], string, string]>([
 	[
 		["-kill-signal", "SIGFOO"],
 		"SIGNAL_UNKNOWN",
-		'option -kill-signal: "SIGFOO" is not a signal; write it like SIGTERM',
+		'option -kill-signal: "SIGFOO" is not a signal; use a name such as SIGTERM',
 	],
 	[
 		["-exec-kill-timeout", "5"],
@@ -78,12 +78,12 @@ test.each<[string[], string, string]>([
 	[
 		["-prefix", "x"],
 		"CONFIG_COMMAND_MISSING",
-		"no command to run: give it after the options, as in disco-env -prefix app env",
+		"no command to run: specify it after the options, as in disco-env -prefix app env",
 	],
 	[
 		["env"],
 		"CONFIG_SOURCES_MISSING",
-		"nothing to read: give -prefix PATH, -secret PATH, -service NAME, -service-query NAME or -map NAME=KEY",
+		"nothing to read: specify -prefix PATH, -secret PATH, -service NAME, -service-query NAME or -map NAME=KEY",
 	],
 	[
 		["-log-level", "loud", "-prefix", "x", "env"],
@@ -102,6 +102,6 @@ test("the help names every option that is not hidden", () => {
 });
 
 test("-consul causes a warning that names its replacement", () => {
-	expect(parse("-consul", "a:1", "env").warnings).toEqual(["option -consul is deprecated; write -consul-addr"]);
+	expect(parse("-consul", "a:1", "env").warnings).toEqual(["option -consul is deprecated; use -consul-addr"]);
 	expect(parse("-consul-addr", "a:1", "env").warnings).toEqual([]);
 });

@@ -12,12 +12,12 @@ const specs = {
 	prefix: {
 		kind: "list",
 		placeholder: "path",
-		usage: "Read every key below a KV path: PATH or PATH@DATACENTER. May be repeated; later ones win",
+		usage: "Read every key under a KV path: PATH or PATH@DATACENTER. May be repeated; later ones win",
 	},
 	"optional-prefix": {
 		kind: "list",
 		placeholder: "path",
-		usage: "Like -prefix, but the path counts as empty while it cannot be read",
+		usage: "Like -prefix, but treat the path as empty while it cannot be read",
 	},
 	secret: {
 		kind: "list",
@@ -27,7 +27,7 @@ const specs = {
 	map: {
 		kind: "list",
 		placeholder: "name=key",
-		usage: "Set one variable from one key: NAME=KEY or NAME=KEY@DATACENTER. Wins over -prefix",
+		usage: "Set one variable from one key: NAME=KEY or NAME=KEY@DATACENTER. Overrides -prefix",
 	},
 	service: {
 		kind: "list",
@@ -37,7 +37,7 @@ const specs = {
 	default: {
 		kind: "list",
 		placeholder: "name=value",
-		usage: "Value of a variable that nothing else sets. The command then also starts without the agent",
+		usage: "Default for a variable that nothing else sets. Also lets the command start without the agent",
 	},
 	cache: {
 		kind: "string",
@@ -48,7 +48,7 @@ const specs = {
 	file: {
 		kind: "string",
 		placeholder: "file",
-		usage: "Write the variables to this file before each start and after each change. No command is needed then",
+		usage: "Write the variables to this file before each start and after each change. Makes the command optional",
 	},
 	format: {
 		kind: "string",
@@ -58,28 +58,34 @@ const specs = {
 	"on-change": {
 		kind: "string",
 		placeholder: "action",
-		usage: "After a change: restart (default), signal=NAME, exec=COMMAND or none",
+		usage: "What to do after a change: restart (default), signal=NAME, exec=COMMAND or none",
 	},
 	"command-retry": { kind: "bool", usage: "Retry an -on-change command that has failed or timed out (default: true)" },
 	"restart-lock": {
 		kind: "string",
 		placeholder: "key",
-		usage: "Do a rolling restart with all programs that have the same lock (a KV path)",
+		usage: "Coordinate a rolling restart with all programs that share this lock (a KV path)",
 	},
-	"restart-limit": { kind: "int", usage: "Number of these programs that may restart at the same time (default: 1)" },
+	"restart-limit": {
+		kind: "int",
+		usage: "Number of programs sharing the lock that may restart at the same time (default: 1)",
+	},
 	ready: {
 		kind: "string",
 		placeholder: "url",
 		usage: "Address that must respond before the next program restarts: http://:8080/health or tcp://:5432",
 	},
-	"ready-timeout": { kind: "duration", usage: "Time that the restarted command has to become ready (default: 1m)" },
-	"abort-after": { kind: "int", usage: "Number of failed restarts that stops all others (default: 1)" },
+	"ready-timeout": {
+		kind: "duration",
+		usage: "How long to wait for the restarted command to become ready (default: 1m)",
+	},
+	"abort-after": { kind: "int", usage: "Abort the rolling restart after this many failed restarts (default: 1)" },
 	separator: {
 		kind: "string",
 		placeholder: "text",
-		usage: "Replace slashes in names by this text, such as __ (default: slashes stay)",
+		usage: "Replace slashes in names with this string, such as __ (default: keep slashes)",
 	},
-	"keep-existing": { kind: "bool", usage: "Keep the value of variables that are already set" },
+	"keep-existing": { kind: "bool", usage: "Keep the values of variables that are already set" },
 	"no-prefix": {
 		kind: "bool",
 		usage: "Leave the path out of the names (default: true for -prefix, false for -secret)",
@@ -92,19 +98,22 @@ const specs = {
 	"service-format-id": {
 		kind: "string",
 		placeholder: "format",
-		usage: "Name of the variable with the ID, for the -service-query before it; may use {{service}} and {{key}}",
+		usage: "Name of the variable for the ID, in the preceding -service-query; may use {{service}} and {{key}}",
 	},
 	"service-format-name": {
 		kind: "string",
 		placeholder: "format",
-		usage: "Name of the variable with the service's name",
+		usage: "Name of the variable for the service name",
 	},
-	"service-format-address": { kind: "string", placeholder: "format", usage: "Name of the variable with the address" },
-	"service-format-tag": { kind: "string", placeholder: "format", usage: "Name of the variable with the tags" },
-	"service-format-port": { kind: "string", placeholder: "format", usage: "Name of the variable with the port" },
-	sanitize: { kind: "bool", usage: "Replace all characters in names except letters, digits and _ by _" },
-	upcase: { kind: "bool", usage: "Write names in upper case" },
-	pristine: { kind: "bool", usage: "Give the command only the variables that were read, without disco-env's own" },
+	"service-format-address": { kind: "string", placeholder: "format", usage: "Name of the variable for the address" },
+	"service-format-tag": { kind: "string", placeholder: "format", usage: "Name of the variable for the tags" },
+	"service-format-port": { kind: "string", placeholder: "format", usage: "Name of the variable for the port" },
+	sanitize: { kind: "bool", usage: "In names, replace every character other than a letter or digit with _" },
+	upcase: { kind: "bool", usage: "Convert names to upper case" },
+	pristine: {
+		kind: "bool",
+		usage: "Pass only the variables that were read to the command, not disco-env's own environment",
+	},
 	once: { kind: "bool", usage: "Read once and run the command without restarts" },
 	config: {
 		kind: "list",
@@ -114,29 +123,29 @@ const specs = {
 	exec: {
 		kind: "string",
 		placeholder: "command",
-		usage: "Command line for the shell, instead of words after the options",
+		usage: "Shell command to run, instead of the arguments after the options",
 	},
 	"exec-kill-signal": {
 		kind: "string",
 		placeholder: "signal",
-		usage: "Signal that asks the command to end (default: SIGINT)",
+		usage: "Signal to send to stop the command (default: SIGINT)",
 	},
-	"exec-kill-timeout": { kind: "duration", usage: "Time between this signal and SIGKILL (default: 30s)" },
-	"exec-splay": { kind: "duration", usage: "Wait for a random time up to this before a restart", aliases: ["splay"] },
+	"exec-kill-timeout": { kind: "duration", usage: "Time between -exec-kill-signal and SIGKILL (default: 30s)" },
+	"exec-splay": { kind: "duration", usage: "Maximum random delay before a restart", aliases: ["splay"] },
 	"kill-signal": {
 		kind: "string",
 		placeholder: "signal",
-		usage: "Signal that ends the command and disco-env (default: SIGINT)",
+		usage: "Signal that stops the command and disco-env (default: SIGINT)",
 	},
 	"reload-signal": {
 		kind: "string",
 		placeholder: "signal",
-		usage: "Signal to read the configuration again and restart the command (default: SIGHUP)",
+		usage: "Signal that reloads the configuration and restarts the command (default: SIGHUP)",
 	},
 	wait: {
 		kind: "string",
 		placeholder: "min[:max]",
-		usage: "Wait before each start until nothing changes for MIN, but not longer than MAX (default: 4 times MIN)",
+		usage: "Before each start, wait until nothing has changed for MIN, but no longer than MAX (default: 4 times MIN)",
 	},
 	"consul-addr": {
 		kind: "string",
@@ -147,7 +156,7 @@ const specs = {
 	"consul-token": {
 		kind: "string",
 		placeholder: "token",
-		usage: "ACL token. Other users see it in the process list: prefer DISCO_HTTP_TOKEN",
+		usage: "ACL token. Other users can see it in the process list: prefer DISCO_HTTP_TOKEN",
 		aliases: ["token"],
 	},
 	"consul-token-file": {
@@ -169,10 +178,10 @@ const specs = {
 	},
 	"consul-retry-backoff": {
 		kind: "duration",
-		usage: "First pause between retries; doubles with each retry (default: 250ms)",
+		usage: "Initial delay between retries; doubles with each retry (default: 250ms)",
 		aliases: ["retry"],
 	},
-	"consul-retry-max-backoff": { kind: "duration", usage: "Longest pause between retries (default: 1m)" },
+	"consul-retry-max-backoff": { kind: "duration", usage: "Maximum delay between retries (default: 1m)" },
 	"consul-ssl": { kind: "bool", usage: "Connect to the agent with TLS", aliases: ["ssl"] },
 	"consul-ssl-verify": {
 		kind: "bool",
@@ -182,14 +191,14 @@ const specs = {
 	"consul-ssl-ca-cert": { kind: "string", placeholder: "file", usage: "CA certificate", aliases: ["ssl-ca-cert"] },
 	"consul-ssl-ca-path": { kind: "string", placeholder: "dir", usage: "Directory of CA certificates" },
 	"consul-ssl-cert": { kind: "string", placeholder: "file", usage: "Client certificate", aliases: ["ssl-cert"] },
-	"consul-ssl-key": { kind: "string", placeholder: "file", usage: "Key of the client certificate" },
+	"consul-ssl-key": { kind: "string", placeholder: "file", usage: "Private key of the client certificate" },
 	"consul-ssl-server-name": {
 		kind: "string",
 		placeholder: "name",
-		usage: "Name that the agent's certificate must have",
+		usage: "Name to expect in the agent's certificate",
 	},
 	"consul-transport-dial-keep-alive": { kind: "duration", usage: "", hidden: true },
-	"consul-transport-dial-timeout": { kind: "duration", usage: "Time to connect to the agent (default: 10s)" },
+	"consul-transport-dial-timeout": { kind: "duration", usage: "Timeout for connecting to the agent (default: 10s)" },
 	"consul-transport-disable-keep-alives": { kind: "bool", usage: "Open a new connection for each request" },
 	"consul-transport-idle-conn-timeout": { kind: "duration", usage: "", hidden: true },
 	"consul-transport-max-conns-per-host": { kind: "int", usage: "", hidden: true },
@@ -218,11 +227,11 @@ const specs = {
 		usage: "Serve /health, /ready and /metrics (Prometheus) on this port: PORT or HOST:PORT (default host: 127.0.0.1)",
 	},
 	syslog: { kind: "bool", usage: "Log to syslog as well" },
-	"syslog-facility": { kind: "string", placeholder: "name", usage: "Facility in syslog (default: LOCAL0)" },
-	"syslog-name": { kind: "string", placeholder: "name", usage: "Name in syslog (default: disco-env)" },
+	"syslog-facility": { kind: "string", placeholder: "name", usage: "Syslog facility (default: LOCAL0)" },
+	"syslog-name": { kind: "string", placeholder: "name", usage: "Program name in syslog (default: disco-env)" },
 	compat: {
 		kind: "bool",
-		usage: "Behave exactly like envconsul 0.13; also DISCO_COMPAT=1",
+		usage: "Behave exactly like envconsul 0.13 (same as DISCO_COMPAT=1)",
 	},
 	v: { kind: "bool", usage: "Print the version", aliases: ["version"] },
 } as const satisfies FlagSpecs;
@@ -233,15 +242,16 @@ export interface CommandLine {
 	readonly once: boolean;
 	readonly compat: boolean;
 	readonly configPaths: readonly string[];
-	/** Settings from the options, which override those of the files. */
+	/** Settings from the command line, which override those in the configuration files. */
 	readonly layer: Layer;
 	/** Messages about arguments that have no effect. */
 	readonly warnings: readonly string[];
 }
 
 /**
- * Reads the program's arguments; `compatByDefault` comes from `DISCO_COMPAT`. The words after the options are the command. They
- * are passed on exactly, or with `-compat` joined by spaces and passed to a shell.
+ * Parses the program's arguments. `compatByDefault` comes from `DISCO_COMPAT`. The arguments after the options are the
+ * command. They are passed on unchanged, except with `-compat`, where they are joined with spaces and passed to a
+ * shell.
  *
  * Errors: those of `parseFlags`, `FLAG_VALUE_INVALID`.
  */
@@ -249,6 +259,7 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 	const flags = parseOptions(args);
 	const { values } = flags;
 	const compat = values.compat ?? compatByDefault;
+
 	return {
 		action: flags.help ? "help" : values.v === true ? "version" : "run",
 		once: values.once ?? false,
@@ -261,7 +272,7 @@ export function parseCommandLine(args: readonly string[], compatByDefault: boole
 
 function* unusedArguments({ values, rest }: ParsedFlags<typeof specs>): Iterable<string> {
 	if (values.exec !== undefined && rest.length > 0) {
-		yield "the words after the options are ignored because of -exec; put quotes around the whole command, or leave out -exec";
+		yield "the arguments after the options are ignored because -exec is set; quote the whole command, or omit -exec";
 	}
 	if (values["no-prefix"] !== undefined && !values.prefix && !values["optional-prefix"] && !values.secret) {
 		yield "-no-prefix has no effect without -prefix or -secret; in a configuration file, set no_prefix in the block";
@@ -286,6 +297,7 @@ function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 		facility: values["syslog-facility"],
 		name: values["syslog-name"],
 	});
+
 	return compact<Layer>({
 		secret: values.secret?.map((path) => ({
 			path: path.replace(/^\//, ""),
@@ -355,8 +367,8 @@ function layerOf(flags: ParsedFlags<typeof specs>, compat: boolean): Layer {
 }
 
 /**
- * Returns the command. `-exec` takes precedence over words after the options. envconsul joins those words with spaces and passes
- * them to a shell.
+ * Returns the command. `-exec` takes precedence over the arguments after the options. In compat mode, those arguments
+ * are joined with spaces for the shell, as in envconsul.
  */
 function commandWords(flags: ParsedFlags<typeof specs>, compat: boolean): readonly string[] | undefined {
 	if (flags.values.exec !== undefined) return [flags.values.exec];
@@ -395,17 +407,20 @@ function servicesOf(flags: ParsedFlags<typeof specs>): readonly ServiceLayer[] |
 	const services: ServiceLayer[] = [];
 	for (const { name, text } of flags.inOrder) {
 		if (name === "service-query") services.push({ query: text });
+
 		const field = /^service-format-(\w+)$/.exec(name)?.[1];
 		if (field === undefined) continue;
+
 		const last = services.pop();
 		if (last === undefined) {
 			throw new DiscoError(
 				"FLAG_VALUE_INVALID",
-				`option -${name}: write it after the -service-query that it applies to`,
+				`option -${name} must come after the -service-query that it applies to`,
 			);
 		}
 		services.push({ ...last, [`format_${field}`]: text } as ServiceLayer & ServiceFormats);
 	}
+
 	return services.length === 0 ? undefined : services;
 }
 
@@ -423,7 +438,7 @@ export function usage(): string {
 	return [
 		"Usage: disco-env [options] command [argument...]",
 		"",
-		"Runs a command with KV keys, secrets and addresses of services as environment variables, and restarts it",
+		"Runs a command with KV keys, secrets and service addresses as environment variables, and restarts it",
 		"when one of them changes. Signals and the exit code are passed on.",
 		"",
 		"  disco-env -prefix service/api/prod flask run --host=0.0.0.0",
@@ -433,8 +448,8 @@ export function usage(): string {
 		"Options:",
 		flagsHelp(specs),
 		"",
-		"Exit code: the command's, or 11 for a general error, 12 after the kill signal, 13 for a wrong option,",
-		"14 if a source cannot be read or the command cannot be started, 15 for a wrong configuration.",
+		"Exit code: the command's, or 11 for a general error, 12 after the kill signal, 13 for an invalid option,",
+		"14 if a source cannot be read or the command cannot be started, 15 for an invalid configuration.",
 		"",
 	].join("\n");
 }

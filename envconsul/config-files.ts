@@ -16,11 +16,11 @@ import { configSchema, type Layer } from "./config-schema.ts";
 /** Maximum size of a configuration file; a larger file was probably named by mistake. */
 const fileBytesMax = 16 * 1024 * 1024;
 
-/** Keys of envconsul that have no effect, with the reason. */
+/** envconsul keys that have no effect in disco-env, each with an explanation. */
 const ignored = new Map([
-	["exec.reload_signal", 'write on_change = "signal=NAME" to send a signal instead of restarting'],
+	["exec.reload_signal", 'use on_change = "signal=NAME" to send a signal instead of restarting'],
 	["timeout", "use exec.kill_timeout"],
-	["path", "put it into a prefix block"],
+	["path", "put it in a prefix block"],
 	["prefix.key", "it applies only to secret blocks; use map for single keys"],
 	["vault.grace", "use vault.lease_renewal_threshold"],
 	["consul.transport.max_conns_per_host", tunesGoClient],
@@ -29,7 +29,8 @@ const ignored = new Map([
 ]);
 
 /**
- * Reads files and folders in the given order, and adds to `warnings`. In a folder, all files below it are read in alphabetical order.
+ * Reads configuration files and directories in the given order, and appends any warnings to `warnings`. Directories are
+ * read recursively, in alphabetical order.
  *
  * Errors: `CONFIG_UNREADABLE`, `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`.
  */
@@ -55,6 +56,6 @@ function readable<T>(path: string, read: () => T): T {
 		return read();
 	} catch (error) {
 		const reason = errorCode(error) === "ENOENT" ? "no such file" : errorMessage(error);
-		throw new DiscoError("CONFIG_UNREADABLE", `configuration ${path}: ${reason}`);
+		throw new DiscoError("CONFIG_UNREADABLE", `cannot read configuration ${path}: ${reason}`);
 	}
 }

@@ -10,7 +10,7 @@ const command = field.custom<readonly string[]>((node, path) => {
 	if (node.kind === "list" && node.items.every((item) => item.kind === "string")) {
 		return node.items.map((item) => (item.kind === "string" ? item.value : ""));
 	}
-	throw invalidValue(node, path, 'a text or a list of texts, as in ["flask", "run"]');
+	throw invalidValue(node, path, 'a string or a list of strings, as in ["flask", "run"]');
 });
 
 const auth = field.textOr(
@@ -18,7 +18,9 @@ const auth = field.textOr(
 	field.object({ enabled: field.bool, username: field.text, password: field.text }),
 );
 
-/** Reads `MIN` or `MIN:MAX`; an empty text turns waiting off. Error: `FLAG_VALUE_INVALID`, which names `what`. */
+/**
+ * Parses `MIN` or `MIN:MAX`. An empty string disables waiting. Error: `FLAG_VALUE_INVALID`, with `what` in its message.
+ */
 export function parseWait(text: string, what: string): { readonly min?: number; readonly max?: number } {
 	if (text.trim() === "") return { min: 0 };
 	const range = tryParseWait(text);
@@ -40,7 +42,9 @@ const consulBlock = field.object({
 	transport: transportBlock,
 });
 
-/** The blocks `prefix` and `secret`. As in envconsul, `key` blocks have an effect only in the second. */
+/**
+ * The schema of the `prefix` and `secret` blocks. As in envconsul, `key` blocks only have an effect inside `secret`.
+ */
 const paths = field.blocks({
 	path: field.text,
 	format: field.text,
@@ -49,7 +53,7 @@ const paths = field.blocks({
 	key: field.blocks({ name: field.text, format: field.text }),
 });
 
-/** All keys of a configuration file, with the names that they have in envconsul. */
+/** All keys of a configuration file, named as in envconsul. */
 export const configSchema = {
 	consul: field.textOr((address) => ({ address }), consulBlock),
 	exec: field.object({
@@ -122,5 +126,5 @@ export const configSchema = {
 	path: field.any,
 };
 
-/** The settings of one file or of the command line, with the keys of the files. */
+/** The settings from one configuration file or from the command line. Both use the configuration file's key names. */
 export type Layer = Decoded<typeof configSchema>;

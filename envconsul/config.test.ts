@@ -134,7 +134,7 @@ test.each<[string, string, string]>([
 	["bogus = 1", "CONFIG_KEY_UNKNOWN", 'unknown key "bogus"'],
 	["upcase = = 1", "CONFIG_SYNTAX", 'expected a value, found "="'],
 	["vault { lease_renewal_threshold = 90 }", "CONFIG_VALUE_INVALID", "90 is not a number above 0 and up to 1"],
-	["exec { command = [1] }", "CONFIG_VALUE_INVALID", "exec.command: a list is not a text or a list of texts"],
+	["exec { command = [1] }", "CONFIG_VALUE_INVALID", "exec.command: a list is not a string or a list of strings"],
 	['wait { min = "5" }', "CONFIG_VALUE_INVALID", 'wait.min: "5" is not a duration'],
 ])("%s is an error that names its place", (text, code, message) => {
 	const path = file("bad.hcl", text);
@@ -145,7 +145,7 @@ test.each<[string, string, string]>([
 
 test("names a missing file", () => {
 	expect(() => readConfigFiles(["/no/such"])).toThrow(
-		expect.objectContaining({ code: "CONFIG_UNREADABLE", message: "configuration /no/such: no such file" }),
+		expect.objectContaining({ code: "CONFIG_UNREADABLE", message: "cannot read configuration /no/such: no such file" }),
 	);
 });
 

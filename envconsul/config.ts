@@ -22,7 +22,7 @@ export interface Command {
 	readonly killSignal: NodeJS.Signals | undefined;
 	/** Time between the kill signal and SIGKILL. */
 	readonly killTimeoutMs: number;
-	/** Maximum of the random delay before the command is stopped for a restart. */
+	/** Maximum random delay before the command is stopped for a restart. */
 	readonly splayMs: number;
 }
 
@@ -37,46 +37,49 @@ export interface Config {
 	/** The child gets only the variables of the sources. */
 	readonly pristine: boolean;
 	readonly filter: EnvironmentFilter;
-	/** The command; undefined if the program only writes a file. */
+	/** The command, or undefined if disco-env only writes a file. */
 	readonly command: Command | undefined;
 	readonly onChange: OnChange;
-	/** Whether the command of `-on-change` may run more than once for one change. */
+	/** Whether the `-on-change` command may run more than once for one change. */
 	readonly retriesCommands: boolean;
-	/** How long the command of `-on-change` may run, and its time between SIGTERM and SIGKILL. */
+	/** How long the `-on-change` command may run, and how long to wait between SIGTERM and SIGKILL. */
 	readonly changeLimits: { readonly timeoutMs: number; readonly killTimeoutMs: number };
-	/** Where to write the variables (`-` is standard output), and in which format; undefined: do not write them. */
+	/** Where to write the variables (`-` is standard output) and in which format. If undefined, they are not written. */
 	readonly file: { readonly path: string; readonly format: VariableFormat } | undefined;
 	/** File in which the variables are saved, so that the program can start without the agent. */
 	readonly cachePath: string | undefined;
-	/** The cache also has the variables from Vault. */
+	/** Whether the cache also stores the variables from Vault. */
 	readonly cachesSecrets: boolean;
 	/** Variables that are used if neither a source nor the program's own environment contains them. */
 	readonly defaults: Variables;
 	readonly rolling: RollingConfig | undefined;
-	/** Read the sources once, and run the child until it ends. */
+	/** Read the sources once, and run the child until it exits. */
 	readonly once: boolean;
-	/** Signal that stops the child and the program; undefined: none. */
+	/** The signal that stops both the child and disco-env, if any. */
 	readonly killSignal: NodeJS.Signals | undefined;
 	readonly reloadSignal: NodeJS.Signals | undefined;
-	/** How long to wait until no more changes come, before each start. */
+	/** How long to wait for changes to settle before each start. */
 	readonly wait: { readonly minMs: number; readonly maxMs: number } | undefined;
 	readonly retry: { readonly attemptsMax: number; readonly firstMs: number; readonly maxMs: number };
 	/**
-	 * Maximum age of stale answers. If the server that answered had no contact with the leader for longer, the leader is queried.
-	 * 0: always query the leader.
+	 * Maximum age of a stale response. If the responding server has been out of contact with the leader for longer, the
+	 * leader is queried instead. 0 means always query the leader.
 	 */
 	readonly maxStaleMs: number;
 	readonly logLevel: LogLevel;
 	readonly logFormat: LogFormat;
 	readonly syslog: SyslogConfig | undefined;
 	readonly pidFile: string | undefined;
-	/** Address of the status server; undefined if there is none. */
+	/** Address of the status server, if there is one. */
 	readonly http: string | undefined;
 	/** Behave exactly like envconsul. */
 	readonly compat: boolean;
 }
 
-/** Lists to which each layer adds its elements. For all other settings, the value of a later layer replaces the earlier one. */
+/**
+ * Lists to which each layer adds its elements. For all other settings, the value of a later layer replaces the earlier
+ * one.
+ */
 const appended: ReadonlySet<string> = new Set(["prefix", "secret", "service", "service_links", "map", "default"]);
 
 /** Merges layers key by key; later ones override earlier ones, and lists of sources are concatenated. */
@@ -100,11 +103,11 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
 }
 
 /**
- * Returns the configuration for the merged settings. `environment` is the program's own environment, and `client` contains its
- * settings for the agent.
+ * Builds the configuration from the merged settings. `environment` is disco-env's own environment, and `client` holds
+ * the agent settings that came from it.
  *
- * Errors: `CONFIG_COMMAND_MISSING`, `CONFIG_SOURCES_MISSING`, `CONFIG_LOG_LEVEL`, `SIGNAL_UNKNOWN`, and those of `parsePrefix`
- * and `parseServiceQuery`.
+ * Errors: `CONFIG_COMMAND_MISSING`, `CONFIG_SOURCES_MISSING`, `CONFIG_LOG_LEVEL`, `SIGNAL_UNKNOWN`, and those of
+ * `parsePrefix` and `parseServiceQuery`.
  */
 export function configFrom(
 	layer: Layer,
@@ -118,21 +121,24 @@ export function configFrom(
 	const { environment, compat } = options;
 	const filter = layer.exec?.env;
 	const retry = layer.consul?.retry;
+
 	const sources = sourcesOf(layer, environment, compat);
 	const file = fileOf(layer);
 	// Standard output cannot be rewritten after a change, so it is written once.
 	const once = options.once || file?.path === "-";
 	const onChange = parseOnChange(layer.on_change ?? "restart");
 	const command = commandOf(layer, file !== undefined);
+
 	if (command === undefined && onChange.kind === "signal") {
 		throw new DiscoError("CONFIG_COMMAND_MISSING", "on-change signal=NAME needs a command to send the signal to");
 	}
 	if (sources.length === 0 && !compat) {
 		throw new DiscoError(
 			"CONFIG_SOURCES_MISSING",
-			"nothing to read: give -prefix PATH, -secret PATH, -service NAME, -service-query NAME or -map NAME=KEY",
+			"nothing to read: specify -prefix PATH, -secret PATH, -service NAME, -service-query NAME or -map NAME=KEY",
 		);
 	}
+
 	return {
 		client: clientOptions(layer, options.client),
 		secrets: {
@@ -182,7 +188,8 @@ export function configFrom(
 		},
 		maxStaleMs: layer.max_stale ?? 2_000,
 		logLevel: logLevelOf(
-			// With -once, disco-env is often part of another command line, whose output should not contain its log.
+			// With -once, disco-env often runs as part of another command, whose output should not be cluttered with log
+			// lines.
 			layer.log_level ?? environment["CT_LOG"] ?? environment["ENVCONSUL"] ?? (once || compat ? "WARN" : "INFO"),
 		),
 		logFormat: parseLogFormat(layer.log_format ?? "text", "log_format"),
@@ -214,6 +221,7 @@ function sourcesOf(
 					...(format === undefined ? {} : { format }),
 				}),
 	);
+
 	const services = (layer.service ?? []).flatMap((service) =>
 		service.query === undefined
 			? []
@@ -225,12 +233,14 @@ function sourcesOf(
 					...(service.format_port === undefined ? {} : { port: service.format_port }),
 				}),
 	);
-	// If a source is given twice, it is used once, at its last position and with its last options.
+
 	const links = (layer.service_links ?? []).map(parseServiceLinks);
 	const keys = (layer.map ?? []).map(parseMapping);
-	// Secrets come last and win, because more people can write keys.
+	// Secrets come last so that they override keys, which more people are allowed to write.
 	const secrets = (layer.secret ?? []).map((block) => parseSecret(block, environment));
+
 	const sources = [...prefixes, ...services, ...links, ...keys, ...secrets];
+	// A source that is listed twice is used once, at its last position and with its last options.
 	return sources.filter((source, index) => sources.findLastIndex(({ id }) => id === source.id) === index);
 }
 
@@ -262,14 +272,16 @@ function rollingOf(restart: Layer["restart"]): RollingConfig | undefined {
 	const { limit = 1, abort_after: abortAfter = 1 } = restart;
 	const lock = (restart.lock ?? "").replace(/^\/+|\/+$/g, "");
 	if (lock === "") {
-		throw new DiscoError("CONFIG_RESTART_LOCK", "restart: give the lock's KV path, as in -restart-lock service/api");
+		throw new DiscoError("CONFIG_RESTART_LOCK", "restart: specify the lock's KV path, as in -restart-lock service/api");
 	}
+
 	for (const [name, value] of [
 		["restart-limit", limit],
 		["abort-after", abortAfter],
 	] as const) {
-		if (value < 1) throw new DiscoError("CONFIG_RESTART_NUMBER", `${name} ${value}: give a number of 1 or more`);
+		if (value < 1) throw new DiscoError("CONFIG_RESTART_NUMBER", `${name} must be at least 1 (got ${value})`);
 	}
+
 	return {
 		lock,
 		limit,
@@ -279,7 +291,7 @@ function rollingOf(restart: Layer["restart"]): RollingConfig | undefined {
 	};
 }
 
-/** Returns the command; undefined if there is none and it is optional. */
+/** Returns the command, or undefined if it is optional and none is configured. */
 function commandOf(layer: Layer, optional: boolean): Command | undefined {
 	const exec = layer.exec ?? {};
 	const words = exec.enabled === false ? [] : (exec.command ?? []);
@@ -287,9 +299,10 @@ function commandOf(layer: Layer, optional: boolean): Command | undefined {
 	if (words.length === 0 || words[0]?.trim() === "") {
 		throw new DiscoError(
 			"CONFIG_COMMAND_MISSING",
-			"no command to run: give it after the options, as in disco-env -prefix app env",
+			"no command to run: specify it after the options, as in disco-env -prefix app env",
 		);
 	}
+
 	return {
 		words,
 		killSignal: optionalSignal(exec.kill_signal ?? "SIGINT", "exec.kill_signal"),
@@ -315,7 +328,10 @@ function logLevelOf(text: string): LogLevel {
 	return level;
 }
 
-/** Returns the token of the files and options, or else of the environment. A token file has priority over a token. */
+/**
+ * Returns the token from the configuration files and flags, falling back to the environment. A token file takes
+ * precedence over a token.
+ */
 function tokenOptions(layer: Layer, { token, tokenFile }: ClientOptions): Pick<ClientOptions, "token" | "tokenFile"> {
 	const given = layer.consul?.token ?? layer.token;
 	if (layer.consul?.token_file) return { tokenFile: layer.consul.token_file };
@@ -333,6 +349,7 @@ function clientOptions(layer: Layer, { token, tokenFile, ...environment }: Clien
 			? undefined
 			: parseBasicAuth(`${auth.username}:${auth.password ?? ""}`);
 	const idleMs = transport?.disable_keep_alives === true ? 0 : transport?.idle_conn_timeout;
+
 	return {
 		...environment,
 		...(address === undefined || address === "" ? {} : { address }),

@@ -1,7 +1,7 @@
 /** Programs that read dotenv files; each has its own rules. Docker's `--env-file` does not support quotes. */
 type Reader = "sh" | "node" | "npm" | "python" | "docker";
 
-/** A way to write a value, and the programs that read it back exactly. */
+/** A way to quote a value, and the programs that read it back unchanged. */
 interface Spelling {
 	readonly quote: string;
 	readonly readers: (value: string) => readonly Reader[];
@@ -38,7 +38,10 @@ const spellings: readonly Spelling[] = [
 	{ quote: "`", readers: (value) => (value.includes("`") ? [] : ["node", "npm"]) },
 ];
 
-/** Groups of programs that a spelling should support, the best one first. Docker comes last, because it has a format of its own. */
+/**
+ * The sets of programs that a quoting style should support, best first. Docker is dropped first, because it has its own
+ * output format.
+ */
 const preferences: readonly (readonly Reader[])[] = [
 	["sh", "node", "npm", "python", "docker"],
 	["sh", "node", "npm", "python"],
@@ -48,8 +51,8 @@ const preferences: readonly (readonly Reader[])[] = [
 ];
 
 /**
- * Returns `NAME=VALUE` in the spelling that most programs read back exactly; undefined if no spelling works with npm's dotenv and
- * Node.
+ * Returns `NAME=VALUE`, quoted so that as many programs as possible read the value back unchanged. Returns undefined if
+ * no quoting style works with both npm's dotenv and Node.
  */
 export function dotenvLine(name: string, value: string): string | undefined {
 	for (const wanted of preferences) {

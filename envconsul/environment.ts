@@ -18,7 +18,7 @@ export interface Pair {
 	readonly modifyIndex: number;
 }
 
-/** The last answer of a source. */
+/** The latest response from a source. */
 export type SourceResponse =
 	| { readonly kind: "prefix"; readonly source: PrefixSource; readonly pairs: readonly Pair[] }
 	| { readonly kind: "service"; readonly source: ServiceSource; readonly instances: readonly CatalogServiceEntry[] }
@@ -31,25 +31,28 @@ export interface SecretResponse {
 	readonly source: SecretSource;
 	/** Null if an optional secret does not exist. */
 	readonly secret: Secret | null;
-	/** Identifies the change without containing a value, as far as Vault allows. */
+	/** Identifies this version of the secret, as far as Vault allows, without revealing any value. */
 	readonly version: string;
 }
 
 export interface NameOptions {
-	/** Replaces each character outside of `[A-Za-z0-9_]` by `_`. */
+	/** Replaces each character outside `[A-Za-z0-9_]` with `_`. */
 	readonly sanitize: boolean;
 	readonly upcase: boolean;
-	/** Replaces the slashes between the parts of a key; if undefined, they stay. */
+	/** Replaces the slashes between the parts of a key. If undefined, slashes are kept. */
 	readonly separator?: string | undefined;
-	/** Also create variables for keys that end in a slash, as envconsul does. User interfaces create such keys for folders. */
+	/**
+	 * Also create variables for keys that end in a slash, as envconsul does. UIs create such keys to represent KV
+	 * folders.
+	 */
 	readonly folders?: boolean;
-	/** Leave out the values of secrets that are not strings, as envconsul does. */
+	/** Skip secret values that are not strings, as envconsul does. */
 	readonly textsOnly?: boolean;
 }
 
 /**
- * Returns the variables for the sources' answers. Sources are in the configured order and keys in the agent's order; later
- * variables override earlier ones. Pure.
+ * Builds the variables from the sources' responses. Sources are processed in the configured order and keys in the
+ * agent's order, and later variables override earlier ones. Has no side effects.
  *
  * Error: `TEMPLATE_INVALID`, if a format cannot be applied.
  */
@@ -75,12 +78,13 @@ export function environmentFrom(responses: readonly SourceResponse[], options: N
 			variables.set(response.source.name, textOrBytes(response.pair.value));
 		}
 	}
+
 	return variables;
 }
 
 /**
- * Returns a text that identifies the answers without containing any value. It is equal for all programs that have the same
- * sources and got the same answers, and differs after every change. Pure.
+ * Returns a version string that identifies the responses without revealing any value. It is the same for all programs
+ * that received the same responses from the same sources, and differs after every change.
  */
 export function versionOf(responses: readonly SourceResponse[]): string {
 	return responses.map((response) => [response.source.id, ...partsOf(response)].join("\n")).join("\n\n");
@@ -102,8 +106,9 @@ function partsOf(response: SourceResponse): readonly string[] {
 }
 
 /**
- * Returns the variable's name for a key. The steps are applied in the order path, format, separator, sanitize, upcase, as
- * recorded from envconsul (which has no separator). Returns undefined for keys of folders and for empty names.
+ * Returns the variable name for a key. The steps are applied in this order: path, format, separator, sanitize, upcase.
+ * That matches recordings of envconsul (which has no separator). Returns undefined for keys that end in a slash and for
+ * empty names.
  */
 function prefixName(source: PrefixSource, key: string, options: NameOptions): string | undefined {
 	const bare = (key.startsWith(source.prefix) ? key.slice(source.prefix.length) : key).replace(/^\/+/, "");
@@ -111,7 +116,7 @@ function prefixName(source: PrefixSource, key: string, options: NameOptions): st
 	return variableName(source, bare, options);
 }
 
-/** Returns the variables of a secret. Values that are not strings become their JSON text. */
+/** Returns the variables of a secret. Values that are not strings are serialized as JSON. */
 function secretVariables(
 	{ source, secret }: SecretResponse,
 	options: NameOptions,
@@ -120,8 +125,10 @@ function secretVariables(
 	return Object.entries(data).flatMap(([key, value]) => {
 		const isText = typeof value === "string";
 		if (key.trim() === "" || value === null || (!isText && options.textsOnly === true)) return [];
+
 		const blocks = source.keys?.filter(({ name }) => name === key);
 		if (blocks?.length === 0) return [];
+
 		const renamed = (blocks ?? []).flatMap(({ format }) => (format ? formatted(format, key) : []));
 		const names = (renamed.length === 0 ? [key] : renamed).map((name) => variableName(source, name, options));
 		return names.map((name) => [name, isText ? value : exactJson(value)] as const);
@@ -150,7 +157,10 @@ function serviceFields(instance: CatalogServiceEntry): readonly (readonly [Servi
 	];
 }
 
-/** Returns the variable's name for a field of a service. For services, upcase comes before sanitize (as recorded from envconsul). */
+/**
+ * Returns the variable name for a field of a service. For services, upcase is applied before sanitize, as in recordings
+ * of envconsul.
+ */
 function serviceName(
 	source: ServiceSource,
 	instance: CatalogServiceEntry,
@@ -160,6 +170,7 @@ function serviceName(
 	const service = instance.ServiceName;
 	const format = source.formats[field];
 	const filled = format === undefined ? `${service}/${field}` : fillTemplate(format, { service, key: field });
+
 	const name = separated(filled, options);
 	const cased = options.upcase ? upcased(name) : name;
 	return options.sanitize ? sanitized(cased) : cased;
@@ -204,13 +215,14 @@ export function sameVariables(a: Variables, b: Variables): boolean {
 
 const namesShown = 5;
 
-/** Returns which variables differ, for the log. It contains only names, because values can be secret. */
+/** Describes which variables differ, for the log. It lists only names, because values can be secret. */
 export function changedNames(before: Variables | undefined, after: Variables): string {
 	const names = new Set([...(before?.keys() ?? []), ...after.keys()]);
 	const changed = [...names].filter((name) => {
 		const [old, now] = [before?.get(name), after.get(name)];
 		return old === undefined || now === undefined ? old !== now : !sameValue(old, now);
 	});
+
 	const more = changed.length - namesShown;
 	return `${changed.slice(0, namesShown).join(", ")}${more > 0 ? ` and ${more} more` : ""} changed`;
 }
@@ -220,7 +232,7 @@ function sameValue(a: Value, b: Value): boolean {
 	return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
 
-/** Returns the answers in the order of the sources, without those that have not answered yet. */
+/** Returns the responses in the order of the sources, skipping sources that have not responded yet. */
 export function answeredSources(
 	sources: readonly Source[],
 	responses: ReadonlyMap<string, SourceResponse>,

@@ -1,6 +1,6 @@
 import type { Value, Variables } from "./environment.ts";
 
-/** A program with its arguments and environment in the form that `spawn` accepts, which is only strings. */
+/** A program with its arguments and environment, all as strings, as `spawn` requires. */
 export interface Execution {
 	readonly file: string;
 	readonly args: readonly string[];
@@ -10,14 +10,21 @@ export interface Execution {
 const shellName = /^[A-Za-z_]\w*$/;
 
 /**
- * Returns how to start a program with these variables. Node passes arguments and variables as UTF-8. So for a value with other
- * bytes, it starts a shell that creates the bytes (`printf` with octal escapes), and then an `env` that sets them. Each of them
- * replaces itself with the next program (exec), so the process stays the same. Variables whose names a shell would drop are also
- * set by that `env`. Such a value can have about 30 KB, because an argument is limited to 128 KiB.
+ * Returns the arguments with which to spawn a program with these variables.
  *
- * `env` returns the path of that program.
+ * Node passes arguments and variables as UTF-8, so a value that is not valid UTF-8 needs a detour: a shell produces the
+ * bytes (`printf` with octal escapes), and `env` sets them. Each replaces itself with the next program (exec), so the
+ * process ID stays the same. `env` also sets the variables whose names a shell would drop. Such a value is limited to
+ * about 30 KB, because an argument is limited to 128 KiB.
+ *
+ * `findEnv` returns the path of the `env` program.
  */
-export function execution(file: string, args: readonly string[], variables: Variables, env: () => string): Execution {
+export function execution(
+	file: string,
+	args: readonly string[],
+	variables: Variables,
+	findEnv: () => string,
+): Execution {
 	const texts: Record<string, string> = Object.create(null);
 	const bytes: [string, Uint8Array][] = [];
 	for (const [name, value] of variables) {
@@ -25,15 +32,17 @@ export function execution(file: string, args: readonly string[], variables: Vari
 		else bytes.push([name, value]);
 	}
 	if (bytes.length === 0) return { file, args, env: texts };
+
 	const assignments: [string, Value][] = [...bytes];
 	for (const [name, value] of Object.entries(texts)) {
 		if (shellName.test(name)) continue;
 		assignments.push([name, value]);
 		delete texts[name];
 	}
+
 	const script = [
 		...assignments.map(([name, value], index) => `v${index}=$(printf '${octal(name)}=${octal(value)}x')`),
-		`exec ${quoted(env())} ${assignments.map((_, index) => `"\${v${index}%x}"`).join(" ")} "$@"`,
+		`exec ${quoted(findEnv())} ${assignments.map((_, index) => `"\${v${index}%x}"`).join(" ")} "$@"`,
 	].join("\n");
 	return { file: "/bin/sh", args: ["-c", script, "sh", file, ...args], env: texts };
 }

@@ -2,10 +2,10 @@ import { DiscoError } from "../lib/errors.ts";
 import type { ChildEnd } from "../lib/process/supervisor.ts";
 import { signalNumber } from "./signal-name.ts";
 
-/** The program's own exit codes, as in envconsul's documentation. All other codes come from the child. */
+/** disco-env's own exit codes, as documented by envconsul. All other codes come from the child. */
 export const exitCode = { general: 11, interrupted: 12, options: 13, runner: 14, configuration: 15 } as const;
 
-/** Returns the exit code for an error that ends the program. */
+/** Returns the exit code for a fatal error. */
 export function exitCodeOfError(thrown: unknown): number {
 	if (!(thrown instanceof DiscoError)) return exitCode.general;
 	if (thrown.code.startsWith("FLAG_")) return exitCode.options;
@@ -16,8 +16,8 @@ export function exitCodeOfError(thrown: unknown): number {
 }
 
 /**
- * Returns the exit code for the child's end. If a signal ended it, that is 128 plus the signal's number, as in shells (in
- * envconsul always 255).
+ * Returns the exit code to use after the child has exited. If a signal killed it, that is 128 plus the signal number,
+ * as in shells (in compat mode it is always 255, as in envconsul).
  */
 export function exitCodeOfChild(end: ChildEnd, compat: boolean): number {
 	if (end.signal === null) return end.code ?? exitCode.general;

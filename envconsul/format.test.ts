@@ -154,10 +154,10 @@ test("systemd: a dollar sign is escaped", () => {
 test.each<[string, VariableFormat, string, string | Uint8Array, RegExp]>([
 	["a name with a slash", "shell", "db/host", "x", /variable "db\/host" cannot be written as shell.*-sanitize/],
 	["a name that begins with a digit", "dotenv", "1st", "x", /its name begins with a digit; rename the key/],
-	["a name with a blank", "docker", "a b", "x", /its name has a blank, = or #; use -sanitize/],
-	["a line break", "docker", "A", "a\nb", /variable "A" cannot be written as docker: it has a line break/],
+	["a name with a blank", "docker", "a b", "x", /its name contains whitespace, = or #; use -sanitize/],
+	["a line break", "docker", "A", "a\nb", /variable "A" cannot be written as docker: it contains a line break/],
 	["a carriage return", "dotenv", "A", "a\rb", /variable "A" .*carriage returns/],
-	["every kind of quotes and a line break", "dotenv", "A", "'`\"\n", /variable "A" .*it needs quotes, but/],
+	["every kind of quotes and a line break", "dotenv", "A", "'`\"\n", /variable "A" .*it needs quoting, but/],
 	["bytes", "json", "A", Uint8Array.of(255), /variable "A" .*not UTF-8/],
 ])("refused: %s as %s", (_, format, name, value, message) => {
 	expect(() => formatVariables(new Map([[name, value]]), format)).toThrow(message);

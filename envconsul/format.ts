@@ -2,49 +2,54 @@ import { DiscoError } from "../lib/errors.ts";
 import { dotenvLine } from "./dotenv-line.ts";
 import type { Value, Variables } from "./environment.ts";
 
-/** The format of a file with variables. */
+/** The format of a variables file. */
 export type VariableFormat = "dotenv" | "shell" | "json" | "docker" | "systemd";
 
 export const variableFormats: readonly VariableFormat[] = ["dotenv", "shell", "json", "docker", "systemd"];
 
-/** Returns the line for one variable, or why the format cannot represent it. */
+/** Returns the line for one variable, or the reason why the format cannot represent it. */
 type LineWriter = (name: string, value: string) => string | { readonly refused: string };
 
-/** Maximum length of a line, because docker reads lines of at most 64 KiB. */
+/** Maximum length of a line in the docker format, because Docker reads at most 64 KiB per line. */
 const dockerLineBytesMax = 65_000;
 
 /**
- * Returns the variables as a file's content, in their order. Programs that read the format get back exactly the original values.
- * Values that the format cannot contain are refused instead of being changed:
+ * Serializes the variables, in order, so that programs that read the format get back exactly the original values. A
+ * value that the format cannot represent is rejected, never altered.
  *
  * - `shell`: `export NAME='...'` for POSIX shells; the only format for values that are not valid UTF-8
- * - `dotenv`: for npm's dotenv and `node --env-file`, and also for python-dotenv, shells and docker if one spelling works for all
- *   (no carriage return; no value that needs quotes but contains all three kinds of them)
- * - `docker`: for `docker run --env-file`, which does not support quotes (no line break)
+ * - `dotenv`: for npm's dotenv and `node --env-file`, and also for python-dotenv, shells and Docker if one quoting
+ *   style suits them all (no carriage returns, and no values that need quotes but contain all three kinds)
+ * - `docker`: for `docker run --env-file`, which does not support quotes (no line breaks)
  * - `systemd`: for `EnvironmentFile=`
- * - `json`: one object
+ * - `json`: a single object
  *
- * Error: `VARIABLE_NOT_WRITABLE`, which names the variable.
+ * Error: `VARIABLE_NOT_WRITABLE`, with the variable's name in its message.
  */
 export function formatVariables(variables: Variables, format: VariableFormat): Buffer {
 	for (const [name, value] of variables) refuseNul(name, value);
+
 	if (format === "json") {
 		const entries = [...variables].map(([name, value]) => [name, text(name, value, format)] as const);
-		// `Object.fromEntries` also works for a variable that is called __proto__.
+		// Unlike assignment, `Object.fromEntries` also handles a variable named __proto__.
 		return Buffer.from(`${JSON.stringify(Object.fromEntries(entries), null, "\t")}\n`);
 	}
+
 	const lines: Uint8Array[] = [];
 	for (const [name, value] of variables) {
 		const problem = problemOfName(name, format);
 		if (problem !== undefined) throw refusal(name, format, problem);
+
 		if (format === "shell") {
 			lines.push(Buffer.from(`export ${name}=`), shellWord(value), Buffer.from("\n"));
 			continue;
 		}
+
 		const line = writers[format](name, text(name, value, format));
 		if (typeof line !== "string") throw refusal(name, format, line.refused);
 		lines.push(Buffer.from(`${line}\n`));
 	}
+
 	return Buffer.concat(lines);
 }
 
@@ -53,12 +58,12 @@ const writers: Readonly<Record<Exclude<VariableFormat, "json" | "shell">, LineWr
 		if (value.includes("\r")) return { refused: "programs that read this format drop carriage returns" };
 		return (
 			dotenvLine(name, value) ?? {
-				refused: "it needs quotes, but it has all three kinds of them itself",
+				refused: "it needs quoting, but already contains all three kinds of quotes",
 			}
 		);
 	},
 	docker(name, value) {
-		if (value.includes("\n") || value.endsWith("\r")) return { refused: "it has a line break" };
+		if (value.includes("\n") || value.endsWith("\r")) return { refused: "it contains a line break" };
 		const line = `${name}=${value}`;
 		return Buffer.byteLength(line) > dockerLineBytesMax ? { refused: "it is longer than 64 KiB" } : line;
 	},
@@ -67,17 +72,18 @@ const writers: Readonly<Record<Exclude<VariableFormat, "json" | "shell">, LineWr
 };
 
 /**
- * Returns what is wrong with a name, if anything. Docker treats everything before the first equals sign as the name, but does not
- * allow spaces. The other formats are also read by shells.
+ * Returns what is wrong with a name, if anything. Docker treats everything before the first equals sign as the name,
+ * but does not allow spaces. The other formats must follow shell rules, because shells read them too.
  */
 function problemOfName(name: string, format: VariableFormat): string | undefined {
 	if (/^[A-Za-z_][A-Za-z0-9_]*$/.test(name)) return undefined;
-	if (format === "docker") return /[\s=]|^#/.test(name) ? "its name has a blank, = or #; use -sanitize" : undefined;
+	if (format === "docker")
+		return /[\s=]|^#/.test(name) ? "its name contains whitespace, = or #; use -sanitize" : undefined;
 	if (/^\d[A-Za-z0-9_]*$/.test(name)) return "its name begins with a digit; rename the key";
-	return "its name may have only letters, digits and _; use -sanitize";
+	return "its name may contain only letters, digits and _; use -sanitize";
 }
 
-/** Returns a value in single quotes, in which only a single quote must be escaped. */
+/** Wraps a value in single quotes, inside which only the single quote itself needs escaping. */
 function shellWord(value: Value): Uint8Array {
 	// latin1 maps every byte to one character and back.
 	const bytes = Buffer.from(value).toString("latin1");

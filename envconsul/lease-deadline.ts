@@ -1,6 +1,9 @@
 import type { Clock, Timer } from "../lib/env/index.ts";
 
-/** Says when a restart can no longer wait for other programs, because a secret of the running child is about to end. */
+/**
+ * Signals when a restart can no longer wait for other programs, because a secret that the running child uses is about
+ * to expire.
+ */
 export class LeaseDeadline {
 	readonly #clock: Clock;
 	readonly #onDue: () => void;
@@ -12,16 +15,17 @@ export class LeaseDeadline {
 		this.#onDue = onDue;
 	}
 
-	/** Is aborted when half of the secret's remaining time has passed. The other half is for the restart. */
+	/** Aborted when half of the secret's remaining lifetime has passed. The other half is reserved for the restart. */
 	get signal(): AbortSignal {
 		return this.#due.signal;
 	}
 
-	/** Records that a replaced secret ends at this monotonic time. */
+	/** Records that a replaced secret expires at this monotonic time. */
 	endsAt(endMs: number): void {
 		const nowMs = this.#clock.monotonicMs();
 		const delayMs = Math.max(0, (endMs - nowMs) / 2);
 		if (this.#planned !== undefined && this.#planned.atMs <= nowMs + delayMs) return;
+
 		this.#planned?.timer.cancel();
 		const timer = this.#clock.after(delayMs, () => {
 			this.#due.abort();
@@ -30,7 +34,7 @@ export class LeaseDeadline {
 		this.#planned = { atMs: nowMs + delayMs, timer };
 	}
 
-	/** Records that the child has the present secrets. */
+	/** Clears the deadline, because the child now has the current secrets. */
 	clear(): void {
 		this.#planned?.timer.cancel();
 		this.#planned = undefined;

@@ -9,20 +9,20 @@ import type { Expiry } from "../lib/secrets/vault.ts";
 
 /** All metrics of disco-env except those of its own process. */
 export const envMetrics = {
-	disco_env_command_running: { type: "gauge", help: "1 while the command runs." },
+	disco_env_command_running: { type: "gauge", help: "1 while the command is running." },
 	disco_env_notifications_total: {
 		type: "counter",
-		help: "Changes that the running command was informed of by a signal or a command (-on-change).",
+		help: "Changes that were announced to the running command by a signal or a command (-on-change).",
 	},
 	disco_env_ready: { type: "gauge", help: "1 when every source has responded and the variables are applied." },
 	disco_env_refused_total: {
 		type: "counter",
-		help: "Changes that were not applied, because a file could not be written or a command could not run.",
+		help: "Changes that were not applied because a file could not be written or a command could not run.",
 	},
 	disco_env_secret_expiry_seconds: {
 		type: "gauge",
 		unit: "seconds",
-		help: "Unix time at which the Vault token or a lease ends.",
+		help: "Unix time at which the Vault token or a lease expires.",
 	},
 	disco_env_starts_total: { type: "counter", help: "Starts of the command, including restarts after changes." },
 } as const satisfies MetricTable;

@@ -1,7 +1,7 @@
 import type { Config } from "./config.ts";
 import type { Layer } from "./config-schema.ts";
 
-/** Returns a warning for each setting that has no effect in its combination with the others. */
+/** Yields a warning for each setting that has no effect in combination with the others. */
 export function* findMistakes(layer: Layer, config: Config): Iterable<string> {
 	const { command, onChange, rolling, file, once } = config;
 
@@ -18,7 +18,7 @@ export function* findMistakes(layer: Layer, config: Config): Iterable<string> {
 		yield "-format without -file prints the variables once, so the command is not restarted after changes";
 	}
 
-	// A configuration for a daemon is often tried with -once, which then needs no warnings about changes.
+	// Users often try out a daemon's configuration with -once, so do not warn about the settings for handling changes.
 	if (once) return;
 
 	if (rolling !== undefined && command === undefined && onChange.kind !== "exec") {
@@ -30,7 +30,7 @@ export function* findMistakes(layer: Layer, config: Config): Iterable<string> {
 			yield "-abort-after has no effect without -ready";
 	}
 	if ((layer.exec?.splay ?? layer.splay) && (command === undefined || onChange.kind !== "restart")) {
-		yield "-exec-splay has no effect, because changes restart no command; use -restart-lock to take turns";
+		yield "-exec-splay has no effect because no command is restarted on changes; use -restart-lock to take turns";
 	}
 	if (onChange.kind === "signal" && file === undefined) {
 		yield "-on-change signal cannot change the variables of a running command; add -file, and let the command read it";

@@ -1,22 +1,24 @@
 import { DiscoError } from "../lib/errors.ts";
 import { parseSignal } from "./signal-name.ts";
 
-/** The reaction of a running command to changed variables. */
+/** What to do with a running command when its variables change. */
 export type OnChange =
 	| { readonly kind: "restart" }
-	/** Sends a signal, after which the command can read the file again. Its environment stays the same. */
+	/** Sends a signal so that the command can reread the file. Its environment stays the same. */
 	| { readonly kind: "signal"; readonly signal: NodeJS.Signals }
 	/** Runs another command with the new variables. */
 	| { readonly kind: "exec"; readonly command: string }
 	| { readonly kind: "none" };
 
-/** Reads `restart`, `signal=HUP`, `exec=COMMAND` or `none`. Errors: `CONFIG_ON_CHANGE_INVALID`, `SIGNAL_UNKNOWN`. */
+/** Parses `restart`, `signal=HUP`, `exec=COMMAND` or `none`. Errors: `CONFIG_ON_CHANGE_INVALID`, `SIGNAL_UNKNOWN`. */
 export function parseOnChange(text: string): OnChange {
 	const equals = text.indexOf("=");
 	const [kind, value] = equals < 0 ? [text, ""] : [text.slice(0, equals), text.slice(equals + 1)];
+
 	if (equals < 0 && (kind === "restart" || kind === "none")) return { kind };
 	if (kind === "signal" && value !== "") return { kind, signal: parseSignal(value, "on-change") };
 	if (kind === "exec" && value.trim() !== "") return { kind, command: value };
+
 	throw new DiscoError(
 		"CONFIG_ON_CHANGE_INVALID",
 		`on-change "${text}" is not restart, signal=NAME, exec=COMMAND or none`,

@@ -7,14 +7,19 @@ import { formatVariables } from "./format.ts";
 import type { VariablesFile } from "./variables-file.ts";
 import { isCached, type Wanted } from "./wanted.ts";
 
-/** A written file whose command has not succeeded yet. */
+/** A file that has been written, but whose `-on-change` command has not succeeded yet. */
 interface Trial {
 	commit(): Promise<void>;
-	/** Restores the previous file. Without one the new file stays, because a program may need it to start at all. */
+	/**
+	 * Restores the previous file. If there was none, the new file stays, because a program may need it to start at all.
+	 */
 	rollBack(): Promise<void>;
 }
 
-/** Writes the file and the cache. Errors: `VARIABLE_NOT_WRITABLE`, `FILE_NOT_WRITTEN`. A cache that cannot be written only causes a warning. */
+/**
+ * Writes the variables file and the cache. Errors: `VARIABLE_NOT_WRITABLE`, `FILE_NOT_WRITTEN`. A failure to write the
+ * cache only logs a warning.
+ */
 export class Outputs {
 	readonly #logger: Logger;
 	readonly #print: (bytes: Uint8Array) => void;
@@ -27,13 +32,16 @@ export class Outputs {
 		this.#print = print;
 	}
 
-	/** Writes both, if their content has changed since it was last written. */
+	/** Writes the file and the cache, each only if its content has changed since it was last written. */
 	async write(wanted: Wanted, config: Config): Promise<void> {
 		await this.#writeFile(wanted, config, false);
 		await this.#writeCache(wanted, config);
 	}
 
-	/** Writes the file. The cache follows at the commit, so that it never has a value with which the command has failed. */
+	/**
+	 * Writes the file, but defers the cache until the commit, so that the cache never holds a value that made the command
+	 * fail.
+	 */
 	async writeOnTrial(wanted: Wanted, config: Config): Promise<Trial> {
 		const file = await this.#open(config);
 		const previous = file?.read();
@@ -53,46 +61,52 @@ export class Outputs {
 		};
 	}
 
-	/** Returns where the attempts of a command with these variables are stored; undefined without a plain file. */
-	async attemptsFor(command: string, { given }: Wanted, config: Config) {
+	/**
+	 * Returns the record that stores a command's attempts with these variables, or undefined if there is no regular file
+	 * to keep it next to.
+	 */
+	async attemptsFor(command: string, { forFile }: Wanted, config: Config) {
 		const file = await this.#open(config);
 		if (file === undefined || config.file === undefined || file.isStream()) return undefined;
 
-		const record = file.mark.recordFor([command, formatVariables(given, config.file.format)]);
+		const record = file.mark.recordFor([command, formatVariables(forFile, config.file.format)]);
 		return { record, path: file.mark.path };
 	}
 
-	/** Compares the file that an earlier run has left with the wanted one. It is also outdated if its command has not succeeded. */
-	async compare({ given }: Wanted, config: Config): Promise<"missing" | "outdated" | "current"> {
+	/**
+	 * Compares the file that an earlier run left behind with the wanted content. The file also counts as outdated if its
+	 * command never succeeded.
+	 */
+	async compare({ forFile }: Wanted, config: Config): Promise<"missing" | "outdated" | "current"> {
 		const file = await this.#open(config);
 		if (file === undefined || config.file === undefined) return "current";
 
 		const content = file.read();
 		if (content === undefined) return "missing";
-		return content.equals(formatVariables(given, config.file.format)) && !file.mark.exists() ? "current" : "outdated";
+		return content.equals(formatVariables(forFile, config.file.format)) && !file.mark.exists() ? "current" : "outdated";
 	}
 
 	async #open({ file }: Config): Promise<VariablesFile | undefined> {
 		if (file === undefined || file.path === "-") return undefined;
 
-		// The module is loaded only when it is needed, so that programs without a file start faster.
+		// Load the module lazily, so that disco-env starts faster when there is no file.
 		const { VariablesFile } = await import("./variables-file.ts");
 		if (this.#file?.path !== file.path) this.#file = new VariablesFile(file.path, this.#logger);
 		return this.#file;
 	}
 
-	async #writeFile({ given }: Wanted, config: Config, isPending: boolean): Promise<void> {
+	async #writeFile({ forFile }: Wanted, config: Config, isPending: boolean): Promise<void> {
 		if (config.file === undefined) return;
 		const { path, format } = config.file;
 
-		const content = formatVariables(given, format);
+		const content = formatVariables(forFile, format);
 		if (this.#written?.path === path && Buffer.compare(this.#written.content, content) === 0) return;
 
 		const file = await this.#open(config);
 		if (file === undefined) this.#print(content);
 		else {
 			await file.write(content, isPending);
-			this.#logger.info(`wrote ${path}`, { variables: given.size });
+			this.#logger.info(`wrote ${path}`, { variables: forFile.size });
 		}
 		this.#written = { path, content };
 	}

@@ -3,9 +3,9 @@ import { isProcessOne, reaperMark } from "../lib/process/process-one.ts";
 import { textOrBytes, type Value, type Variables } from "./environment.ts";
 
 /**
- * Returns the program's own variables. Node replaces bytes that are not valid UTF-8 by U+FFFD. If that character occurs, the real
- * bytes are read from Linux. If the program runs below a shell that collects ended processes (process-one.ts), the variables of
- * process 1 are used, because shells drop variables whose names are not valid in a shell.
+ * Returns disco-env's own environment. Node replaces bytes that are not valid UTF-8 with U+FFFD, so if that character
+ * occurs, the raw bytes are read from /proc. If disco-env runs under a shell that reaps zombies (process-one.ts), the
+ * environment of process 1 is used instead, because shells drop variables whose names they consider invalid.
  */
 export function ownVariables(): Variables {
 	const own = allVariables(isProcessOne() && process.pid !== 1 ? "1" : "self");
@@ -16,6 +16,7 @@ export function ownVariables(): Variables {
 function allVariables(of: "self" | "1"): Map<string, Value> {
 	const variables = new Map<string, Value>();
 	for (const [name, value] of Object.entries(process.env)) variables.set(name, value ?? "");
+
 	const damaged = [...variables.values()].some((value) => (value as string).includes("\ufffd"));
 	return (damaged || of === "1" ? rawVariables(of) : undefined) ?? variables;
 }

@@ -16,7 +16,7 @@ import { ownVariables } from "./own-variables.ts";
 import { type Runner, run } from "./runner.ts";
 import { forwardedSignals } from "./signal-name.ts";
 
-/** Runs the whole program with its arguments and returns the exit code. */
+/** Runs disco-env with the given arguments and returns the exit code. */
 export async function program(args: readonly string[]): Promise<number> {
 	try {
 		const commandLine = parseCommandLine(args, parseBool(process.env["DISCO_COMPAT"] ?? "") ?? false);
@@ -24,11 +24,13 @@ export async function program(args: readonly string[]): Promise<number> {
 			process.stdout.write(usage());
 			return 0;
 		}
+
 		if (commandLine.action === "version") {
 			const { version } = await import("../lib/version.ts");
 			process.stdout.write(`disco-env ${version}\n`);
 			return 0;
 		}
+
 		return await runUntilEnd(commandLine);
 	} catch (error) {
 		sayError(errorMessage(error));
@@ -38,6 +40,7 @@ export async function program(args: readonly string[]): Promise<number> {
 
 async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 	const { config, warnings } = await readConfig(commandLine);
+
 	const syslog = config.syslog && openSyslog(config.syslog.facility, sayError, config.syslog.name);
 	const lines = createLogger({
 		level: config.logLevel,
@@ -49,11 +52,14 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 		},
 		module: "disco-env",
 	});
+
 	const random = { next: Math.random };
 	const secrets = new ProcessSecrets(config.secrets, { clock: nodeClock, random, log: lines, variables: process.env });
 	const logger = secrets.log;
+
 	for (const warning of warnings) logger.warn(warning);
 	if (process.pid === 1) logger.warn(zombieWarning);
+
 	const closePidFile = openPidFile(config.pidFile);
 	let stopReports = async () => {};
 	try {
@@ -71,6 +77,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 				syslog?.write(`${new Date().toISOString()} [ERROR] ${safe.replaceAll("\n", " ")}\n`);
 			},
 		});
+
 		listenToSignals(runner, config, async () => {
 			try {
 				const next = await readConfig(commandLine);
@@ -82,6 +89,7 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 			}
 		});
 		keepNoOrphan(runner, config.compat);
+
 		stopReports = await startReports(config, runner, logger);
 		return await runner.finished;
 	} finally {
@@ -91,15 +99,20 @@ async function runUntilEnd(commandLine: CommandLine): Promise<number> {
 	}
 }
 
-/** Serves and sends metrics, if the configuration or the environment says so. Returns a function that ends both. */
+/**
+ * Starts serving and pushing metrics, if the configuration or the environment enables them. Returns a function that
+ * stops both.
+ */
 async function startReports(config: Config, runner: Runner, logger: Logger): Promise<() => Promise<void>> {
 	const isSending = (process.env["DISCO_TELEMETRY"] ?? "") !== "";
 	if (config.http === undefined && !isSending) return async () => {};
+
 	const [{ startStatusServer }, { envFamilies }, { startTelemetry }] = await Promise.all([
 		import("./status-server.ts"),
 		import("./metrics.ts"),
 		import("../lib/telemetry/start.ts"),
 	]);
+
 	const closeServer =
 		config.http === undefined ? () => {} : await startStatusServer(config.http, () => runner.status(), logger);
 	const stopTelemetry = await startTelemetry(process.env, {
@@ -108,13 +121,14 @@ async function startReports(config: Config, runner: Runner, logger: Logger): Pro
 		clock: nodeClock,
 		logger,
 	});
+
 	return async () => {
 		closeServer();
 		await stopTelemetry();
 	};
 }
 
-/** Reads the configuration. The parser for files is loaded only if there are any. */
+/** Reads the configuration. The file parser is loaded only if there are configuration files. */
 async function readConfig(commandLine: CommandLine): Promise<{ config: Config; warnings: readonly string[] }> {
 	const warnings = [...commandLine.warnings];
 	const files =
@@ -136,7 +150,9 @@ async function readConfig(commandLine: CommandLine): Promise<{ config: Config; w
 	return { config: { ...config, client }, warnings: [...warnings, ...findMistakes(layer, config)] };
 }
 
-/** Adds the token from `CONSUL_TOKEN`, envconsul's older name, which overrides `CONSUL_HTTP_TOKEN` (recorded). */
+/**
+ * Adds the token from `CONSUL_TOKEN`, an older variable that overrides `CONSUL_HTTP_TOKEN` in recordings of envconsul.
+ */
 function withOldTokenName(env: Readonly<Record<string, string | undefined>>): Record<string, string | undefined> {
 	return { ...env, ...(env["CONSUL_TOKEN"] ? { CONSUL_HTTP_TOKEN: env["CONSUL_TOKEN"] } : {}) };
 }
@@ -155,9 +171,13 @@ function listenToSignals(runner: Runner, config: Config, reload: () => Promise<v
 	}
 }
 
-/** Ends the child whenever this process ends, unless it is ended by SIGKILL. envconsul leaves children running. */
+/**
+ * Kills the child whenever this process exits (unless by SIGKILL), except in compat mode, because envconsul leaves it
+ * running. Also exits on uncaught errors.
+ */
 function keepNoOrphan(runner: Runner, compat: boolean): void {
 	if (!compat) process.on("exit", () => runner.killChild());
+
 	for (const event of ["uncaughtException", "unhandledRejection"] as const) {
 		process.on(event, (error: unknown) => {
 			sayError(`internal error: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`);
@@ -166,6 +186,7 @@ function keepNoOrphan(runner: Runner, compat: boolean): void {
 	}
 }
 
+/** Writes the PID file, and returns a function that removes it. */
 function openPidFile(path: string | undefined): () => void {
 	if (path === undefined) return () => {};
 	try {

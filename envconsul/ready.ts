@@ -13,25 +13,27 @@ export interface ReadyProbe {
 	readonly url: string;
 }
 
-/** Pauses between attempts. The first one is short, because most commands are ready immediately. */
+/** Delays between attempts. The first one is short, because most commands are ready immediately. */
 const retryDelay = { firstMs: 25, maxMs: 400 };
-/** Time-out of one attempt. */
+/** Timeout of one attempt. */
 const attemptMs = 5_000;
 
 /**
- * Reads `http://[HOST]:PORT/PATH`, `https://...` or `tcp://[HOST]:PORT`; the default host is 127.0.0.1. Error:
+ * Parses `http://[HOST]:PORT/PATH`, `https://...` or `tcp://[HOST]:PORT`. The default host is 127.0.0.1. Error:
  * `CONFIG_READY_INVALID`.
  */
 export function parseReadyProbe(text: string): ReadyProbe {
 	const filled = text.replace(/^(https?|tcp):\/\/:/, "$1://127.0.0.1:");
 	const url = URL.canParse(filled) ? new URL(filled) : undefined;
 	const port = Number(url?.port || (url?.protocol === "https:" ? 443 : url?.protocol === "http:" ? 80 : 0));
+
 	if (url === undefined || !/^(?:https?|tcp):$/.test(url.protocol) || url.hostname === "" || port === 0) {
 		throw new DiscoError(
 			"CONFIG_READY_INVALID",
 			`ready "${text}" is not an address such as http://:8080/health or tcp://:5432`,
 		);
 	}
+
 	return {
 		kind: url.protocol === "tcp:" ? "tcp" : "http",
 		host: url.hostname.replace(/^\[|\]$/g, ""),
@@ -41,8 +43,8 @@ export function parseReadyProbe(text: string): ReadyProbe {
 }
 
 /**
- * Repeats the probe until the answer is 2xx or the connection succeeds, and then returns true. Returns false after `timeoutMs`,
- * or when `signal` is aborted.
+ * Retries the probe until it gets a 2xx response (or, for TCP, a connection), and then returns true. Returns false
+ * after `timeoutMs`, or when `signal` is aborted.
  */
 export async function untilReady(
 	probe: ReadyProbe,
@@ -50,10 +52,13 @@ export async function untilReady(
 ): Promise<boolean> {
 	const deadlineMs = clock.monotonicMs() + timeoutMs;
 	const backoff = new Backoff(retryDelay);
+
 	while (!signal.aborted) {
 		const restMs = deadlineMs - clock.monotonicMs();
 		if (restMs <= 0) return false;
-		if (await (probe.kind === "tcp" ? connects : responses)(probe, Math.min(restMs, attemptMs))) return !signal.aborted;
+
+		const runProbe = probe.kind === "tcp" ? connects : responses;
+		if (await runProbe(probe, Math.min(restMs, attemptMs))) return !signal.aborted;
 		await backoff.wait(clock, signal);
 	}
 	return false;
@@ -72,11 +77,12 @@ function connects(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
 }
 
 async function responses(probe: ReadyProbe, timeoutMs: number): Promise<boolean> {
-	// The module is loaded only when it is needed, because that takes about 15 ms. The certificate is not checked, because the
-	// probe only tests whether the child answers.
+	// `node:https` is loaded lazily, because that takes about 15 ms. The certificate is not verified, because the probe
+	// only tests whether the child responds.
 	const request = probe.url.startsWith("https:")
 		? (await import("node:https")).get(probe.url, { agent: false, rejectUnauthorized: false })
 		: get(probe.url, { agent: false });
+
 	return new Promise((resolve) => {
 		const late = setTimeout(() => request.destroy(new Error("timeout")), timeoutMs);
 		const end = (ready: boolean) => {

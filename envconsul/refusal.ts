@@ -3,7 +3,10 @@ import { errorCode, errorMessage } from "../lib/errors.ts";
 import { CommandAttempts } from "../lib/process/attempts.ts";
 import { sameVariables, type Variables } from "./environment.ts";
 
-/** Only other values help after these errors. A missing program or a full disk can pass by itself. */
+/**
+ * Errors that only a different value can fix, so they are not retried. Others, such as a missing program or a full
+ * disk, may clear up on their own.
+ */
 const valueErrors: ReadonlySet<string | undefined> = new Set(["VARIABLE_UNUSABLE", "VARIABLE_NOT_WRITABLE"]);
 
 interface Refused {
@@ -12,7 +15,10 @@ interface Refused {
 	readonly attempts: CommandAttempts;
 }
 
-/** Remembers a change that this machine could not apply, for the status, and retries it like a failed command. */
+/**
+ * Remembers a change that could not be applied on this machine, so that the status can report it, and retries it like a
+ * failed command.
+ */
 export class Refusal {
 	readonly #clock: Clock;
 	#refused: Refused | undefined;
@@ -22,7 +28,7 @@ export class Refusal {
 		this.#clock = clock;
 	}
 
-	/** Returns why these variables are not applied, or undefined if they were not refused. */
+	/** Returns why these variables were not applied, or undefined if they were not rejected. */
 	reasonFor(variables: Variables | undefined): string | undefined {
 		return this.#matching(variables)?.reason;
 	}

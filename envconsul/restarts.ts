@@ -7,31 +7,33 @@ import type { Config } from "./config.ts";
 import { untilReady } from "./ready.ts";
 import { takeTurn } from "./rolling.ts";
 
-/** The period in which this program may restart its child, while other programs wait. */
+/** The period during which this program may restart its child while other programs wait. */
 export interface RestartTurn {
-	stopped(version: string): Promise<boolean>;
-	/** Waits until the application is ready. If it does not become ready, this is recorded for the other programs. */
-	settled(version: string, child: Child | undefined): Promise<void>;
-	/** Records for the other programs that the command of `-on-change` has failed. */
-	failed(version: string): Promise<void>;
+	/** Returns whether the rollout of this version was aborted, because too many restarts failed. */
+	isAborted(version: string): Promise<boolean>;
+	/** Waits until the application is ready. If it never becomes ready, records the failure for the other programs. */
+	awaitReady(version: string, child: Child | undefined): Promise<void>;
+	/** Records for the other programs that the `-on-change` command failed. */
+	recordFailure(version: string): Promise<void>;
 	end(): Promise<void>;
 }
 
-/** Coordinates restarts with other programs, if this is configured. */
+/** Coordinates restarts with other programs, if a restart lock is configured. */
 export interface Restarts {
-	/** Waits for this program's turn; without a lock it returns immediately. It stops waiting when `due` is aborted. */
+	/** Waits for this program's turn, or until `due` is aborted. Returns immediately if there is no lock. */
 	turn(config: Config, due: AbortSignal): Promise<RestartTurn>;
-	/** Resolves when the result of a restart in progress was recorded for the other programs. */
+	/** Resolves once the result of a restart in progress has been recorded for the other programs. */
 	settling(): Promise<void>;
-	/** Stops waiting and gives up the turn; takes at most `closeMs`. Can be called several times. */
+	/** Stops waiting and gives up the turn. Takes at most `closeTimeoutMs`, and is safe to call more than once. */
 	close(): Promise<void>;
 }
 
 const closeMs = 3_000;
+
 const always: RestartTurn = {
-	stopped: async () => false,
-	settled: async () => {},
-	failed: async () => {},
+	isAborted: async () => false,
+	awaitReady: async () => {},
+	recordFailure: async () => {},
 	end: async () => {},
 };
 
@@ -45,10 +47,11 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 		rolling: NonNullable<Config["rolling"]>,
 		due: AbortSignal,
 	): Promise<RestartTurn> => {
-		let over: () => void = () => {};
+		let resolveTurnEnded: () => void = () => {};
 		current = new Promise((resolve) => {
-			over = resolve;
+			resolveTurnEnded = resolve;
 		});
+
 		const client = createClient({ ...config.client, timeoutMs: 10_000 });
 		const waiting = new AbortController();
 		const stopWaiting = () => waiting.abort();
@@ -56,52 +59,59 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 			if (signal.aborted) stopWaiting();
 			signal.addEventListener("abort", stopWaiting);
 		}
+
 		const turn = await takeTurn({ client, config: rolling, clock, logger, signal: waiting.signal });
 		due.removeEventListener("abort", stopWaiting);
 		closing.signal.removeEventListener("abort", stopWaiting);
 		if (turn === undefined && due.aborted) {
-			logger.warn(`restart-lock ${rolling.lock}: restarting without the lock, because a secret is about to end`);
+			logger.warn(`restart-lock ${rolling.lock}: restarting without the lock because a secret is about to expire`);
 		}
+
 		const recordFailure = async (version: string, what: string) => {
 			if (turn === undefined) return;
 			try {
-				const failed = await turn.failed(version);
-				const stops = failed >= rolling.abortAfter ? "; no other program is restarted with them" : "";
+				const failed = await turn.recordFailure(version);
+				const stops = failed >= rolling.abortAfter ? "; no other program will restart with them" : "";
 				logger.error(`${what} (failed restarts with these variables: ${failed})${stops}`);
 			} catch (error) {
 				logger.error(`${what}, and failed to record this for the other programs: ${errorMessage(error)}`);
 			}
 		};
+
 		const wait = async (version: string, child: Child | undefined) => {
 			const probe = rolling.ready;
 			if (turn === undefined || probe === undefined) return;
+
 			const ended = new AbortController();
 			const abort = () => ended.abort();
 			void child?.ended.then(abort);
 			closing.signal.addEventListener("abort", abort, { once: true });
+
 			const signal = ended.signal;
 			const isReady = await untilReady(probe, { timeoutMs: rolling.readyTimeoutMs, clock, signal });
 			closing.signal.removeEventListener("abort", abort);
+
 			if (!isReady && !closing.signal.aborted) await recordFailure(version, "not ready after the restart");
 		};
+
 		return {
-			stopped: async (version) => {
+			isAborted: async (version) => {
 				try {
-					return (await turn?.stopped(version)) ?? false;
+					return (await turn?.isAborted(version)) ?? false;
 				} catch (error) {
 					logger.warn(`restart-lock ${rolling.lock}: ${errorMessage(error)}`);
 					return false;
 				}
 			},
-			settled(version, child) {
+			awaitReady(version, child) {
 				settled = wait(version, child);
 				return settled;
 			},
-			failed: (version) => recordFailure(version, "the -on-change command has failed"),
+			recordFailure: (version) => recordFailure(version, "the -on-change command failed"),
 			async end() {
 				await turn?.end();
 				client.close();
-				over();
+				resolveTurnEnded();
 			},
 		};
 	};
@@ -112,9 +122,9 @@ export function createRestarts(clock: Clock, logger: Logger): Restarts {
 		settling: () => settled,
 		async close() {
 			closing.abort();
-			const over = new AbortController();
-			await Promise.race([current, pause(closeMs, clock, over.signal)]);
-			over.abort();
+			const timeout = new AbortController();
+			await Promise.race([current, pause(closeMs, clock, timeout.signal)]);
+			timeout.abort();
 		},
 	};
 }

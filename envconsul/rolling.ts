@@ -4,7 +4,7 @@ import { DiscoError, errorMessage } from "../lib/errors.ts";
 import type { Logger } from "../lib/log/index.ts";
 import type { ReadyProbe } from "./ready.ts";
 
-/** How to restart the children of several programs with the same sources. */
+/** Settings for a rolling restart across several programs that have the same sources. */
 export interface RollingConfig {
 	/** KV path of the lock; programs with the same path wait for each other. */
 	readonly lock: string;
@@ -12,16 +12,16 @@ export interface RollingConfig {
 	readonly limit: number;
 	readonly ready: ReadyProbe | undefined;
 	readonly readyTimeoutMs: number;
-	/** Number of children that did not become ready after which no other program restarts with these variables. */
+	/** Number of failed restarts after which no other program restarts with these variables. */
 	readonly abortAfter: number;
 }
 
-/** The permission to restart now. */
+/** Permission to restart now. */
 export interface Turn {
-	/** Returns whether too many restarts with these answers of the sources (`version`) have failed. */
-	stopped(version: string): Promise<boolean>;
-	/** Records that a restart with `version` has failed, and returns how many have failed so far. */
-	failed(version: string): Promise<number>;
+	/** Returns whether too many restarts have failed with this `version` of the sources' data. */
+	isAborted(version: string): Promise<boolean>;
+	/** Records that a restart with `version` failed, and returns how many have failed so far. */
+	recordFailure(version: string): Promise<number>;
 	/** Lets the next program restart. Never fails. */
 	end(): Promise<void>;
 }
@@ -29,15 +29,16 @@ export interface Turn {
 const retryMs = 2_000;
 /** Maximum number of versions whose failures are remembered. */
 const wavesMax = 16;
-/** Maximum number of attempts to write the failures while other programs also write them. */
+/** Maximum number of check-and-set attempts to record a failure while other programs are writing too. */
 const casTriesMax = 20;
 
+/** The rollout of one version of the variables, with its number of failed restarts. */
 interface Wave {
 	readonly id: string;
 	readonly failed: number;
 }
 
-/** Waits for the turn and retries after errors; returns undefined if `signal` was aborted first. */
+/** Waits for this program's turn, retrying after errors. Returns undefined if `signal` is aborted first. */
 export async function takeTurn(options: {
 	readonly client: Client;
 	readonly config: RollingConfig;
@@ -46,6 +47,7 @@ export async function takeTurn(options: {
 	readonly signal: AbortSignal;
 }): Promise<Turn | undefined> {
 	const { client, config, clock, logger, signal } = options;
+
 	while (!signal.aborted) {
 		try {
 			const held = await acquireLock({
@@ -64,6 +66,7 @@ export async function takeTurn(options: {
 			await pause(retryMs, clock, signal);
 		}
 	}
+
 	return undefined;
 }
 
@@ -73,13 +76,14 @@ function turnWith(held: HeldLock, client: Client, lock: string, abortAfter: numb
 		const pair = (await client.kv.get(key, { consistency: "consistent" })).value;
 		return { waves: parseWaves(pair?.Value ?? null), cas: pair?.ModifyIndex ?? 0 };
 	};
+
 	return {
-		async stopped(version) {
+		async isAborted(version) {
 			const id = await waveId(version);
 			const wave = (await read()).waves.find((each) => each.id === id);
 			return wave !== undefined && wave.failed >= abortAfter;
 		},
-		async failed(version) {
+		async recordFailure(version) {
 			const id = await waveId(version);
 			for (let tries = 0; tries < casTriesMax; tries++) {
 				const { waves, cas } = await read();
@@ -93,13 +97,13 @@ function turnWith(held: HeldLock, client: Client, lock: string, abortAfter: numb
 	};
 }
 
-/** Returns a short name, which is equal for all programs that got the same answers. */
+/** Returns a short ID that is the same for all programs that received the same responses. */
 async function waveId(version: string): Promise<string> {
 	const { createHash } = await import("node:crypto");
 	return createHash("sha256").update(version).digest("hex").slice(0, 32);
 }
 
-/** Treats an invalid value as empty, so that a damaged key does not prevent restarts. */
+/** Treats an invalid value as empty, so that a corrupt key does not prevent restarts. */
 function parseWaves(base64: string | null): readonly Wave[] {
 	try {
 		const waves = JSON.parse(Buffer.from(base64 ?? "", "base64").toString("utf8")) as unknown;

@@ -18,34 +18,39 @@ import { openSession, type Session } from "./session.ts";
 import { type Wanted, type WantedSource, wantedFrom } from "./wanted.ts";
 
 export interface RunnerOptions {
-	/** The program's own variables. */
+	/** disco-env's own environment. */
 	readonly own: Variables;
-	/** The program's own PATH. */
+	/** disco-env's own PATH. */
 	readonly path: string | undefined;
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
 	readonly secrets: ProcessSecrets;
-	/** Writes to standard output, for a file called `-`. */
+	/** Writes to standard output, which is used when the file is `-`. */
 	readonly print: (bytes: Uint8Array) => void;
-	/** Called with the one line that says why the program ends. */
+	/** Called with a one-line message that explains why disco-env is exiting. */
 	readonly onError: (message: string) => void;
 }
 
-/** The running program, which follows the sources and keeps the child up to date. */
+/** A running disco-env, which watches the sources and keeps the child up to date. */
 export interface Runner {
 	/** Handles every signal except the reload signal. */
 	signal(signal: NodeJS.Signals): void;
-	/** Uses a new configuration. When all of its sources have answered, the child is always restarted. */
+	/**
+	 * Switches to a new configuration. Once all of its sources have responded, the child is restarted even if nothing
+	 * changed.
+	 */
 	reload(config: Config): void;
-	/** Kills the child if it is running. Called when this process ends. */
+	/** Kills the child if it is running. Called when this process exits. */
 	killChild(): void;
 	status(): EnvStatus;
-	/** Resolves with the exit code when everything has ended. Never rejects. */
+	/** Resolves with the exit code when everything has stopped. Never rejects. */
 	readonly finished: Promise<number>;
 }
 
-/** Starts the child when every source has answered, restarts it when the variables change, and ends when it ends. */
+/**
+ * Starts the child once every source has responded, restarts it when the variables change, and finishes when it exits.
+ */
 export function run(first: Config, options: RunnerOptions): Runner {
 	return new ChildRunner(first, options);
 }
@@ -66,11 +71,11 @@ class ChildRunner implements Runner {
 	#child: Child | undefined;
 	/** Whether `#update` is running. */
 	#isUpdating = false;
-	/** Whether the child was asked to end, so that a new process can replace it. */
+	/** Whether the child was asked to stop so that a new process can replace it. */
 	#isRestarting = false;
-	/** Whether SIGTERM was passed on to the child, which a change must not restart while it finishes its work. */
+	/** Whether SIGTERM was forwarded to the child. A change must not restart it while it is shutting down. */
 	#isTerminating = false;
-	/** The exit code, once it is decided that the program ends. After that nothing is started any more. */
+	/** The exit code, once disco-env has decided to exit. Nothing is started after that. */
 	#endCode: number | undefined;
 	#resolveFinished: (code: number) => void = () => {};
 
@@ -78,6 +83,7 @@ class ChildRunner implements Runner {
 		const { clock, logger } = options;
 		this.#options = options;
 		this.#config = config;
+
 		this.#wantedNow = wantedFrom(options.own, logger);
 		this.#outputs = new Outputs(logger, options.print);
 		this.#restarts = createRestarts(clock, logger);
@@ -87,16 +93,19 @@ class ChildRunner implements Runner {
 			this.#variables.reconsider();
 			void this.#update();
 		});
+
 		this.finished = new Promise((resolve) => {
 			this.#resolveFinished = resolve;
 		});
+
 		this.#follow(config);
 	}
 
-	/** Follows the sources of a configuration instead of those of the last one. */
+	/** Starts watching the sources of a configuration, and stops watching the previous ones. */
 	#follow(config: Config): void {
 		const { clock, random, logger, secrets } = this.#options;
 		secrets.keepToken();
+
 		const session = openSession({
 			secrets,
 			onReplaced: (endMs) => this.#deadline.endsAt(endMs),
@@ -104,12 +113,13 @@ class ChildRunner implements Runner {
 			clock,
 			random,
 			logger,
-			matters: () => this.#isOutdated(),
-			covered: () => this.#wanted() !== undefined,
+			needsUpdate: () => this.#isOutdated(),
+			hasFallback: () => this.#wanted() !== undefined,
 			problem: () => this.#problem(),
 			onChange: () => void this.#update(),
 			onFailure: (error) => this.#fail(error),
 		});
+
 		this.#session?.close();
 		this.#session = session;
 		this.#config = config;
@@ -124,10 +134,11 @@ class ChildRunner implements Runner {
 		return this.#variables.differFrom(this.#wanted());
 	}
 
-	/** Applies the current variables, and those that arrive in the meantime. */
+	/** Applies the current variables, and then any that arrive in the meantime. */
 	async #update(): Promise<void> {
 		this.#changeCommand.dataArrived();
 		if (this.#isUpdating) return;
+
 		this.#isUpdating = true;
 		try {
 			while (this.#endCode === undefined && this.#isOutdated()) {
@@ -154,7 +165,7 @@ class ChildRunner implements Runner {
 		const file = isFirst ? await this.#outputs.compare(next, config) : "outdated";
 		if (file === "current") return this.#begin();
 
-		// Like the first start of a child, the first file does not wait for the lock.
+		// Like the first start of a child, the first write of the file does not wait for the lock.
 		if (file === "missing") await this.#runChangeCommand(config.onChange.command, next);
 		else await this.#change(undefined);
 
@@ -174,15 +185,18 @@ class ChildRunner implements Runner {
 		return this.#activate(next, this.#config);
 	}
 
-	/** Starts the successor of a stopped child. `checked` has passed all checks with `config`, and is in the files. */
+	/**
+	 * Starts the replacement for a stopped child. `checked` has passed all checks under `config`, and has already been
+	 * written to the files.
+	 */
 	async #resume(checked: Wanted, config: Config): Promise<void> {
-		// Include changes that arrived while the old process was ending, unless they would leave us without a child.
+		// Include changes that arrived while the old process was stopping, unless they would leave us without a child.
 		const newest = this.#wanted();
 		const isUsable = newest !== undefined && this.#canStart(newest, undefined) && (await this.#rewrite(newest));
 
 		if (isUsable || config === this.#config) this.#variables.force(false);
 
-		// Newer variables that were refused are checked again next, which then reports them in the status.
+		// If newer variables were rejected, the next round checks them again and reports them in the status.
 		await (isUsable ? this.#activate(newest, this.#config) : this.#activate(checked, config));
 	}
 
@@ -191,10 +205,12 @@ class ChildRunner implements Runner {
 		this.#variables.apply(next);
 		this.#refusal.clear();
 		this.#deadline.clear();
+
 		if (this.#endCode !== undefined) return false;
 		if (config.command !== undefined) await this.#start(config.command, next.child);
 		else if (config.once) this.#finish(0);
-		// Cached variables and defaults are final with -once.
+
+		// With -once, cached variables and defaults are final.
 		if (config.once && next.sources === undefined) this.#session?.close();
 		return true;
 	}
@@ -213,15 +229,18 @@ class ChildRunner implements Runner {
 			await this.#restarts.settling();
 			if (this.#endCode !== undefined) return;
 
-			// Daemons that the child has left on purpose must survive `killChild`.
+			// Forget the child, so that daemons it deliberately left running survive `killChild`.
 			this.#child = undefined;
-			logger.info(`exiting because ${programName(command)} ended with ${end.signal ?? `status ${end.code}`}`);
+			logger.info(`exiting because ${programName(command)} exited with ${end.signal ?? `status ${end.code}`}`);
 			this.#finish(exitCodeOfChild(end, compat));
 		});
 		if (this.#endCode !== undefined) await this.#stopChild(child, this.#endCode);
 	}
 
-	/** Applies changed variables to a running application when it is our turn. Returns false if there is nothing more to do. */
+	/**
+	 * Applies changed variables to a running application when it is our turn. Returns false if there is nothing more to
+	 * do.
+	 */
 	async #change(child: Child | undefined): Promise<boolean> {
 		const variables = this.#variables;
 		const due = this.#deadline.signal;
@@ -235,10 +254,10 @@ class ChildRunner implements Runner {
 			const next = this.#wanted();
 			if (!variables.differFrom(next)) return true;
 
-			if (!variables.isForced && (await turn.stopped(next.version)) && !due.aborted) {
+			if (!variables.isForced && (await turn.isAborted(next.version)) && !due.aborted) {
 				variables.refuse(next);
 				this.#options.logger.error(
-					"not restarted, because other programs did not become ready with these variables; waiting for the next change",
+					"not restarted because other programs did not become ready with these variables; waiting for the next change",
 				);
 				return true;
 			}
@@ -264,22 +283,29 @@ class ChildRunner implements Runner {
 				this.#deadline.clear();
 				if (onChange.kind === "signal") await this.#notify(child, onChange.signal, reason);
 			}
+
 			const running = this.#child;
-			if (running !== undefined) await turn.settled(variables.last?.version ?? "", running);
+			if (running !== undefined) await turn.awaitReady(variables.last?.version ?? "", running);
 			return true;
 		} finally {
 			await turn.end();
 		}
 	}
 
-	/** Returns whether this program or its child is ending. A change must neither shorten that nor start a successor. */
+	/**
+	 * Returns whether disco-env or its child is shutting down. A change must neither cut that short nor start a
+	 * replacement.
+	 */
 	async #isEnding(child: Child | undefined): Promise<boolean> {
 		const program = child?.program;
 		const hasEnded = this.#config.compat ? program?.hasExited === true : (await program?.continues()) === false;
 		return hasEnded || this.#isTerminating || this.#endCode !== undefined;
 	}
 
-	/** Returns whether the child can be started with these variables. If not, they are refused. envconsul does not check. */
+	/**
+	 * Returns whether the child can be started with these variables, and rejects them if not. Compat mode skips the
+	 * check, like envconsul.
+	 */
 	#canStart(next: Wanted, running: Child | undefined): boolean {
 		const { command, compat } = this.#config;
 		try {
@@ -291,7 +317,10 @@ class ChildRunner implements Runner {
 		}
 	}
 
-	/** Applies the variables with the command of `-on-change`. The turn lasts through its retries, so that a bad value stays on one machine. */
+	/**
+	 * Applies the variables by running the `-on-change` command. The turn is held through all retries, so that a bad
+	 * value affects only one machine.
+	 */
 	async #runChangeCommand(line: string, next: Wanted, turn?: RestartTurn): Promise<void> {
 		const variables = this.#variables;
 		this.#options.logger.info(`running the -on-change command because ${variables.reasonFor(next)}`);
@@ -312,11 +341,11 @@ class ChildRunner implements Runner {
 			variables.apply(next);
 			this.#refusal.clear();
 			this.#deadline.clear();
-			await turn?.settled(next.version, this.#child);
+			await turn?.awaitReady(next.version, this.#child);
 		} else if (outcome === "failed") {
 			variables.refuse(next);
 			this.#counts.refused++;
-			await turn?.failed(next.version);
+			await turn?.recordFailure(next.version);
 		}
 	}
 
@@ -337,7 +366,7 @@ class ChildRunner implements Runner {
 		});
 	}
 
-	/** Returns why the current variables are not applied, if that has failed. */
+	/** Returns why the current variables could not be applied, if there was a failure. */
 	#problem(): string | undefined {
 		if (this.#changeCommand.hasFailed) return "the -on-change command has not succeeded; see the log of disco-env";
 
@@ -346,8 +375,8 @@ class ChildRunner implements Runner {
 	}
 
 	/**
-	 * Writes the files after a change. If that fails, the child keeps running with its old variables: returns false, and the next
-	 * change is tried again.
+	 * Writes the files after a change. Returns false if that fails; the child then keeps running with its old variables,
+	 * and the next change is attempted as usual.
 	 */
 	async #rewrite(next: Wanted): Promise<boolean> {
 		try {
@@ -359,25 +388,28 @@ class ChildRunner implements Runner {
 		}
 	}
 
-	/** Stops the child. Returns false if no new one must be started. */
+	/** Stops the child. Returns false if no replacement should be started. */
 	async #stopForRestart(child: Child, reason: string): Promise<boolean> {
 		const { clock, random, logger } = this.#options;
 		const splayMs = (this.#config.command?.splayMs ?? 0) * random.next();
 		if (splayMs > 0) await pause(splayMs, clock);
-		// The child has ended by itself, or the program is ending. Other code handles both.
+
+		// The child has exited on its own, or disco-env is shutting down. Both cases are handled elsewhere.
 		if (await this.#isEnding(child)) return false;
 		logger.info(`restarting ${programName(this.#config.command)} because ${reason}`, { pid: child.program.pid });
+
 		this.#isRestarting = true;
 		this.#changeCommand.forgetFailure();
 		await child.program.stop();
 		await child.ended;
 		this.#isRestarting = false;
 		this.#child = undefined;
+
 		if (this.#endCode !== undefined) this.#finish(this.#endCode);
 		return this.#endCode === undefined;
 	}
 
-	/** Sends the signal of `-on-change` to the running child, whose environment does not change. */
+	/** Sends the `-on-change` signal to the running child, whose environment does not change. */
 	async #notify({ program }: Child, signal: NodeJS.Signals, reason: string): Promise<void> {
 		const name = programName(this.#config.command);
 		this.#counts.notifications++;
@@ -390,7 +422,7 @@ class ChildRunner implements Runner {
 		const { killSignal, compat, command } = this.#config;
 		if (signal === killSignal) void this.#stop(exitCode.interrupted);
 		else if (this.#child === undefined || this.#isRestarting) {
-			// envconsul ignores this signal and continues to wait.
+			// In compat mode, ignore the signal and keep waiting, like envconsul.
 			const isStop = endsProcesses.has(signal) || mayMeanStop(signal, command?.killSignal);
 			if (!compat && isStop) void this.#stop(exitCode.interrupted);
 		} else if (compat && signal === command?.killSignal) void this.#stop(127);
@@ -411,7 +443,7 @@ class ChildRunner implements Runner {
 		const isRunning = this.#child !== undefined && !this.#child.program.hasExited;
 		return {
 			isReady:
-				this.#session?.answers() !== undefined && this.#variables.last !== undefined && this.#problem() === undefined,
+				this.#session?.responses() !== undefined && this.#variables.last !== undefined && this.#problem() === undefined,
 			isRunning,
 			expiries: this.#options.secrets.expiries(),
 			counts: this.#counts,
@@ -423,18 +455,21 @@ class ChildRunner implements Runner {
 		this.#child?.program.kill();
 	}
 
-	/** Stops the command and then the program. The second call kills the command. */
+	/** Stops the command and then disco-env. A second call kills the command. */
 	async #stop(code: number): Promise<void> {
 		if (this.#endCode !== undefined) {
 			this.killChild();
 			return;
 		}
+
 		this.#endCode = code;
 		this.#session?.close();
+
 		const child = this.#child;
-		// If a process is being stopped or started, the code that waits for it also ends the program.
+		// If a process is being stopped or started, the code that is waiting for it will finish the shutdown.
 		const isStarting = child === undefined && this.#config.command !== undefined;
 		if (this.#isUpdating && (this.#isRestarting || isStarting)) return;
+
 		if (child === undefined) this.#finish(code);
 		else await this.#stopChild(child, code);
 	}
@@ -455,15 +490,15 @@ class ChildRunner implements Runner {
 		this.#session?.close();
 		this.#deadline.clear();
 		this.#refusal.clear();
-		// Release the lock first, because other programs wait for it.
+		// Release the lock first, because other programs are waiting for it.
 		void Promise.all([this.#changeCommand.close(), this.#restarts.close()]).then(() => this.#resolveFinished(code));
 	}
 }
 
-/** Signals that end a program without a handler for them. */
+/** Signals that terminate a process unless it handles them. */
 const endsProcesses: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP"]);
 
-/** Returns the program's name without arguments, because these can be secret. */
+/** Returns the program's name without its arguments, which may contain secrets. */
 function programName(command: Command | undefined): string {
 	return command === undefined ? "" : commandInvocation(command).program || "sh";
 }

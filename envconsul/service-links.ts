@@ -8,8 +8,9 @@ export interface Instance {
 }
 
 /**
- * Returns the instance whose address the variables contain. The previous one is kept as long as it is healthy, so that a new
- * instance does not cause a restart; otherwise it is the first one by id. Returns undefined if there is no instance. Pure.
+ * Chooses the instance whose address goes into the variables. The previous choice is kept while it is healthy, so that
+ * a new instance does not cause a restart; otherwise the one with the lowest ID is used. Returns undefined if there are
+ * no instances.
  */
 export function chooseInstance(entries: readonly ServiceEntry[], before: Instance | undefined): Instance | undefined {
 	const instances = entries
@@ -23,14 +24,15 @@ export function chooseInstance(entries: readonly ServiceEntry[], before: Instanc
 }
 
 /**
- * Returns the seven variables that Kubernetes sets in containers for a service. For `redis-master` at 10.0.0.11:6379 these are
- * `REDIS_MASTER_SERVICE_HOST`, `REDIS_MASTER_SERVICE_PORT`, `REDIS_MASTER_PORT` (`tcp://10.0.0.11:6379`),
- * `REDIS_MASTER_PORT_6379_TCP` and its `_PROTO`, `_PORT`, `_ADDR`. Pure.
+ * Returns the seven variables that Kubernetes sets in containers for a service. For `redis-master` at 10.0.0.11:6379
+ * these are `REDIS_MASTER_SERVICE_HOST`, `REDIS_MASTER_SERVICE_PORT`, `REDIS_MASTER_PORT` (`tcp://10.0.0.11:6379`),
+ * `REDIS_MASTER_PORT_6379_TCP` and its `_PROTO`, `_PORT` and `_ADDR` variants.
  */
 export function serviceLinks(service: string, { host, port }: Instance): readonly (readonly [string, string])[] {
 	const name = service.replace(/[^A-Za-z0-9_]/g, "_").toUpperCase();
 	const url = `tcp://${host.includes(":") ? `[${host}]` : host}:${port}`;
 	const portName = `${name}_PORT_${port}_TCP`;
+
 	return [
 		[`${name}_SERVICE_HOST`, host],
 		[`${name}_SERVICE_PORT`, String(port)],

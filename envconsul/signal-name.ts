@@ -2,7 +2,7 @@ import { constants } from "node:os";
 import { DiscoError } from "../lib/errors.ts";
 import { tryParseSignal } from "../lib/process/signal-name.ts";
 
-/** Signals that are passed on to the child, unless they have a meaning for the program itself. */
+/** Signals that are forwarded to the child, unless disco-env handles them itself. */
 export const forwardedSignals = [
 	"SIGTERM",
 	"SIGINT",
@@ -17,14 +17,14 @@ export const forwardedSignals = [
 	"SIGPWR",
 ] as const satisfies readonly NodeJS.Signals[];
 
-/** Returns the signal for `SIGTERM`, `sigterm` or `TERM`. Error: `SIGNAL_UNKNOWN`, which names `what`. */
+/** Parses a signal name such as `SIGTERM`, `sigterm` or `TERM`. Error: `SIGNAL_UNKNOWN`, with `what` in its message. */
 export function parseSignal(text: string, what: string): NodeJS.Signals {
 	const signal = tryParseSignal(text);
 	if (signal !== undefined) return signal;
-	throw new DiscoError("SIGNAL_UNKNOWN", `${what}: "${text}" is not a signal; write it like SIGTERM`);
+	throw new DiscoError("SIGNAL_UNKNOWN", `${what}: "${text}" is not a signal; use a name such as SIGTERM`);
 }
 
-/** Returns a signal's number, which shells add to 128 for a process that the signal ended. */
+/** Returns a signal's number. Shells report 128 plus this number for a process that the signal killed. */
 export function signalNumber(signal: NodeJS.Signals): number {
 	return constants.signals[signal];
 }

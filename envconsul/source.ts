@@ -5,12 +5,12 @@ import { fillTemplate } from "./template-text.ts";
 /** A KV tree whose keys become variables. */
 export interface PrefixSource {
 	readonly kind: "prefix";
-	/** Identifies the source; sources with the same id are the same. */
+	/** Identifies the source. Two sources with the same ID are duplicates. */
 	readonly id: string;
-	/** Text with which the keys start: empty, or a path that ends in a slash (with `-compat` any text). */
+	/** The key prefix: empty, or a path that ends in a slash (with `-compat`, any string). */
 	readonly prefix: string;
 	readonly datacenter?: string | undefined;
-	/** Text before each variable's name: empty, or the path with `_`. */
+	/** Prepended to each variable name: empty, or the path followed by `_`. */
 	readonly namePrefix: string;
 	/** A template for the variable's name, in which `key` is available. */
 	readonly format?: string | undefined;
@@ -28,7 +28,7 @@ export interface KeySource {
 	readonly name: string;
 }
 
-/** A service of which one healthy instance is described by the variables that Kubernetes sets in its containers. */
+/** A service for which one healthy instance is exposed, using the variables that Kubernetes sets in its containers. */
 export interface LinksSource {
 	readonly kind: "links";
 	readonly id: string;
@@ -60,18 +60,21 @@ export interface SecretSource {
 	readonly kind: "secret";
 	readonly id: string;
 	readonly request: SecretRequest;
-	/** Text before each variable's name: empty, or the path with `_`. */
+	/** Prepended to each variable name: empty, or the path followed by `_`. */
 	readonly namePrefix: string;
 	readonly format?: string | undefined;
-	/** The keys to use, each with a template for its name; undefined: all keys. */
+	/** The keys to use, each with a template for its name. If undefined, all keys are used. */
 	readonly keys?: readonly { readonly name?: string; readonly format?: string }[] | undefined;
 }
 
-/** A source that the agent has. */
+/** A source that is read from the agent. */
 export type AgentSource = PrefixSource | ServiceSource | KeySource | LinksSource;
 export type Source = AgentSource | SecretSource;
 
-/** Reads a `secret` block. `{{ env "NAME" }}` in its path is replaced. Errors: `PREFIX_VARIABLE_MISSING`, `TEMPLATE_INVALID`, `DEPENDENCY_FORMAT`. */
+/**
+ * Parses a `secret` block, expanding `{{ env "NAME" }}` in its path. Errors: `PREFIX_VARIABLE_MISSING`,
+ * `TEMPLATE_INVALID`, `DEPENDENCY_FORMAT`.
+ */
 export function parseSecret(
 	block: {
 		readonly path?: string;
@@ -92,6 +95,7 @@ export function parseSecret(
 			);
 		},
 	});
+
 	const request = readRequest(path, block.optional ?? false);
 	return {
 		kind: "secret",
@@ -104,8 +108,8 @@ export function parseSecret(
 }
 
 /**
- * Reads `PATH[@DATACENTER]`, in which `{{ env "NAME" }}` is replaced. The path `app` means the keys below `app/`, not `app2`.
- * With `stringPrefix`, as in envconsul, it means all keys that start with this text.
+ * Parses `PATH[@DATACENTER]`, expanding `{{ env "NAME" }}`. The path `app` matches the keys under `app/`, but not
+ * `app2`. With `stringPrefix` it matches every key that starts with that string, as in envconsul.
  *
  * Errors: `PREFIX_INVALID`, `PREFIX_VARIABLE_MISSING`, `TEMPLATE_INVALID`.
  */
@@ -114,7 +118,7 @@ export function parsePrefix(
 	options: {
 		readonly env: Readonly<Record<string, string | undefined>>;
 		readonly stringPrefix: boolean;
-		/** Add the path before the variables' names. */
+		/** Prepend the path to the variable names. */
 		readonly withPath: boolean;
 		readonly format?: string;
 		readonly optional?: boolean;
@@ -132,10 +136,12 @@ export function parsePrefix(
 			return value;
 		},
 	});
+
 	const match = /^\/?([^@]*)(?:@([\w.-]+))?$/.exec(expanded);
 	if (match === null) {
 		throw new DiscoError("PREFIX_INVALID", `prefix "${text}" is not a path or PATH@DATACENTER`);
 	}
+
 	const given = match[1] ?? "";
 	const prefix = options.stringPrefix || given === "" || given.endsWith("/") ? given : `${given}/`;
 	const path = options.stringPrefix ? given : prefix.replace(/\/+$/, "");
@@ -150,7 +156,7 @@ export function parsePrefix(
 	};
 }
 
-/** Reads `NAME=KEY[@DATACENTER]`. Error: `CONFIG_MAP_INVALID`. */
+/** Parses `NAME=KEY[@DATACENTER]`. Error: `CONFIG_MAP_INVALID`. */
 export function parseMapping(text: string): KeySource {
 	const match = /^([^=\0\s]+)=\/?([^@]+)(?:@([\w.-]+))?$/.exec(text);
 	if (match === null) {
@@ -160,12 +166,13 @@ export function parseMapping(text: string): KeySource {
 	return { kind: "key", id: `map ${name}`, name, key, datacenter };
 }
 
-/** Reads `[TAG.]NAME[@DATACENTER]`. Error: `SERVICE_QUERY_INVALID`. */
+/** Parses `[TAG.]NAME[@DATACENTER]`. Error: `SERVICE_QUERY_INVALID`. */
 export function parseServiceLinks(text: string): LinksSource {
 	const { name, tag, datacenter, near } = parseServiceQuery(text, {});
 	if (near !== undefined) {
 		throw new DiscoError("SERVICE_QUERY_INVALID", `service "${text}": ~${near} works only with -service-query`);
 	}
+
 	return {
 		kind: "links",
 		id: `links ${text}`,
@@ -175,12 +182,13 @@ export function parseServiceLinks(text: string): LinksSource {
 	};
 }
 
-/** Reads `[TAG.]NAME[@DATACENTER][~NEAR]`. Error: `SERVICE_QUERY_INVALID`. */
+/** Parses `[TAG.]NAME[@DATACENTER][~NEAR]`. Error: `SERVICE_QUERY_INVALID`. */
 export function parseServiceQuery(text: string, formats: ServiceSource["formats"]): ServiceSource {
 	const match = /^(?:([\w=:.-]+)\.)?([\w-]+)(?:@([\w.-]+))?(?:~([\w.-]+))?$/.exec(text);
 	if (match === null) {
 		throw new DiscoError("SERVICE_QUERY_INVALID", `service query "${text}" is not [TAG.]NAME[@DATACENTER]`);
 	}
+
 	const [, tag, name = "", datacenter, near] = match;
 	return {
 		kind: "service",

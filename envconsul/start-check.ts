@@ -3,7 +3,7 @@ import { stringBytesMax, totalBytes, totalBytesMax } from "../lib/process/limits
 import type { Value, Variables } from "./environment.ts";
 import type { Execution } from "./exec-arguments.ts";
 
-/** The kernel also stores the program's path, and a script's interpreter. */
+/** Room for the program's path and a script's interpreter, which the kernel stores too. */
 const reservedBytes = 4096;
 
 /** Checks that the system can pass each variable to a program. Error: `VARIABLE_UNUSABLE`. */
@@ -15,17 +15,17 @@ export function checkVariables(variables: Variables): void {
 
 		const bytes = sizeOf(name, value);
 		if (process.platform === "linux" && bytes >= stringBytesMax) {
-			throw refusal(name, `has ${bytes} bytes with its name, which is too large (the limit is 128 KiB)`);
+			throw refusal(name, `is ${bytes} bytes including its name, which is too large (the limit is 128 KiB)`);
 		}
 	}
 }
 
-/** Checks that the arguments and variables fit together. Error: `VARIABLE_UNUSABLE`. */
+/** Checks that the arguments and variables together fit within the system's limits. Error: `VARIABLE_UNUSABLE`. */
 export function checkSize({ file, args, env }: Execution, variables: Variables): void {
 	// Values that are not UTF-8 are passed in one argument.
 	const binary = [...variables].filter(([, value]) => typeof value !== "string");
 	if (binary.length > 0 && args.some((argument) => Buffer.byteLength(argument) >= stringBytesMax)) {
-		throw refusal(largestName(binary), "is not UTF-8 text, and such values can have only about 30 KB together");
+		throw refusal(largestName(binary), "is not UTF-8 text, and such values are limited to about 30 KB in total");
 	}
 
 	const entries = Object.entries(env).map(([name, value]) => `${name}=${value}`);

@@ -5,13 +5,15 @@ import { type Page, plainPage, serveStatus } from "../lib/tools/status-server.ts
 import { type EnvStatus, envFamilies } from "./metrics.ts";
 
 /**
- * Serves `/health` (200 while the program runs), `/ready` (200 when the command has its variables, otherwise 503) and `/metrics`. Answers contain
- * neither names nor values of variables. Returns a function that stops the server. Errors: `FLAG_VALUE_INVALID`, `HTTP_LISTEN`.
+ * Serves `/health` (200 while disco-env is running), `/ready` (200 once the command has its variables, otherwise 503)
+ * and `/metrics`. Responses never contain variable names or values. Returns a function that stops the server. Errors:
+ * `FLAG_VALUE_INVALID`, `HTTP_LISTEN`.
  */
 export async function startStatusServer(address: string, status: () => EnvStatus, logger: Logger): Promise<() => void> {
 	const parsed = tryParseListenAddress(address);
 	if (parsed === undefined)
 		throw new DiscoError("FLAG_VALUE_INVALID", `option -http: "${address}" is not PORT or HOST:PORT, such as 9099`);
+
 	const { host, port } = parsed;
 	const server = await serveStatus({
 		host,
@@ -32,7 +34,7 @@ function pageOf(path: string, { isReady }: EnvStatus): Page {
 		case "/ready":
 			return isReady
 				? plainPage(200, "ready\n")
-				: plainPage(503, "not every source has answered, or the last change is not applied\n");
+				: plainPage(503, "not every source has responded, or the last change has not been applied\n");
 		default:
 			return plainPage(404, "not found; use /health, /ready or /metrics\n");
 	}

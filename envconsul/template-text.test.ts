@@ -25,7 +25,7 @@ test.each([
 	["{{ nope }}", "unknown name nope; known names are key, env, replaceKey"],
 	["{{ constructor }}", "unknown name constructor"],
 	["{{ }}", "an expression is empty"],
-	["{{ key", '"{{" has no "}}"'],
+	["{{ key", '"{{" has no matching "}}"'],
 	["{{ 5 }}", "expected a name"],
 	['{{ key "x" }}', "key does not accept an argument"],
 ])("%j is an error", (template, message) => {

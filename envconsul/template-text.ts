@@ -1,23 +1,24 @@
 import { DiscoError } from "../lib/errors.ts";
 
-/** Names that an expression can use: strings, and functions of strings. */
+/** The names that an expression can use. Each is a string or a function on strings. */
 export interface TemplateScope {
 	readonly [name: string]: string | ((...args: readonly string[]) => string);
 }
 
-/** Matches a word, a text in double quotes or back quotes, or the bar between two steps. */
+/** Matches a name, a string in double quotes or backquotes, or the pipe between two steps. */
 const tokens = /\s*(?:([A-Za-z_]\w*)|"((?:[^"\\]|\\.)*)"|`([^`]*)`|(\|))/y;
 
 /**
- * Fills in the one-line templates of prefixes and formats: text with `{{ name }}`, `{{ function "argument" }}` and `{{ value |
- * function "argument" }}`. As in Go's templates, the piped value is the last argument. Pure.
+ * Expands the one-line templates used in prefixes and formats. They may contain `{{ name }}`,
+ * `{{ function "argument" }}` and `{{ value | function "argument" }}`. As in Go templates, the piped value is the last
+ * argument.
  *
- * Errors: `TEMPLATE_INVALID`, which names the expression, and the errors of the scope's functions.
+ * Errors: `TEMPLATE_INVALID`, with the expression in its message, and any errors from the scope's functions.
  */
 export function fillTemplate(template: string, scope: TemplateScope): string {
 	const filled = template.replace(/\{\{-?([\s\S]*?)-?\}\}/g, (_, expression: string) => evaluate(expression, scope));
 	if (template.replace(/\{\{[\s\S]*?\}\}/g, "").includes("{{")) {
-		throw new DiscoError("TEMPLATE_INVALID", `template "${template}": "{{" has no "}}"`);
+		throw new DiscoError("TEMPLATE_INVALID", `template "${template}": "{{" has no matching "}}"`);
 	}
 	return filled;
 }
@@ -27,12 +28,14 @@ function evaluate(expression: string, scope: TemplateScope): string {
 	for (const step of steps(expression)) {
 		const [head, ...rest] = step;
 		if (head === undefined) throw invalid(expression, "an expression is empty");
+
 		const args = [...rest.map((part) => partValue(part, expression, scope)), ...(piped === undefined ? [] : [piped])];
 		const found = head.name === undefined ? undefined : lookup(head.name, expression, scope);
 		if (typeof found === "function") piped = found(...args);
-		else if (args.length > 0) throw invalid(expression, `${head.name ?? "a text"} does not accept an argument`);
+		else if (args.length > 0) throw invalid(expression, `${head.name ?? "a string"} does not accept an argument`);
 		else piped = found ?? head.text ?? "";
 	}
+
 	return piped ?? "";
 }
 
@@ -41,25 +44,28 @@ interface Part {
 	readonly text?: string;
 }
 
-/** Returns the parts of an expression, split at the bars. */
+/** Splits an expression at its pipes into steps, and each step into its parts. */
 function steps(expression: string): Part[][] {
 	const cut: Part[][] = [[]];
 	tokens.lastIndex = 0;
+
 	while (expression.slice(tokens.lastIndex).trim() !== "") {
 		const match = tokens.exec(expression);
-		if (match === null) throw invalid(expression, "expected a name, a text in quotes or |");
+		if (match === null) throw invalid(expression, "expected a name, a quoted string or |");
+
 		const [, name, quoted, raw, bar] = match;
 		if (bar !== undefined) cut.push([]);
 		else if (name !== undefined) cut.at(-1)?.push({ name });
 		else cut.at(-1)?.push({ text: raw ?? (quoted ?? "").replace(/\\(.)/g, "$1") });
 	}
+
 	return cut;
 }
 
 function partValue(part: Part, expression: string, scope: TemplateScope): string {
 	if (part.name === undefined) return part.text ?? "";
 	const found = lookup(part.name, expression, scope);
-	if (typeof found === "function") throw invalid(expression, `${part.name} is a function; write it first, or after |`);
+	if (typeof found === "function") throw invalid(expression, `${part.name} is a function; put it first, or after |`);
 	return found;
 }
 

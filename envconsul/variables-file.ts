@@ -4,7 +4,7 @@ import type { Logger } from "../lib/log/index.ts";
 import { resolveDestination, writeContent } from "../lib/node/destination.ts";
 import { PendingMark } from "../lib/node/pending-mark.ts";
 
-/** The file of `-file`. Error of all methods: `FILE_NOT_WRITTEN`. */
+/** The file that `-file` specifies. All methods can fail with `FILE_NOT_WRITTEN`. */
 export class VariablesFile {
 	readonly path: string;
 	readonly mark: PendingMark;
@@ -14,7 +14,7 @@ export class VariablesFile {
 		this.mark = new PendingMark(path, (message) => logger.warn(message));
 	}
 
-	/** Returns whether it is a device or a pipe. */
+	/** Returns whether the path is a device or a pipe. */
 	isStream(): boolean {
 		try {
 			return resolveDestination(this.path).isStream;
@@ -33,7 +33,7 @@ export class VariablesFile {
 		}
 	}
 
-	/** With `isPending`, it first sets the mark that a command is due. */
+	/** Writes the file. With `isPending`, it first sets the mark that records that a command still has to run. */
 	async write(content: Uint8Array, isPending = false): Promise<void> {
 		try {
 			const destination = resolveDestination(this.path);

@@ -16,7 +16,7 @@ function sessionWith(keys: readonly string[], compat: boolean): Session {
 	if (source?.kind !== "prefix") throw new Error("no prefix");
 	const pairs = keys.map((key) => ({ key: `app/${key}`, value: Buffer.from("v"), modifyIndex: 1 }));
 	const responses: readonly SourceResponse[] = [{ kind: "prefix", source, pairs }];
-	return { answers: () => responses, secretAnswers: () => [], troubled: () => false, close() {} };
+	return { responses: () => responses, secretAnswers: () => [], isDegraded: () => false, close() {} };
 }
 
 test("a key with an equals sign does not become another variable, and is logged once", () => {
@@ -27,7 +27,7 @@ test("a key with an equals sign does not become another variable, and is logged 
 	for (const _ of [1, 2]) {
 		const found = wanted(session, configWith(false));
 		expect([...(found?.child.keys() ?? [])]).toEqual(["HOME", "c"]);
-		expect([...(found?.given.keys() ?? [])]).toEqual(["a=b", "c"]);
+		expect([...(found?.forFile.keys() ?? [])]).toEqual(["a=b", "c"]);
 	}
 	expect(lines).toEqual([expect.stringContaining('ignored the key "a=b"')]);
 	expect(wanted(sessionWith(["a=b"], true), configWith(true))?.child.has("a=b")).toBe(true);

@@ -9,64 +9,72 @@ import type { Source } from "./source.ts";
 
 /** The variables that the command and the file should currently have. */
 export interface Wanted {
-	/** All variables of the child. */
+	/** The child's complete environment. */
 	readonly child: Variables;
-	/** The variables without the program's own environment, for the file. */
-	readonly given: Variables;
-	/** The variables for the cache; undefined if a source has not answered, so that the cache or the defaults are used. */
+	/** The variables to write to the file, which exclude disco-env's own environment. */
+	readonly forFile: Variables;
+	/**
+	 * The variables to cache. Undefined if a source has not responded and the cache or the defaults are being used
+	 * instead.
+	 */
 	readonly sources: Variables | undefined;
-	/** Identifies the sources' answers (`versionOf`). */
+	/** Identifies the sources' responses (see `responsesVersion`). */
 	readonly version: string;
 }
 
 /**
- * Returns the wanted variables. Returns undefined until every source has answered, unless one cannot be read and the cache or the
- * defaults can be used instead.
+ * Returns the wanted variables. Returns undefined until every source has responded, unless a source cannot be read and
+ * the cache or the defaults can be used instead.
  */
 export type WantedSource = (session: Session | undefined, config: Config) => Wanted | undefined;
 
-/** Creates the function; `own` are the program's own variables. */
+/** Creates the function that computes the wanted variables. `own` is disco-env's own environment. */
 export function wantedFrom(own: Variables, logger: Logger): WantedSource {
-	/** The cache, which is read only if it is needed, and once for each configuration. */
+	/** The cache file's contents, read only when needed and at most once per configuration. */
 	let cached: { readonly config: Config; readonly variables: Variables | undefined } | undefined;
 	const fallback = (session: Session, config: Config): Variables | undefined => {
 		if (cached?.config !== config) cached = { config, variables: cachedVariables(config, logger) };
+
 		const secrets = session.secretAnswers();
 		// Defaults never replace a secret.
 		if (secrets === undefined) return config.cachesSecrets ? cached.variables : undefined;
 		if (cached.variables === undefined && config.defaults.size === 0) return undefined;
 		return new Map([...(cached.variables ?? []), ...environmentFrom(secrets, config.names)]);
 	};
-	/** Names that were already logged. */
+
+	/** Invalid names that have already been logged. */
 	const refused = new Set<string>();
+
 	/**
-	 * Removes variables whose names contain an equals sign, because `a=b` with the value `c` would reach the command as `a` with
-	 * the value `b=c`.
+	 * Removes variables whose names contain an equals sign, because `a=b` with the value `c` would reach the command as
+	 * `a` with the value `b=c`.
 	 */
 	const withoutEquals = (variables: Variables): Variables => {
 		const wrong = [...variables.keys()].filter((name) => name.includes("="));
 		for (const name of wrong.filter((each) => !refused.has(each))) {
 			refused.add(name);
-			logger.warn(
-				`ignored the key ${JSON.stringify(name)}, because names of variables cannot contain =; use -sanitize`,
-			);
+			logger.warn(`ignored the key ${JSON.stringify(name)} because variable names cannot contain =; use -sanitize`);
 		}
 		return wrong.length === 0 ? variables : new Map([...variables].filter(([name]) => !name.includes("=")));
 	};
+
 	return (session, config) => {
-		const responses = session?.answers();
+		const responses = session?.responses();
 		const sources = responses && environmentFrom(responses, config.names);
-		const read = sources ?? (session?.troubled() === true ? fallback(session, config) : undefined);
+		const read = sources ?? (session?.isDegraded() === true ? fallback(session, config) : undefined);
 		if (read === undefined) return undefined;
+
 		const { pristine, filter } = config;
-		// Programs read a file in addition to their environment, so variables that must be kept must not be in the file either.
+		// Programs read the file on top of their environment, so with -keep-existing, existing variables must be left out
+		// of the file too.
 		const variables = config.keepExisting && !pristine ? without(read, own) : read;
 		const withDefaults = (base: Variables) =>
 			childEnvironment({ variables: [...base, ...variables], filter, globs: "go" });
 		const child = withDefaults(pristine ? config.defaults : new Map([...config.defaults, ...own]));
+
 		return {
 			child: config.compat ? child : withoutEquals(child),
-			given: withDefaults(config.defaults),
+			forFile: withDefaults(config.defaults),
 			sources:
 				responses && config.cachePath !== undefined
 					? environmentFrom(
@@ -92,6 +100,7 @@ function cachedVariables(config: Config, logger: Logger): Variables | undefined 
 	const { cachePath } = config;
 	const sources = config.sources.filter((source) => isCached(source, config));
 	if (cachePath === undefined) return undefined;
+
 	try {
 		const variables = readCache(
 			cachePath,
@@ -99,7 +108,7 @@ function cachedVariables(config: Config, logger: Logger): Variables | undefined 
 		);
 		if (variables !== undefined)
 			logger.warn(
-				`${config.cachesSecrets ? "the agent or Vault" : "the agent"} does not answer: using the variables in ${cachePath}`,
+				`${config.cachesSecrets ? "the agent or Vault" : "the agent"} is not responding; using the variables in ${cachePath}`,
 			);
 		return variables;
 	} catch (error) {

@@ -10,14 +10,14 @@ import type { SourceWatcher } from "./watch-sources.ts";
 interface Options {
 	readonly config: Pick<Config, "sources" | "cachesSecrets">;
 	readonly secrets: Pick<ProcessSecrets, "follow">;
-	/** `previousEndMs` is the monotonic time at which the previous secret stops working, if it does. */
-	readonly onAnswer: (response: SecretResponse, previousEndMs: number | undefined) => void;
-	/** Called when Vault does not answer and the cache may have the secrets. */
+	/** `previousEndMs` is the monotonic time at which the previous secret expires, if it does. */
+	readonly onResponse: (response: SecretResponse, previousEndMs: number | undefined) => void;
+	/** Called when Vault is not responding and the cache may have the secrets. */
 	readonly onTrouble: () => void;
 	readonly onFailure: (error: DiscoError) => void;
 }
 
-/** Follows the sources in Vault. */
+/** Watches the sources that are in Vault. */
 export function watchSecrets(options: Options): SourceWatcher {
 	const stops = options.config.sources.flatMap((source) => (source.kind === "secret" ? follow(source, options) : []));
 	return {
@@ -27,26 +27,31 @@ export function watchSecrets(options: Options): SourceWatcher {
 	};
 }
 
-function follow(source: SecretSource, { config, secrets, onAnswer, onTrouble, onFailure }: Options): AbortController {
+function follow(source: SecretSource, { config, secrets, onResponse, onTrouble, onFailure }: Options): AbortController {
 	const stop = new AbortController();
 	let last: Secret | null | undefined;
 	let changes = 0;
-	// The cache is for a Vault that does not answer, not for a missing right or secret.
+
+	// The cache covers for a Vault that is not responding, not for a missing permission or secret.
 	const troubled = (error: DiscoError) => {
 		if (config.cachesSecrets && error.retryable) onTrouble();
 	};
+
 	const onValue = (value: unknown, previousEndMs: number | undefined) => {
 		const secret = value as Secret | null;
-		// Each program has its own leases, so only the changes of static secrets are the same for all of them.
+		// Each program has its own leases, so count only changes to static secrets, which are the same for all programs.
 		if (last !== undefined && previousEndMs === undefined && !isDeepStrictEqual(last?.Data, secret?.Data)) changes++;
 		last = secret;
+
 		const version = (secret && versionedData(secret)?.version) ?? changes;
-		onAnswer({ kind: "secret", source, secret, version: JSON.stringify(version) }, previousEndMs);
+		onResponse({ kind: "secret", source, secret, version: JSON.stringify(version) }, previousEndMs);
 	};
+
 	const failed = (error: DiscoError) => {
 		troubled(error);
 		onFailure(error);
 	};
+
 	secrets.follow(source.request, { onValue, onTrouble: troubled, onFailure: failed }, stop.signal);
 	return stop;
 }

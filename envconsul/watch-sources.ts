@@ -10,16 +10,16 @@ import { chooseInstance, type Instance } from "./service-links.ts";
 import type { AgentSource, KeySource, LinksSource, PrefixSource, ServiceSource } from "./source.ts";
 
 export interface SourceWatcher {
-	/** Stops the reads in progress. Can be called several times. */
+	/** Stops the reads in progress. Safe to call more than once. */
 	close(): void;
 }
 
 /**
- * Follows every source of the agent with blocking queries. `onAnswer` is called with each source's first answer, and then with each answer
- * that has a new index.
+ * Watches each of the agent's sources with blocking queries. `onResponse` is called with each source's first response,
+ * and then with every response that has a new index.
  *
- * A daemon retries forever, whatever the error is, and the child keeps its variables. With `once` each source is read once, and
- * `onFailure` is called when the configured attempts are used up, or when a retry cannot help.
+ * A daemon retries forever, whatever the error, and the child keeps its variables. With `once`, each source is read
+ * once, and `onFailure` is called when the configured attempts are used up or a retry cannot help.
  */
 export function watchSources(options: {
 	readonly client: Client;
@@ -27,18 +27,20 @@ export function watchSources(options: {
 	readonly clock: Clock;
 	readonly random: Pick<Random, "next">;
 	readonly logger: Logger;
-	readonly onAnswer: (id: string, response: SourceResponse) => void;
-	/** Called after each failed read that will be repeated. */
+	readonly onResponse: (id: string, response: SourceResponse) => void;
+	/** Called after each failed read that will be retried. */
 	readonly onTrouble: () => void;
 	readonly onFailure: (error: DiscoError) => void;
 }): SourceWatcher {
 	const { config, logger, clock, random } = options;
 	const closing = new AbortController();
 	const refusals = createRefusals();
+
 	const follow = async (source: AgentSource) => {
 		let answered = false;
 		let wasEmpty = false;
 		let instance: Instance | undefined;
+
 		const responses = watch((query) => readSource(options.client, source, query, config.maxStaleMs), {
 			clock,
 			random,
@@ -46,15 +48,17 @@ export function watchSources(options: {
 			backoff: config.retry,
 			onError({ error, attempt, retryInMs }) {
 				if (isOptional(source) && !error.retryable) {
-					// Once the source was read, its last keys stay valid until it can be read again.
-					if (!answered) options.onAnswer(source.id, { kind: "prefix", source, pairs: [] });
+					// Once the source has been read, its last keys stay in use until it can be read again.
+					if (!answered) options.onResponse(source.id, { kind: "prefix", source, pairs: [] });
 					answered = true;
 					if (config.once) return "stop";
 				}
+
 				const isDenied = error.code === "READ_DENIED";
-				// The cache and the defaults are for an agent that does not answer, not for a missing right.
+				// The cache and the defaults cover for an agent that is not responding, not for a missing permission.
 				if (!isDenied) options.onTrouble();
 				if (config.once && (attempt >= config.retry.attemptsMax || !error.retryable)) return "stop";
+
 				const level = isDenied && !isOptional(source) ? "error" : "warn";
 				logger[refusals.isNews(source.id, error) ? level : "debug"](`${error.message}; retrying`, {
 					source: source.id,
@@ -64,8 +68,10 @@ export function watchSources(options: {
 				return "retry";
 			},
 		});
+
 		for await (const { value } of responses) {
 			refusals.answered(source.id);
+
 			let response: SourceResponse;
 			if (value.kind === "entries") {
 				const chosen = chooseInstance(value.entries, instance);
@@ -76,17 +82,20 @@ export function watchSources(options: {
 				instance = chosen;
 				response = { kind: "links", source: value.source, instance };
 			} else response = value;
+
 			if (response.kind === "prefix" && !isOptional(source) && !config.compat) {
-				// Keys that end in a slash are folders, which do not become variables.
+				// Keys that end in a slash are KV folders, which do not become variables.
 				const isEmpty = response.pairs.every(({ key }) => key.endsWith("/"));
 				if (isEmpty && !wasEmpty) logger.warn(emptyPrefixText(response.source));
 				wasEmpty = isEmpty;
 			}
+
 			answered = true;
-			options.onAnswer(source.id, response);
+			options.onResponse(source.id, response);
 			if (config.once) return;
 		}
 	};
+
 	for (const source of config.sources) {
 		if (source.kind === "secret") continue;
 		follow(source).catch((error: DiscoError) => {
@@ -94,6 +103,7 @@ export function watchSources(options: {
 			if (!(isOptional(source) && !error.retryable)) options.onFailure(error);
 		});
 	}
+
 	return { close: () => closing.abort() };
 }
 
@@ -107,8 +117,8 @@ function emptyPrefixText({ prefix, datacenter }: PrefixSource): string {
 }
 
 /**
- * Reads a source. The first query is stale, which any server can answer. If that server is too far behind the leader, the leader
- * is queried.
+ * Reads a source with a stale query, which any server can handle. If that server is too far behind the leader, queries
+ * the leader instead.
  */
 async function readSource(
 	client: Client,
@@ -133,6 +143,7 @@ async function readSource(
 				return readInstances(client, source, options);
 		}
 	};
+
 	if (maxStaleMs <= 0) return read("default");
 	const response = await read("stale");
 	return response.lastContactMs > maxStaleMs ? read("default") : response;

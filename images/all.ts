@@ -12,10 +12,13 @@ import { agentProblem, haproxyProblem } from "./health.ts";
 import { type Image, whenReady } from "./supervisor.ts";
 import { sharedVariables } from "./variables.ts";
 
-/** The owner's name is fixed, so that a new container takes over what the last one registered. */
+/** The owner name is fixed, so that a new container takes over whatever the previous one registered. */
 const owner = "all-in-one";
 
-/** Returns the programs of the image disco-all. `args` go to the agent. Only the registrator runs as root, because Docker's socket belongs to root. */
+/**
+ * Returns the programs of the disco-all image. `args` are passed to the agent. Only the registrator runs as root,
+ * because root owns the Docker socket.
+ */
 export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: Environment): Image {
 	const server = ["-server", "-bootstrap", "-data-dir=/data", `-node=${env["DISCO_NODE"] ?? "docker"}`];
 	const agent = childProgram(
@@ -26,7 +29,9 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 			user: userOf("disco"),
 		},
 	);
-	// HAProxy serves every registered service on the public port, so only containers with a SERVICE_NAME are registered (-explicit).
+
+	// HAProxy serves every registered service on the public port, so only containers with a SERVICE_NAME are registered
+	// (-explicit).
 	const options = ["-internal", "-explicit", "-cleanup", `-owner=${owner}`, `-labels=${env["DISCO_LABELS"] ?? ""}`];
 	const tools = [
 		childProgram("registrator", ["disco-registrator", ...options, `consul://${agentAddress}`], {
@@ -37,6 +42,7 @@ export function allPrograms(args: readonly string[], { DISCO_NOTIFY, ...env }: E
 			user: userOf("disco"),
 		}),
 	];
+
 	return {
 		agent,
 		tools: tools.map((tool) => whenReady(tool, agentListens, nodeClock)),

@@ -17,11 +17,14 @@ export interface User {
 const agentPort = 8500;
 export const agentAddress = `127.0.0.1:${agentPort}`;
 
-/** With these variables, the tools wait and report the problem to the agent, instead of ending. */
+/** These variables make the tools wait and report the problem to the agent instead of exiting. */
 export const waitingForDocker = { DISCO_REGISTRATOR_WAIT_FOR_DOCKER: "true" };
 export const waitingForPorts = { DISCO_BALANCER_WAIT_FOR_PORTS: "true" };
 
-/** The Maglev compiler costs memory, and TurboFan still optimizes hot functions. Sparkplug stays, because it saves idle CPU time. */
+/**
+ * Node flags that reduce memory use. The Maglev compiler is disabled because it costs memory, and TurboFan still
+ * optimizes hot functions. Sparkplug stays enabled, because it saves CPU time when idle.
+ */
 export const smallNode = ["--max-semi-space-size=1", "--v8-pool-size=1", "--no-maglev", ...safeExitFlags];
 
 /** A program that hangs is killed this long after it was asked to stop. Docker kills the whole container after 10 s. */
@@ -35,7 +38,7 @@ export interface ChildOptions {
 	readonly stdio?: StdioOptions;
 }
 
-/** Starts `/opt/disco/NAME.js`, or a shell script in that folder, in its own process group. */
+/** Starts `/opt/disco/NAME.js`, or a shell script in that directory, in its own process group. */
 export function startChild(
 	[file, ...args]: readonly string[],
 	{ env, user, nodeOptions = [], stdio = ["ignore", "inherit", "inherit"] }: ChildOptions,
@@ -43,6 +46,7 @@ export function startChild(
 	const [command, script] = file?.endsWith(".sh") ? ["sh", file] : [process.execPath, `${file}.js`];
 	const launcher = user !== undefined && file === "disco" && mayUseLowPorts(args, env) ? lowPortsLauncher(user) : [];
 	const [program = "", ...words] = [...launcher, command, ...nodeOptions, `/opt/disco/${script}`, ...args];
+
 	return spawn(program, words, {
 		...(launcher.length === 0 && user),
 		stdio,
@@ -51,7 +55,7 @@ export function startChild(
 	});
 }
 
-/** Resolves with the reason why a child has ended. `askToEnd` is called when `stop` is aborted. */
+/** Waits for a child to exit, and resolves with the reason. `requestExit` is called when `stop` is aborted. */
 export function childEnded(child: ChildProcess, stop: AbortSignal, askToEnd: () => void): Promise<string> {
 	return new Promise((resolve, reject) => {
 		let timer: NodeJS.Timeout | undefined;
@@ -59,8 +63,10 @@ export function childEnded(child: ChildProcess, stop: AbortSignal, askToEnd: () 
 			askToEnd();
 			timer = setTimeout(() => child.kill("SIGKILL"), stopMs);
 		};
+
 		if (stop.aborted) end();
 		else stop.addEventListener("abort", end);
+
 		child.on("error", reject).once("exit", (code, signal) => {
 			stop.removeEventListener("abort", end);
 			clearTimeout(timer);
@@ -78,14 +84,15 @@ export function childProgram(name: string, command: readonly string[], options: 
 			const reason = await childEnded(child, stop, () =>
 				child.kill(stop.reason === handoverReason ? "SIGINT" : "SIGTERM"),
 			);
-			// An HAProxy whose parent was killed would keep its ports, and serve old routes.
+
+			// Kill the whole group, because an HAProxy whose parent was killed would keep its ports and serve old routes.
 			if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 			return reason;
 		},
 	};
 }
 
-/** Error: `USER_UNKNOWN`. */
+/** Looks up a user in /etc/passwd. Error: `USER_UNKNOWN`. */
 export function userOf(name: string): User {
 	const lines = readFileSync("/etc/passwd", "utf8").split("\n");
 	const [, , uid, gid] = lines.find((line) => line.startsWith(`${name}:`))?.split(":") ?? [];
@@ -97,6 +104,7 @@ export function agentListens(): Promise<boolean> {
 	return accepts({ port: agentPort, host: "127.0.0.1" });
 }
 
+/** Returns whether something accepts connections at this address. */
 export async function accepts(address: NetConnectOpts): Promise<boolean> {
 	const socket = connect(address);
 	const listens = await new Promise<boolean>((resolve) => {

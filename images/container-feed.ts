@@ -6,8 +6,9 @@ import type { FromBalancer, ToBalancer } from "../lib/process/edge-start.ts";
 import type { WantedEntry } from "../registrator/reconcile/types.ts";
 
 /**
- * Sends this machine's containers to the balancer by IPC, so that they arrive also when the disk is full. The balancer
- * asks for each list after it has handled the previous one. That confirms the list, and no queue grows if it hangs.
+ * Sends this machine's containers to the balancer over IPC, so that they arrive even when the disk is full. The
+ * balancer requests the next list only after it has handled the previous one. That request confirms the list, and
+ * ensures that no queue builds up if the balancer hangs.
  */
 export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; confirmed: [] }> {
 	#containers: LocalContainers;
@@ -19,7 +20,7 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 		this.#containers = { node, services: [] };
 	}
 
-	/** Changes that arrive together lead to one update. */
+	/** Schedules an update, so that changes that arrive together are batched. */
 	updateSoon(read: () => LocalContainers): void {
 		if (this.#isDue) return;
 		this.#isDue = true;
@@ -57,6 +58,7 @@ export class ContainerFeed extends EventEmitter<{ change: [LocalContainers]; con
 	}
 }
 
+/** Converts one of the registrator's entries to the form that the balancer expects. */
 export function containerService({ service, drainingUntilMs }: WantedEntry): ContainerService {
 	const { id, name, meta, tags, tagOverride, health, check } = service;
 	const { address, port } = service.local ?? service;

@@ -2,7 +2,10 @@ import { renameSync, writeFileSync } from "node:fs";
 import type { LocalContainers } from "../lib/catalog/container-instances.ts";
 import { errorMessage } from "../lib/errors.ts";
 
-/** Returns a function that saves the containers for `disco routes`. No route depends on this file, so it is not synced. */
+/**
+ * Returns a function that saves the containers for `disco routes`. No route depends on this file, so it is written
+ * without fsync.
+ */
 export function containersFile(path: string, log: (line: string) => void): (containers: LocalContainers) => void {
 	let isFailing = false;
 

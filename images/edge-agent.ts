@@ -4,7 +4,10 @@ import { balancersOf, mergeRoutes } from "../lib/routes/index.ts";
 import { agentAddress } from "./child.ts";
 
 export const agentDir = "/data/agent";
-/** The files that `disco cluster init` and `join` write (docs/operate/secure-a-cluster.md). The identity is written last. */
+/**
+ * Returns the path of a file that `disco cluster init` and `join` write (docs/operate/secure-a-cluster.md). They write
+ * the identity last.
+ */
 export const clusterFile = (name: string) => `${agentDir}/cluster/${name}`;
 const identityFile = clusterFile("identity.json");
 
@@ -18,7 +21,10 @@ export function nodeName(): string {
 	return (JSON.parse(readFileSync(identityFile, "utf8")) as { readonly node: string }).node;
 }
 
-/** Returns the address at which other agents reach this one; undefined until the agent answers and knows the tokens of the tools. */
+/**
+ * Returns the address at which other agents reach this one, or undefined until the agent responds and recognizes the
+ * tools' tokens.
+ */
 export async function ownAddress(): Promise<string | undefined> {
 	const members = await ask((client, signal) => client.agent.members({ signal }));
 	const name = members && nodeName();
@@ -29,18 +35,20 @@ export async function hasLeader(): Promise<boolean> {
 	return Boolean(await ask((client, signal) => client.status.leader({ signal })));
 }
 
-/** Returns the internal names that the cluster's balancers serve; none while the agent is not ready. */
+/** Returns the internal names that the cluster's balancers serve. The set is empty while the agent is not ready. */
 export async function internalNames(): Promise<ReadonlySet<string>> {
 	const tools = await ask((client, signal) => client.consumers.tools({ signal }), "balancer.token");
 	const routes = mergeRoutes(balancersOf(tools ?? []));
 	return new Set(routes.flatMap(({ Address }) => /[\w.-]+\.internal(?![\w.-])/.exec(Address) ?? []));
 }
 
+/** Runs a call against the local agent. Returns undefined if the agent is not ready. */
 async function ask<Response>(
 	call: (client: Client, signal: AbortSignal) => Promise<Response>,
 	tokenName = "template.token",
 ): Promise<Response | undefined> {
 	if (!hasIdentity()) return undefined;
+
 	const client = createClient({ address: agentAddress, tokenFile: clusterFile(tokenName) });
 	try {
 		return await call(client, AbortSignal.timeout(timeoutMs));

@@ -28,24 +28,28 @@ interface Settings {
 	readonly haproxies: HaproxyProcesses;
 	readonly containers: ContainerFeed;
 	readonly fence: Fence;
-	/** Resolves when no other HAProxy listens. */
+	/** Called when the new HAProxy is listening. Resolves once no other HAProxy is. */
 	readonly onListening: () => Promise<void>;
 	readonly log: (line: string) => void;
 }
 
-/** Error: `EDGE_NOT_ADMITTED`. */
+/** Returns the balancer's command line. Error: `EDGE_NOT_ADMITTED`. */
 export function balancerCommand(dir: string): readonly string[] {
 	const [token, key] = [clusterFile("balancer.token"), clusterFile("routes.key")];
 	if (!existsSync(token) || !existsSync(key)) {
 		throw new DiscoError(
 			"EDGE_NOT_ADMITTED",
-			"this machine got no token for its balancer; join a cluster of disco-edge init whose servers are all newer than 0.2.0, with an empty volume and a token without -no-balancer",
+			"this machine got no token for its balancer; join again with an empty volume and a token created without -no-balancer. The cluster must come from disco-edge init, and all its servers must be newer than 0.2.0",
 		);
 	}
+
 	return ["disco-template", "balancer", `-data-dir=${dir}`, `-key-file=${key}`, `-consul-token-file=${token}`];
 }
 
-/** Returns the balancer of disco-edge. Its HAProxy is a child of this process, and keeps serving however the balancer ends. */
+/**
+ * Returns disco-edge's balancer. Its HAProxy is a child of this process, so it keeps serving no matter how the balancer
+ * exits.
+ */
 export function edgeBalancer(settings: Settings): Program {
 	return { name: "balancer", run: (stop) => run(settings, stop) };
 }
@@ -58,8 +62,9 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 	const child = startBalancer(settings, start);
 	const send = (message: ToBalancer) => {
 		if (!child.connected) return;
-		child.send(message, (error) => error && log(`the balancer did not get "${message.kind}": ${error.message}`));
+		child.send(message, (error) => error && log(`failed to send "${message.kind}" to the balancer: ${error.message}`));
 	};
+
 	let failure: string | undefined;
 	const kill = (reason: string) => {
 		failure ??= reason;
@@ -68,12 +73,13 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 
 	const startHaproxy = async (command: HaproxyCommand, ports: string) => {
 		const exited = await haproxies.start(command, isQuiet(settings.level));
-		// The next balancer renders a current file, and waits for the ports if another program has taken them.
+		// If HAProxy exits, restart the balancer. The next one renders an up-to-date file, and waits for the ports if
+		// another program has taken them.
 		exited.addEventListener("abort", () => kill(exited.reason));
 		log(`serving ${ports}`);
 
 		await settings.onListening();
-		fence.balancerAttached(() => kill("it has stopped responding"));
+		fence.balancerAttached(() => kill("it stopped responding"));
 		send({ kind: "haproxy-started" });
 	};
 
@@ -93,14 +99,17 @@ async function run(settings: Settings, stop: AbortSignal): Promise<string> {
 	child.removeAllListeners("message");
 	if (child.pid !== undefined) signalGroup(child.pid, "SIGKILL");
 
-	// The next balancer would not find an HAProxy that is still starting, and would wait for its ports.
+	// Let HAProxy finish starting. Otherwise the next balancer would not find it, and would wait for its ports.
 	await starting;
 	fence.balancerExited();
 	await haproxies.retire();
 	return failure ?? reason;
 }
 
-/** It runs as root, because it tries ports 80 and 443. Its options cannot change, so it has no reload signal. */
+/**
+ * Starts the balancer as root, because it has to test ports 80 and 443. Its options cannot change, so it has no reload
+ * signal.
+ */
 function startBalancer({ env, level }: Settings, start: EdgeStart): ChildProcess {
 	return startChild([...balancerCommand(balancerDir), "-reload-signal="], {
 		env: {

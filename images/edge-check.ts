@@ -12,8 +12,8 @@ import { checkDroppedVariables } from "./handover/dropped-variables.ts";
 const timeoutMs = 30_000;
 
 /**
- * Tries the options of a new container while the old one serves. It writes only to `scratch`, and the programs print their own messages.
- * Errors: `OPTION_INVALID`, `DOCKER_UNREACHABLE`.
+ * Validates a new container's options while the old container is still serving. It writes only to `scratch`, and the
+ * programs print their own error messages. Errors: `OPTION_INVALID`, `DOCKER_UNREACHABLE`.
  */
 export async function checkEdge(
 	{ given, env, agentCommand, agentEnv }: EdgeSettings,
@@ -27,15 +27,18 @@ export async function checkEdge(
 
 	const previous = (previousId && (await docker.inspect(previousId))) as { Config?: { Env?: string[] } } | undefined;
 	const dropped = checkDroppedVariables(previous?.Config?.Env ?? [], given);
-	if (dropped.length > 0) log(`warning: this container lacks variables of the previous one: ${dropped.join(", ")}`);
+	if (dropped.length > 0)
+		log(`warning: this container is missing variables that the previous one had: ${dropped.join(", ")}`);
 
-	// Without an identity, the old container serves nothing, and -prepare would create one.
+	// Without an identity the old container is not serving anything, and -prepare would create an identity.
 	if (!hasIdentity()) return;
+
 	mkdirSync(scratch, { recursive: true, mode: 0o700 });
 	try {
 		const saved = `${balancerDir}/routes.json`;
 		const hasRoutes = existsSync(saved);
 		if (hasRoutes) copyFileSync(saved, `${scratch}/routes.json`);
+
 		const rendering = ["-dry", hasRoutes ? "-once" : "-parse-only", "-log-level=error"];
 		const problems = await Promise.all([
 			problemOf("agent", [...agentCommand, "-prepare"], { env: agentEnv, user: userOf("disco") }),
@@ -43,6 +46,7 @@ export async function checkEdge(
 				env: { ...env, DISCO_METRICS_SOCKETS: undefined },
 			}),
 		]);
+
 		const problem = problems.find((each) => each !== undefined);
 		if (problem !== undefined) throw new DiscoError("OPTION_INVALID", problem);
 	} finally {
@@ -50,10 +54,11 @@ export async function checkEdge(
 	}
 }
 
+/** Runs a program that only checks its options, and returns the problem, if any. */
 async function problemOf(name: string, command: readonly string[], options: ChildOptions): Promise<string | undefined> {
 	const child = startChild(command, { ...options, stdio: ["ignore", "ignore", "inherit"] });
 	const limit = AbortSignal.timeout(timeoutMs);
 	await childEnded(child, limit, () => child.kill("SIGKILL"));
-	if (limit.aborted) return `the ${name} has not checked its options within ${timeoutMs / 1000} s`;
-	return child.exitCode === 0 ? undefined : `the ${name} refuses its options`;
+	if (limit.aborted) return `the ${name} did not finish checking its options within ${timeoutMs / 1000} s`;
+	return child.exitCode === 0 ? undefined : `the ${name} rejected its options`;
 }

@@ -20,15 +20,21 @@ import { agentProblem, endedProbe, haproxyProblem, serveHealth } from "./health.
 import { handoverReason, type Probe, supervise, waitFor } from "./supervisor.ts";
 
 const dir = "/data/handover";
-/** The Dockerfile gives the same path to the health check. Each container has its own /dev, which is writable even with --read-only. */
+/**
+ * The Dockerfile passes the same path to the health check. Each container has its own /dev, which is writable even with
+ * --read-only.
+ */
 const healthSocket = "/dev/disco-health.sock";
-/** A new container gives up if its HAProxy does not listen after this time. */
+/** A new container gives up if its HAProxy is not listening after this time. */
 const trialMs = 60_000;
-/** The ports are closed while requests finish before a restart, and no `docker stop -t` limits this wait. */
+/**
+ * Maximum wait for requests to finish before a restart. The ports are closed meanwhile, and no `docker stop -t` limits
+ * the wait.
+ */
 const restartPatienceMs = 5_000;
 const lockPollMs = 200;
 
-const waiting: readonly Probe[] = [async () => "another container still serves with this volume"];
+const waiting: readonly Probe[] = [async () => "another container is still serving from this volume"];
 
 /** Process 1 of disco-edge: runs the programs whenever it is this container's turn. */
 export class EdgeContainer {
@@ -50,7 +56,10 @@ export class EdgeContainer {
 		this.#log = log;
 	}
 
-	/** Resolves after `stop`, when the requests in progress have ended. Errors: `USAGE`, `OPTION_INVALID`, `HANDOVER_FAILED`. */
+	/**
+	 * Resolves after `stop`, once the requests in progress have finished. Errors: `USAGE`, `OPTION_INVALID`,
+	 * `HANDOVER_FAILED`.
+	 */
 	async run(stop: AbortSignal): Promise<void> {
 		const turns = new Turns({
 			id: this.#id,
@@ -63,6 +72,7 @@ export class EdgeContainer {
 			log: this.#log,
 			stop: AbortSignal.any([stop, this.#restart.signal]),
 		});
+
 		serveHealth(healthSocket, () => (turns.isIdle ? [] : this.#probes), this.#log);
 		await turns.run().finally(() => this.#haproxies.drain());
 	}
@@ -75,6 +85,7 @@ export class EdgeContainer {
 		const log = this.#log;
 		await this.#awaitOlderRelease(turn.stop);
 		if (turn.stop.aborted) return;
+
 		const settings = edgeSettings(this.#args, this.#env);
 		const role = settings.mode === "single" ? "on a single machine" : "in a cluster";
 		log(`version ${version} ${role}; the data is in the volume at /data`);
@@ -84,19 +95,22 @@ export class EdgeContainer {
 			if (!(this.#haproxies.isListening || (await accepts({ path: haproxySocket })))) return "fresh";
 			return turn.isTrial && !hasListened ? "upgrade" : "resume";
 		};
+
 		const failures = new Map<string, string>();
-		// The old container needs the former mode if this one fails.
+		// Store the mode only when taking charge, because the old container needs the previous mode if this one fails.
 		const takeCharge = () => {
 			this.#probes = [endedProbe(failures), agentProblem, () => haproxyProblem(haproxySocket)];
 			return storeMode(settings.mode);
 		};
+
 		const onListening = async () => {
 			hasListened = true;
 			await turn.onListening();
 			await takeCharge();
 		};
+
 		if ((await start()) !== "upgrade") await takeCharge();
-		// After a reboot, no agent may use the statuses from before it.
+		// After a reboot, the agent must not use check statuses from before the reboot.
 		if ((await start()) === "fresh") rmSync(`${agentDir}/${handedChecksFile}`, { force: true });
 
 		const fence = new Fence({
@@ -106,21 +120,24 @@ export class EdgeContainer {
 			stopServing: () => this.#stopUnattendedHaproxy(),
 			log,
 		});
+
 		const haproxies = this.#haproxies;
 		const selfRestart = (reason: DiscoError) => this.#exitForRestart(reason);
 		const programs = edgePrograms(settings, { start, fence, haproxies, selfRestart, onListening, log });
+
 		const givenUp = new AbortController();
 		const stop = AbortSignal.any([turn.stop, givenUp.signal]);
 		const ended = supervise(programs, { clock: nodeClock, log, stop, failures });
 		const failure = await upgradeFailure(start, failures, stop);
 		if (failure !== undefined) givenUp.abort(handoverReason);
+
 		await ended;
 		fence.close();
 		this.#probes = waiting;
 		if (failure !== undefined) throw new DiscoError("HANDOVER_FAILED", failure);
 	}
 
-	/** Stops like `docker stop`, but with a failure, so that every restart policy applies. */
+	/** Stops like `docker stop`, but with a non-zero exit code, so that every restart policy restarts the container. */
 	#exitForRestart(reason: DiscoError): void {
 		this.#log(reason.message);
 		process.exitCode = 1;
@@ -134,14 +151,19 @@ export class EdgeContainer {
 		await this.#haproxies.stopListening();
 	}
 
-	/** Releases up to 0.3.0 do not take turns, but their agent locks its folder. */
+	/**
+	 * Waits until no older release is using the volume. Releases up to 0.3.0 do not take turns, but their agent locks its
+	 * directory.
+	 */
 	async #awaitOlderRelease(stop: AbortSignal): Promise<void> {
 		for (let attempt = 0; existsSync(agentDir) && !stop.aborted; attempt++) {
 			const lock = await tryFlock(agentDir);
 			if (typeof lock === "number") closeSync(lock);
-			// Without the system's locks, the agent's own file and its port show that it runs.
+
+			// If file locks are unavailable, the agent's own lock file and its open port show that it is running.
 			const runs = lock === undefined && existsSync(`${agentDir}/lock`) && (await agentListens());
 			if (lock !== "taken" && !runs) return;
+
 			// The agent of a killed container may outlive its process 1 for a moment.
 			if (attempt === 3) {
 				await this.#check();
@@ -154,19 +176,24 @@ export class EdgeContainer {
 	}
 }
 
-/** Resolves with the reason to give up, or with undefined when the old container no longer serves. */
+/**
+ * Waits for an upgrade to finish. Resolves with the reason to give up, or with undefined once the old container has
+ * stopped serving.
+ */
 async function upgradeFailure(
 	start: () => Promise<EdgeStart>,
 	failures: ReadonlyMap<string, string>,
 	stop: AbortSignal,
 ): Promise<string | undefined> {
 	const endMs = nodeClock.monotonicMs() + trialMs;
+
 	const outcome = async () => {
 		if ((await start()) !== "upgrade") return { failure: undefined };
 		const name = ["agent", "balancer"].find((each) => failures.has(each));
-		if (name !== undefined) return { failure: `the ${name} has ended (${failures.get(name)})` };
+		if (name !== undefined) return { failure: `the ${name} exited (${failures.get(name)})` };
+
 		return nodeClock.monotonicMs() > endMs
-			? { failure: `HAProxy has not started within ${trialMs / 1000} s` }
+			? { failure: `HAProxy did not start within ${trialMs / 1000} s` }
 			: undefined;
 	};
 	return (await waitFor(outcome, nodeClock, stop))?.failure;

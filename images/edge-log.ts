@@ -6,7 +6,7 @@ import type { Environment } from "./child.ts";
 
 const routeLinesMax = 20;
 
-/** Returns the level of all programs. Error: `OPTION_INVALID`. */
+/** Returns the log level for all programs. Error: `OPTION_INVALID`. */
 export function edgeLogLevel(env: Environment): LogLevel {
 	const text = env["DISCO_LOG_LEVEL"]?.trim() || "warn";
 	const level = parseLogLevel(text);
@@ -25,7 +25,10 @@ const routineLines = [
 	/^\[WARNING\].* Proxy 'web': no SSL certificate specified/,
 ];
 
-/** Copies HAProxy's log without the lines of a healthy start, change, reload or stop. Its option -q would also hide errors. */
+/**
+ * Copies HAProxy's log, omitting the routine lines of a start, change, reload or stop. HAProxy's own -q option would
+ * hide errors too.
+ */
 export function copyUnlessRoutine(input: Readable | null): void {
 	if (input === null) return;
 	createInterface({ input }).on("line", (line) => {
@@ -33,9 +36,9 @@ export function copyUnlessRoutine(input: Readable | null): void {
 	});
 }
 
-/** Returns the lines for new routes. The first ones end with the next command. */
+/** Returns the log lines for new routes. The first batch ends with a hint about which command to run next. */
 export function routesLog(lines: readonly string[], isFirst: boolean): readonly string[] {
-	// Names come from labels.
+	// Replace control characters, because the names come from container labels.
 	const shown = lines.slice(0, routeLinesMax).map((line) => line.replace(/\p{C}/gu, "?"));
 	if (lines.length > shown.length) shown.push(`and ${lines.length - shown.length} more routes`);
 	if (lines.length === 0) shown.push("no routes yet; start a container with -e SERVICE_<port>_ROUTE=<domain>");

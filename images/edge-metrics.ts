@@ -7,7 +7,7 @@ import { metricsSocket, readMetrics } from "../lib/metrics/socket.ts";
 import { plainPage, serveStatus } from "../lib/tools/status-server.ts";
 
 export const edgeMetrics = {
-	disco_edge_program_up: { type: "gauge", help: "1 when the page has the metrics of this program." },
+	disco_edge_program_up: { type: "gauge", help: "1 when the page includes this program's metrics." },
 } as const satisfies MetricTable;
 
 const programs = { agent: "disco", registrator: "disco-registrator", balancer: "disco-template" };
@@ -15,7 +15,7 @@ const programs = { agent: "disco", registrator: "disco-registrator", balancer: "
 interface Settings {
 	readonly host: string;
 	readonly port: number;
-	/** The beginning of the paths of this container's sockets. */
+	/** The path prefix of this container's sockets. */
 	readonly prefix: string;
 	readonly log: (line: string) => void;
 }
@@ -23,16 +23,18 @@ interface Settings {
 /** Serves the metrics of the three programs on one page until `stop` is aborted. */
 export async function serveMetrics({ host, port, prefix, log }: Settings, stop: AbortSignal): Promise<string> {
 	let reading: Promise<readonly MetricFamily[]> | undefined;
-	// Requests that arrive together share one reading.
+	// Concurrent requests share one read.
 	const metrics = () => {
 		reading ??= readAll(prefix).finally(() => {
 			reading = undefined;
 		});
 		return reading;
 	};
-	// Former containers may have left their sockets.
+
+	// Remove sockets that previous containers may have left behind.
 	for (const name of readdirSync(dirname(prefix)))
 		if (!name.startsWith(basename(prefix))) rmSync(join(dirname(prefix), name), { force: true });
+
 	const server = await serveStatus({
 		host,
 		port,
@@ -41,15 +43,18 @@ export async function serveMetrics({ host, port, prefix, log }: Settings, stop: 
 		listenError: (error) => new Error(`DISCO_METRICS: ${errorMessage(error)}`),
 		logger: { error: log },
 	});
+
 	if (!stop.aborted) await once(stop, "abort");
 	await server.close();
 	return "stopped";
 }
 
+/** Reads and merges the metrics of all programs. Process metrics get a `program` label. */
 async function readAll(prefix: string): Promise<readonly MetricFamily[]> {
 	const responses = await Promise.allSettled(
 		Object.values(programs).map((name) => readMetrics(metricsSocket(prefix, name))),
 	);
+
 	const merged = new Map<string, MetricFamily>();
 	const up = Object.keys(programs).map((program, at) => {
 		const response = responses[at];
@@ -60,5 +65,6 @@ async function readAll(prefix: string): Promise<readonly MetricFamily[]> {
 		}
 		return { labels: { program }, value: Number(response?.status === "fulfilled") };
 	});
+
 	return [...merged.values(), ...familiesOf(edgeMetrics, { disco_edge_program_up: up })];
 }

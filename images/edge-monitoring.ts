@@ -15,30 +15,33 @@ const socketsDir = "/data/metrics";
 const metaLengthMax = 512;
 const clusterPorts = [8300, 8301, 8302, 8303, 8500, 8600];
 
-/** The additions of `DISCO_NOTIFY`, `DISCO_UI` and `DISCO_METRICS` to disco-edge. */
+/** What `DISCO_NOTIFY`, `DISCO_UI` and `DISCO_METRICS` add to disco-edge. */
 interface Monitoring {
-	/** The variables for all programs. Only the agent may get `DISCO_NOTIFY`, so they lack it. */
+	/** The environment for all programs. It omits `DISCO_NOTIFY`, which only the agent may see. */
 	readonly env: Environment;
 	readonly agentEnv: Environment;
 	readonly agentArgs: readonly string[];
-	/** Returns the programs that the variables ask for. Their code is loaded when they start. */
+	/** Returns the programs that these variables enable. Their code is not loaded until they start. */
 	tools(log: (line: string) => void): readonly Program[];
 }
 
-/** Checks the variables, and changes nothing. Errors: `OPTION_INVALID`, `CONFIG_INVALID`. */
+/** Parses and validates the monitoring variables, without side effects. Errors: `OPTION_INVALID`, `CONFIG_INVALID`. */
 export function edgeMonitoring(given: Environment): Monitoring {
 	const { DISCO_NOTIFY, ...env } = given;
 	parseReceivers(DISCO_NOTIFY);
 	const ui = parseUiAddress(env["DISCO_UI"]);
 	const allowed = allowedClients(env["DISCO_UI_ALLOW"]);
 	const metrics = metricsAddress(env);
+
 	const meta = ui && {
 		route: routeAddressText(ui),
 		route_allow: allowed,
 		[`route_request_header_${outsideHeader.replaceAll("-", "_")}`]: "1",
 	};
-	// During an upgrade, two containers use the volume.
+
+	// The prefix is unique, because two containers share the volume during an upgrade.
 	const prefix = `${socketsDir}/${Date.now()}-`;
+
 	return {
 		env: { ...env, ...(metrics && { DISCO_METRICS_SOCKETS: prefix }) },
 		agentEnv: { DISCO_NOTIFY },
@@ -47,10 +50,11 @@ export function edgeMonitoring(given: Environment): Monitoring {
 			const tools: Program[] = [];
 			if (meta !== undefined || existsSync(uiFile)) {
 				tools.push({
-					name: "route of the web UI",
+					name: "web UI route",
 					run: async (stop) => (await import("./edge-ui.ts")).keepUiRoute(meta, uiFile, stop),
 				});
 			}
+
 			if (metrics !== undefined) {
 				createSocketsDir();
 				tools.push({
@@ -58,12 +62,16 @@ export function edgeMonitoring(given: Environment): Monitoring {
 					run: async (stop) => (await import("./edge-metrics.ts")).serveMetrics({ ...metrics, prefix, log }, stop),
 				});
 			}
+
 			return tools;
 		},
 	};
 }
 
-/** The agent can create its socket there, but cannot replace those of root. */
+/**
+ * Creates the sockets directory with the sticky bit, so that the agent can create its own socket but cannot replace
+ * root's.
+ */
 function createSocketsDir(): void {
 	mkdirSync(socketsDir, { recursive: true, mode: 0o700 });
 	chownSync(socketsDir, -1, userOf("disco").gid);
@@ -75,20 +83,23 @@ function allowedClients(text = ""): string {
 	const wrong = names.find((name) => !namedNetworks.has(name.toLowerCase()) && parseNetwork(name) === undefined);
 	if (wrong !== undefined)
 		throw invalid(
-			`DISCO_UI_ALLOW: ${quoteShort(wrong)} is not an IP address or a network such as 10.0.0.0/8, nor lan, cloudflare or tailscale`,
+			`DISCO_UI_ALLOW: ${quoteShort(wrong)} is not an IP address, a network such as 10.0.0.0/8, or one of lan, cloudflare and tailscale`,
 		);
+
 	if (names.join().length > metaLengthMax)
-		throw invalid(`DISCO_UI_ALLOW has more than ${metaLengthMax} characters; combine addresses into networks`);
+		throw invalid(`DISCO_UI_ALLOW is longer than ${metaLengthMax} characters; combine addresses into networks`);
 	return names.join();
 }
 
 function metricsAddress(env: Environment): ReturnType<typeof tryParseListenAddress> {
 	const text = env["DISCO_METRICS"]?.trim() ?? "";
 	if (text === "") return undefined;
+
 	const address = tryParseListenAddress(text.replace(/^localhost:/, ""));
-	// "1" is meant as a switch, and not as a port.
+	// A user who sets "1" means "on", not port 1.
 	if (address === undefined || address.port <= 1 || isIP(address.host) === 0)
-		throw invalid(`DISCO_METRICS: ${quoteShort(text)} is not an IP address with a port; write 127.0.0.1:9480`);
+		throw invalid(`DISCO_METRICS: ${quoteShort(text)} is not an IP address with a port, such as 127.0.0.1:9480`);
+
 	const taken = [...clusterPorts, Number(env["DISCO_HTTP_PORT"] || 80), Number(env["DISCO_HTTPS_PORT"] || 443)];
 	if (taken.includes(address.port))
 		throw invalid(`DISCO_METRICS: disco-edge needs port ${address.port} itself; choose another one, such as 9480`);

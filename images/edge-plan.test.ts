@@ -24,7 +24,7 @@ test.each<[string, EdgeMode | undefined, string]>([
 
 test("refuses what would cut a machine off, or expose it", () => {
 	expect(() => plan("join disco-join-1-x", "single")).toThrow("join with an empty volume");
-	expect(() => plan("disco-join-1-x")).toThrow(/^write join before the token$/);
+	expect(() => plan("disco-join-1-x")).toThrow(/^put join before the token$/);
 	expect(() => plan("int")).toThrow('"int" is neither init nor join');
 });
 

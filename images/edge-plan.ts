@@ -7,25 +7,28 @@ export type EdgeMode = "single" | "init" | "join";
 
 export interface EdgePlan {
 	readonly mode: EdgeMode;
-	/** Arguments of `disco`, without the data folder. */
+	/** Arguments for `disco`, without the data directory. */
 	readonly agentArgs: readonly string[];
-	/** It is not in `agentArgs`, because the process list shows those to all users of the machine. */
+	/** The token is kept out of `agentArgs`, because every user of the machine can see those in the process list. */
 	readonly joinToken: string | undefined;
 }
 
 export const edgeUsage = `Usage: docker run -d --name disco --network host -v disco:/data -v /var/run/docker.sock:/var/run/docker.sock \\
          disco-edge [init | join TOKEN] [options of disco agent]
 
-Serves containers that have SERVICE_<port>_ROUTE at their domains. "init" makes this machine the first one of a cluster, and "join" adds it to
-one. DISCO_LABELS=nginx-proxy,traefik translates their labels, and the variables of "disco-template balancer -h" apply.
+Serves each container that sets SERVICE_<port>_ROUTE at its domain. "init" makes this machine the first in a cluster, and "join" adds it to an
+existing one. DISCO_LABELS=nginx-proxy,traefik translates the labels of those proxies. The variables in "disco-template balancer -h" also apply.
 
-These lines install disco, disco-template, disco-env and disco-registrator on the machine, and give them a token:
+These commands install disco, disco-template, disco-env and disco-registrator on the machine, and give them a token:
 
   docker run --rm disco-edge tools | sudo tar -x -C /usr/local
   disco login -docker
 `;
 
-/** Decides how the agent runs. `previous` is the mode of the data in the volume, and `lastAddress` its address in the cluster. Error: `USAGE`. */
+/**
+ * Decides how the agent runs. `previous` is the mode in which the volume was last used, and `lastAddress` is the
+ * agent's last address in the cluster. Error: `USAGE`.
+ */
 export function edgePlan(
 	given: readonly string[],
 	previous: EdgeMode | undefined,
@@ -36,51 +39,59 @@ export function edgePlan(
 	const words = given.slice(given[0] === "disco" ? 1 : 0).filter((word, at) => at > 0 || word !== "cluster");
 	const [first = "-"] = words;
 	if (first !== "init" && first !== "join" && !first.startsWith("-")) {
-		throw usage(
-			first.startsWith("disco-join-") ? "write join before the token" : `"${first}" is neither init nor join`,
-		);
+		throw usage(first.startsWith("disco-join-") ? "put join before the token" : `"${first}" is neither init nor join`);
 	}
+
 	const command = first === "init" || first === "join" ? first : undefined;
 	if (command === "join" && previous !== undefined && previous !== "join") {
 		throw usage(
-			"the volume has the data of its own disco-edge; join with an empty volume, or use init on this machine",
+			"the volume already holds the data of another disco-edge setup; join with an empty volume, or use init on this machine",
 		);
 	}
-	// A member stays one without the word, because it would otherwise be cut off from its cluster.
+
+	// A member stays a member even without `join`, because it would otherwise be cut off from its cluster.
 	const mode = previous === "join" ? previous : (command ?? previous ?? "single");
 	const joinToken = words.find((word) => word.startsWith("disco-join-"));
 	const options = words.slice(command === undefined ? 0 : 1).filter((word) => word !== joinToken);
+
 	const hasAddress = options.some((word) => /^--?(bind|advertise)(=|$)/.test(word));
 	const bind = hasAddress ? [] : [`-bind=${mode === "single" ? "127.0.0.1" : clusterAddress(interfaces, lastAddress)}`];
 	const start = mode === "join" ? ["cluster", "join"] : ["cluster", "init", "-balancers"];
 	return { mode, agentArgs: [...start, ...bind, ...options], joinToken };
 }
 
-/** Returns whether the agent will use `last` again. Behind NAT, no interface has that address, and only `-advertise` names it. */
+/**
+ * Returns whether the agent will use the address `last` again. Behind NAT no interface has that address, and it appears
+ * only in `-advertise`.
+ */
 export function keepsAddress(last: string, agentArgs: readonly string[], interfaces: Interfaces): boolean {
 	const [, advertised] = /(?:^| )--?advertise[= ](\S+)/.exec(agentArgs.join(" ")) ?? [];
 	return last === advertised || Object.values(interfaces).some((all) => all?.some(({ address }) => address === last));
 }
 
 /**
- * Returns the machine's first private IPv4 address, or else its only public one. A member keeps its address while the machine has it, because
- * a new VPN or bridge may come first after a reboot.
+ * Returns the machine's first private IPv4 address, or else its only public one. A member keeps its previous address as
+ * long as the machine still has it, because a new VPN or bridge may be listed first after a reboot.
  */
 function clusterAddress(interfaces: Interfaces, last: string | undefined): string {
 	const all = machineAddresses(interfaces);
 	if (last !== undefined && !last.startsWith("127.") && all.includes(last)) return last;
+
 	const [found] = privateAddresses(interfaces);
 	if (found !== undefined) return found;
+
 	const advice =
-		"add -bind=ADDRESS with the one at which the other machines reach it, or behind NAT -advertise=ADDRESS";
+		"add -bind=ADDRESS with the address at which the other machines reach it, or -advertise=ADDRESS if it is behind NAT";
 	// The private network may come up later than Docker.
 	if (last !== undefined && !isPublicAddress(last))
 		throw usage(`this machine has no private address, but has used ${last} before; ${advice}`);
-	// An address of Tailscale counts, too, because its user probably wants that one.
+
+	// A Tailscale address counts as a choice too, because the user probably wants that one.
 	const ipv4 = all.filter((address) => isIPv4(address) && !/^(127|169\.254)\./.test(address));
 	const choices = ipv4.length > 0 ? ipv4 : all.filter(isPublicAddress);
 	const [only = ""] = choices;
 	if (choices.length === 1 && isPublicAddress(only)) return only;
+
 	throw usage(
 		`this machine has no private address, and ${choices.length > 0 ? `could use ${choices.join(" or ")}` : "no public one"}; ${advice}`,
 	);

@@ -18,7 +18,7 @@ import { withHostWarnings } from "./host-warnings.ts";
 import { handoverReason, type Program, waitFor, whenReady } from "./supervisor.ts";
 import { withdrawContainers } from "./withdraw.ts";
 
-/** Has the agent's last address in a cluster, because a restarted agent cannot be asked for it without a leader. */
+/** Stores the agent's last address in a cluster, because a restarted agent cannot report it until there is a leader. */
 const addressFile = "/data/edge-address";
 const tokenFile = clusterFile("registrator.token");
 const withdrawMs = 3_000;
@@ -31,14 +31,14 @@ interface Settings {
 	readonly env: Environment;
 	readonly containers: ContainerFeed;
 	readonly selfRestart: SelfRestart;
-	/** Called when `containers` has all that Docker runs. */
+	/** Called once `containers` includes everything that Docker is running. */
 	readonly onListed: () => void;
 	readonly log: (line: string) => void;
 }
 
 /**
- * Returns the registrator of disco-edge. It runs in this process, which needs no memory for another Node, and already has root's access to
- * Docker's socket. It follows Docker for the balancer before the agent is ready.
+ * Returns disco-edge's registrator. It runs inside this process, which saves the memory of another Node process and
+ * already has root access to the Docker socket. It starts watching Docker for the balancer before the agent is ready.
  */
 export function edgeRegistrator(settings: Settings): Program {
 	return whenReady({ name: "registrator", run: (stop) => run(settings, stop) }, async () => hasIdentity(), nodeClock);
@@ -51,9 +51,11 @@ async function run(
 	const owner = nodeName();
 	const ended = new AbortController();
 	const signal = AbortSignal.any([stop, ended.signal]);
+
 	const answered = waitFor(ownAddress, nodeClock, signal);
 	const address = isSingle ? "127.0.0.1" : (storedAddress(agentCommand) ?? (await answered));
 	if (address === undefined) return "stopped";
+
 	const registryReady = answered.then(async (present) => {
 		if (isSingle || present === undefined) return;
 		if (present !== address) ended.abort(`the agent's address is now ${present}`);
@@ -62,6 +64,7 @@ async function run(
 			log(`failed to write ${addressFile}: ${errorMessage(error)}`),
 		);
 	});
+
 	const joining = env["DISCO_JOIN_NETWORKS"];
 	const args = [
 		...(isSingle ? ["-internal"] : []),
@@ -70,6 +73,7 @@ async function run(
 		`-log-level=${level}`,
 		`consul://${agentAddress}`,
 	];
+
 	const hasLink = env["DISCO_LINK_PORT"] !== "0";
 	const callers = new Callers(isBridged);
 	let existing: readonly string[] | undefined;
@@ -91,10 +95,12 @@ async function run(
 			existing = names;
 		},
 	};
+
 	const embedding = withHostWarnings(hooks, log, signal);
 	const exitCode = await runRegistrator(args, { ...env, ...waitingForDocker }, signal, embedding);
 	ended.abort(`exit code ${exitCode}`);
 	await registryReady;
+
 	if (stop.aborted && stop.reason !== handoverReason && !isSingle) await withdraw(owner, log);
 	return String(ended.signal.reason);
 }
@@ -114,7 +120,7 @@ async function withdraw(owner: string, log: Settings["log"]): Promise<void> {
 	try {
 		await withdrawContainers(client, owner);
 	} catch (error) {
-		log(`failed to notify the other machines that this one stops: ${errorMessage(error)}`);
+		log(`failed to notify the other machines that this one is stopping: ${errorMessage(error)}`);
 	} finally {
 		client.close();
 	}

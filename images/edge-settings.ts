@@ -17,12 +17,13 @@ const modeFile = "/data/edge-mode";
 
 export type EdgeSettings = ReturnType<typeof edgeSettings>;
 
-/** Reads the container's arguments and variables, and changes nothing. Errors: `USAGE`, `OPTION_INVALID`. */
+/** Parses the container's arguments and environment, without side effects. Errors: `USAGE`, `OPTION_INVALID`. */
 export function edgeSettings(args: readonly string[], given: Environment) {
 	const labels = parseDialects(given["DISCO_LABELS"] ?? "").join(",");
 	const level = edgeLogLevel(given);
-	// The agent reads DISCO_FOR_CONTAINERS itself, but a wrong value must fail before a handover.
+	// The agent reads DISCO_FOR_CONTAINERS itself, but an invalid value must be caught before a handover.
 	readForContainers(given);
+
 	const isNew = !hasIdentity();
 	const { mode, agentArgs, joinToken } = edgePlan(
 		args,
@@ -31,20 +32,23 @@ export function edgeSettings(args: readonly string[], given: Environment) {
 		isNew ? undefined : lastAddress(),
 	);
 	const { env, ...monitoring } = edgeMonitoring(withLinkPort(given, mode === "single"));
-	// The option would override a level in the user's files.
+
+	// Passing -log-level would override a level that is set in the user's files.
 	const mayHaveLevel = agentArgs.some((arg) => /^--?(log-level|config-file|config-dir)/.test(arg));
 	const agentCommand = [
 		...["disco", ...agentArgs, ...monitoring.agentArgs, `-data-dir=${agentDir}`],
 		...(mayHaveLevel ? [] : [`-log-level=${level}`]),
-		// A handover stops the agent with SIGINT, and also a client must then stay a member.
+		// A handover stops the agent with SIGINT, and even a client agent must then stay in the cluster.
 		"-hcl=skip_leave_on_interrupt=true",
 	];
+
 	const agentEnv: Environment = {
 		...sharedVariables(env, agentArgs),
 		...monitoring.agentEnv,
 		DISCO_JOIN_TOKEN: joinToken ?? env["DISCO_JOIN_TOKEN"],
 		[edgeQuietVariable]: isQuiet(level) ? mode : undefined,
 	};
+
 	return { given, env, labels, level, isNew, mode, agentCommand, agentEnv, monitoring };
 }
 

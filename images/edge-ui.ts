@@ -14,11 +14,12 @@ const repeatMs = 30_000;
 type Meta = Readonly<Record<string, string>>;
 
 /**
- * Keeps the service of the web UI registered, or deregisters it if `meta` is undefined. `markFile` exists while the
+ * Keeps the web UI's service registered, or deregisters it if `meta` is undefined. `markFile` exists as long as the
  * service may be registered.
  */
 export async function keepUiRoute(meta: Meta | undefined, markFile: string, stop: AbortSignal): Promise<string> {
 	if (meta !== undefined) writeFileSync(markFile, "", { mode: 0o600 });
+
 	while (await waitFor(ownAddress, nodeClock, stop)) {
 		await register(meta, stop);
 		if (meta === undefined) {
@@ -27,14 +28,19 @@ export async function keepUiRoute(meta: Meta | undefined, markFile: string, stop
 		}
 		await pause(repeatMs, nodeClock, stop);
 	}
+
 	if (!stop.aborted) await once(stop, "abort");
 	return "stopped";
 }
 
-/** The address is on loopback, where every machine of the cluster has an agent. */
+/**
+ * Brings the registration in line with `Meta`. The service has a loopback address, where every machine in the cluster
+ * has an agent.
+ */
 async function register(Meta: Meta | undefined, signal: AbortSignal): Promise<void> {
 	const client = createClient({ address: agentAddress, tokenFile: clusterFile("registrator.token") });
 	const [Address = "", port] = agentAddress.split(":");
+
 	try {
 		const present = (await client.agent.services({ signal }))[service];
 		if (isDeepStrictEqual(present && { ...present.Meta }, Meta)) return;

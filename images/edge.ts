@@ -14,11 +14,14 @@ import type { Fence } from "./haproxy/fence.ts";
 import type { HaproxyProcesses } from "./haproxy/processes.ts";
 import { type Program, type Programs, whenReady } from "./supervisor.ts";
 
-/** While the previous HAProxy serves, the balancer waits this long for a leader. It then starts with the saved routes. */
+/**
+ * While the previous HAProxy is serving, the balancer waits this long for a leader. After that it starts with the saved
+ * routes.
+ */
 const leaderMs = 10_000;
 
 interface Dependencies {
-	/** Returns how a program has to start now. */
+	/** Returns the start mode for a program that starts now. */
 	readonly start: () => Promise<EdgeStart>;
 	readonly haproxies: HaproxyProcesses;
 	readonly fence: Fence;
@@ -27,18 +30,22 @@ interface Dependencies {
 	readonly log: (line: string) => void;
 }
 
-/** Returns the programs of the image disco-edge. Every user of the machine can reach the agent's port, so even a single agent is a secure cluster. */
+/**
+ * Returns the programs of the disco-edge image. Every user of the machine can reach the agent's port, so even a single
+ * agent runs as a secure cluster.
+ */
 export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Programs {
 	const { env, labels, level, isNew, mode, agentCommand, agentEnv } = settings;
 	const { start, fence, selfRestart, log } = deps;
+
 	const user = userOf("disco");
 	mkdirSync(agentDir, { recursive: true, mode: 0o700 });
 	chownSync(agentDir, user.uid, user.gid);
 	if (isNew && existsSync("/data/raft"))
-		log("the volume has the data of another disco image, which disco-edge does not use");
+		log("the volume contains data from another disco image, which disco-edge does not use");
 
 	mkdirSync(balancerDir, { recursive: true, mode: 0o700 });
-	// A new agent has no name yet, but no containers either.
+	// A new agent has no name yet, but it has no containers either.
 	const owner = isNew ? "" : nodeName();
 	const containers = new ContainerFeed(owner)
 		.on("change", ({ services }) => fence.containersChanged(services))
@@ -58,17 +65,21 @@ export function edgePrograms(settings: EdgeSettings, deps: Dependencies): Progra
 	const onListed = () => {
 		isListed = true;
 	};
+
 	const isBalancerDue = async (waitedMs: number) => {
 		if (!hasIdentity()) return false;
+
 		const kind = await start();
-		// With saved routes, the sites return before the agent does.
+		// With saved routes, the sites come back before the agent does.
 		if (kind === "fresh") return !isNew || (await ownAddress()) !== undefined;
-		// The former HAProxy serves meanwhile, so the new one can begin with complete data.
+
+		// The previous HAProxy is still serving, so the new one can afford to wait for complete data.
 		const isLate = waitedMs > leaderMs;
 		if (isLate && kind === "resume") return true;
 		if (!isListed || !(await agentListens())) return false;
 		return isLate || ((await hasLeader()) && (await ownAddress()) !== undefined);
 	};
+
 	return {
 		agent,
 		tools: [

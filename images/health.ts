@@ -7,10 +7,12 @@ import { agentAddress } from "./child.ts";
 import { HeldChecks } from "./held-checks.ts";
 import type { Probe } from "./supervisor.ts";
 
-/** This is shorter than the silence that health-check.sh accepts. */
+/** Shorter than the time that health-check.sh waits without receiving any output. */
 const timeoutMs = 2_500;
 
-/** Answers each connection to a Unix socket with `ok`, or with one line for each problem. health-check.sh is its client. */
+/**
+ * Replies to each connection on a Unix socket with `ok`, or with one line per problem. The client is health-check.sh.
+ */
 export function serveHealth(path: string, probes: () => readonly Probe[], log: (line: string) => void): Server {
 	const checks = new HeldChecks(async () => {
 		const found = await Promise.all(probes().map((probe) => probe().catch(errorMessage)));
@@ -29,12 +31,15 @@ export function serveHealth(path: string, probes: () => readonly Probe[], log: (
 		.listen(path);
 }
 
-/** Returns a probe that names the programs in the supervisor's `failures`. */
+/** Returns a probe that reports the programs in the supervisor's `failures`. */
 export function endedProbe(failures: ReadonlyMap<string, string>): Probe {
-	return async () => [...failures].map(([name, reason]) => `the ${name} has ended (${reason})`).join("\n") || undefined;
+	return async () => [...failures].map(([name, reason]) => `the ${name} exited (${reason})`).join("\n") || undefined;
 }
 
-/** Any response counts, because this request needs neither a token nor a leader. An HTTP client would cost several times as much. */
+/**
+ * Checks that the agent responds. Any response counts, because this request needs neither a token nor a leader. It uses
+ * a raw socket, because an HTTP client would cost several times as much.
+ */
 export function agentProblem(): Promise<string | undefined> {
 	const { hostname: host, port } = new URL(`http://${agentAddress}`);
 
@@ -43,20 +48,23 @@ export function agentProblem(): Promise<string | undefined> {
 		socket.write(`GET / HTTP/1.1\r\nHost: ${agentAddress}\r\nConnection: close\r\n\r\n`);
 		socket.once("data", () => resolve(undefined));
 		socket.on("timeout", () => socket.destroy()).on("error", () => socket.destroy());
-		socket.once("close", () => resolve(`the agent does not answer at ${agentAddress}`));
+		socket.once("close", () => resolve(`the agent is not responding at ${agentAddress}`));
 	});
 }
 
-/** Asks HAProxy's own socket, because another program may have its ports. HAProxy answers there only after it has opened all of them. */
+/**
+ * Checks HAProxy through its own socket, because another program may hold its ports. HAProxy replies there only after
+ * it has opened all of them.
+ */
 export async function haproxyProblem(path: string): Promise<string | undefined> {
 	try {
 		await nodeHaproxyClient.ask({ path }, "show info", timeoutMs);
 		return undefined;
 	} catch (error) {
-		if (errorCode(error) === "HAPROXY_TIMEOUT") return "HAProxy does not answer";
+		if (errorCode(error) === "HAPROXY_TIMEOUT") return "HAProxy is not responding";
 
 		const code = errorCode((error as Error).cause);
-		if (code === undefined) return "HAProxy has closed its socket";
-		return `HAProxy does not listen (${code}); "disco status" or the container's log says why`;
+		if (code === undefined) return "HAProxy closed its socket";
+		return `HAProxy is not listening (${code}); see "disco status" or the container's log for the reason`;
 	}
 }

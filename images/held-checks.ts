@@ -4,23 +4,23 @@ import { type Clock, pause } from "../lib/env/index.ts";
 const intervalMs = 5_000;
 /** Docker needs up to this long to start a check. */
 const startMsMax = 2_000;
-/** The HEALTHCHECK's timeout is longer than this. */
+/** Maximum time to hold a check open. The HEALTHCHECK's timeout is longer than this. */
 const holdMs = 120_000;
 /** Checks are held after this many have passed in a row. */
 const passesMin = 10;
 
 /** The connection of one check. */
 export interface HealthClient {
-	/** Is aborted when the client has gone. */
+	/** Aborted when the client disconnects. */
 	readonly signal: AbortSignal;
-	/** Shows the client that this process still runs. */
+	/** Shows the client that this process is still running. */
 	keepAlive(): void;
 }
 
 /**
- * Answers Docker's health checks. Starting a check costs Docker more CPU time than our programs need in the five seconds
- * between two. So the checks of a healthy container are long polls: this process repeats the probes at Docker's interval,
- * and ends the check at the first problem.
+ * Handles Docker's health checks. Starting a check costs Docker more CPU time than our programs use in the five seconds
+ * between two checks. The checks of a healthy container are therefore held open as long polls: this process repeats the
+ * probes at Docker's interval, and completes the check at the first problem.
  */
 export class HeldChecks {
 	readonly #findProblems: () => Promise<string>;
@@ -28,7 +28,7 @@ export class HeldChecks {
 	#passes = 0;
 	#lastEndMs = -Infinity;
 	#isHolding = false;
-	/** Whether Docker waits for a held check; undefined until the first one has shown it. */
+	/** Whether Docker waits for a held check to complete. Undefined until the first held check shows whether it does. */
 	#isPatient: boolean | undefined;
 
 	constructor(findProblems: () => Promise<string>, clock: Clock) {
@@ -36,9 +36,9 @@ export class HeldChecks {
 		this.#clock = clock;
 	}
 
-	/** Resolves with the problems, or with an empty text. */
+	/** Resolves with the problems, or with an empty string if there are none. */
 	async run(client: HealthClient): Promise<string> {
-		// Checks at another pace come from a person, or from a changed HEALTHCHECK, whose timeout is unknown.
+		// Checks at any other interval come from a person or from a modified HEALTHCHECK, whose timeout is unknown.
 		const gapMs = this.#clock.monotonicMs() - this.#lastEndMs;
 		const isRegular = gapMs >= intervalMs && gapMs <= intervalMs + startMsMax;
 
@@ -64,7 +64,8 @@ export class HeldChecks {
 		}
 
 		this.#isHolding = false;
-		// The container may have a shorter timeout, which must not fail a second check.
+		// If Docker gave up early, the container has a shorter timeout. Stop holding checks then, so that no second one
+		// fails.
 		if (problems === "") this.#isPatient ??= !client.signal.aborted;
 		return problems;
 	}

@@ -8,7 +8,10 @@ import { internalNames } from "./edge-agent.ts";
 
 const intervalMs = 10_000;
 
-/** Extends the registrator's hooks, so that internal names that are missing in `extra_hosts` are logged until `stop`. */
+/**
+ * Extends the registrator's hooks to warn about internal names that are missing from `extra_hosts`, until `stop` is
+ * aborted.
+ */
 export function withHostWarnings(embedding: Embedding, log: (line: string) => void, stop: AbortSignal): Embedding {
 	const missing = new MissingHosts();
 	let overview: (() => Overview) | undefined;

@@ -4,15 +4,19 @@ import { forContainersVariable } from "../lib/node/for-containers.ts";
 const setpriv = "/usr/bin/setpriv";
 const netBindService = 1n << 10n;
 
-/** Returns whether the agent's settings can name a port below 1024. Configuration files are not read here, so they always count. */
+/**
+ * Returns whether the agent's settings might specify a port below 1024. Configuration files are not read here, so any
+ * file counts as a yes.
+ */
 export function mayUseLowPorts(args: readonly string[], env: Readonly<Record<string, string | undefined>>): boolean {
 	const setsPorts = args.some((arg) => /^--?(?:config-(?:file|dir)|[\w-]+-port)\b|\bports\b/.test(arg));
 	return setsPorts || /dns/i.test(env[forContainersVariable] ?? "");
 }
 
 /**
- * Returns the words that start a command as this user with CAP_NET_BIND_SERVICE, which ports below 1024 need in the host's network. Node cannot
- * pass on a capability itself. Returns none if the container lacks the capability; the program then names the port that it cannot open.
+ * Returns the command prefix that runs a program as this user with CAP_NET_BIND_SERVICE, which is required for ports
+ * below 1024 on the host network. Node cannot pass on a capability itself. Returns an empty list if the container lacks
+ * the capability; the program then reports which port it cannot open.
  */
 export function lowPortsLauncher({ uid, gid }: { readonly uid: number; readonly gid: number }): readonly string[] {
 	const [, permitted = "0"] = /^CapPrm:\s*(\w+)/m.exec(readFileSync("/proc/self/status", "utf8")) ?? [];

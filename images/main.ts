@@ -1,4 +1,4 @@
-/** Process 1 of the images disco-all and disco-edge: `disco-start all|edge [ARGUMENTS]`. */
+/** Process 1 of the disco-all and disco-edge images: `disco-start all|edge [ARGUMENTS]`. */
 import { setFlagsFromString } from "node:v8";
 import { errorMessage } from "../lib/errors.ts";
 import { nodeClock } from "../lib/node/index.ts";
@@ -11,16 +11,22 @@ import { supervise } from "./supervisor.ts";
 
 for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
 
-/** Docker kills the container 10 s after SIGTERM. The kernel ends all other processes together with this one. */
+/**
+ * Docker kills the container 10 s after SIGTERM, so exit before that. The kernel then kills all other processes in the
+ * container.
+ */
 const patienceMs = 8_000;
 
 const [image, ...args] = process.argv.slice(2);
 const isTools = image === "edge" && args[0] === "tools";
 const log = (line: string) => void process.stderr.write(`${image === "edge" ? "disco-edge" : "all-in-one"}: ${line}\n`);
-// All users of the machine see the process list.
+
+// Hide the join token, because every user of the machine can see the process list.
 if (args.some((arg) => arg.includes("disco-join-"))) process.title = "disco-start edge join <hidden>";
+
 process.stderr.on("error", () => {});
-// A fault of the registrator in this process must not end the balancer. Its next comparison with Docker repairs what it has missed.
+// A bug in the registrator, which runs in this process, must not take down the balancer. Its next sync with Docker
+// repairs whatever it missed.
 process.on("uncaughtException", (error) => log(`unexpected error: ${error.stack ?? error.message}`));
 
 const stop = new AbortController();
@@ -30,6 +36,7 @@ async function run(): Promise<void> {
 	if (image === "edge" && args.some((arg) => /^--?h(elp)?$/.test(arg))) return void process.stdout.write(edgeUsage);
 	if (isTools) return (await import("./tools.ts")).writeTools(args.slice(1), stop.signal);
 	if (image === "edge") return new EdgeContainer(args, process.env, log).run(stop.signal);
+
 	stop.signal.addEventListener("abort", () => setTimeout(() => process.exit(0), patienceMs));
 	const programs = allPrograms(args, process.env);
 	const failures = new Map<string, string>();
@@ -39,7 +46,8 @@ async function run(): Promise<void> {
 }
 
 run().then(
-	// Writing the archive fills the heap, and an exit without `process.exit()` also ends the threads of the other compilers.
+	// `tools` exits naturally: writing the archive fills the heap, and an exit without `process.exit()` also stops the
+	// other compilers' threads.
 	() => isTools || process.exit(),
 	(error: unknown) => {
 		log(errorMessage(error));

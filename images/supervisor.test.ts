@@ -31,8 +31,8 @@ test("starts a tool when it is ready and again when it fails, and stops the agen
 	stop.abort();
 	await ended;
 	expect(lines.slice(1)).toEqual([
-		"tool ended (broken); it starts again in 1 s",
-		"tool ended (broken); it starts again in 2 s",
+		"tool exited (broken); restarting in 1 s",
+		"tool exited (broken); restarting in 2 s",
 		"tool runs",
 		"tool stops",
 		"agent stops",

@@ -6,14 +6,17 @@ import { errorMessage } from "../lib/errors.ts";
 /** A program of an image. */
 export interface Program {
 	readonly name: string;
-	/** Runs the program, and resolves with the reason why it has ended. It must end soon after `stop` is aborted. */
+	/** Runs the program, and resolves with the reason why it exited. It must exit soon after `stop` is aborted. */
 	run(stop: AbortSignal): Promise<string>;
 }
 
-/** Returns why a part of the image cannot do its job; undefined if it can. */
+/** Returns why a part of the image is unhealthy, or undefined if it is healthy. */
 export type Probe = () => Promise<string | undefined>;
 
-/** The reason of `stop` if the machine continues to serve. Programs then deregister nothing, and stay in the cluster and in DNS. */
+/**
+ * The abort reason of `stop` when the machine continues to serve. Programs then deregister nothing, and stay in the
+ * cluster and in DNS.
+ */
 export const handoverReason = "handover";
 
 export interface Programs {
@@ -21,9 +24,9 @@ export interface Programs {
 	readonly tools: readonly Program[];
 }
 
-/** The programs of an image, and what its health check asks in addition to whether they run. */
+/** The programs of an image, and what its health check tests besides whether they are running. */
 export interface Image extends Programs {
-	/** The Dockerfile gives the same path to the health check. */
+	/** The Dockerfile passes the same path to the health check. */
 	readonly healthSocket: string;
 	readonly probes: readonly Probe[];
 }
@@ -32,17 +35,17 @@ interface Dependencies {
 	readonly clock: Clock;
 	readonly log: (line: string) => void;
 	readonly stop: AbortSignal;
-	/** Receives why each program that does not run has ended, by its name. */
+	/** Filled with the exit reason of each program that is down, by program name. */
 	readonly failures: Map<string, string>;
 }
 
-/** A program counts as running again after this time, so that one that ends after each start does not look healthy. */
+/** A program counts as recovered only after running this long, so that a crash loop does not look healthy. */
 const recoveredMs = 3_000;
 const restartDelay = { firstMs: 500, maxMs: 15_000 };
 
 /**
- * Runs the programs of an image until `stop` is aborted, and starts each one again when it ends. The agent is stopped last, so that the tools can
- * deregister.
+ * Runs the programs of an image until `stop` is aborted, and restarts each one when it exits. The agent is stopped
+ * last, so that the tools can deregister.
  */
 export async function supervise(
 	{ agent, tools }: Programs,
@@ -50,12 +53,12 @@ export async function supervise(
 ): Promise<void> {
 	const keep = (program: Program, end: AbortSignal) => {
 		const backoff = new Backoff(restartDelay);
-		// Only a program that has run for long gets the shortest delay.
+		// Skip the shortest delay, which is only for a program that has been running for a long time.
 		backoff.nextMs();
 
 		const onFailure = (reason: string, delayMs: number) => {
 			failures.set(program.name, reason);
-			log(`${program.name} ended (${reason}); it starts again in ${delayMs / 1000} s`);
+			log(`${program.name} exited (${reason}); restarting in ${delayMs / 1000} s`);
 		};
 		const recovery = { afterMs: recoveredMs, onRecovered: () => failures.delete(program.name) };
 
@@ -82,7 +85,7 @@ export function whenReady(program: Program, isReady: (waitedMs: number) => Promi
 	};
 }
 
-/** Asks until the answer is neither false nor undefined. Returns undefined when `stop` is aborted. */
+/** Polls until the result is truthy, and returns it. Returns undefined if `stop` is aborted. */
 export async function waitFor<Value>(
 	ask: () => Promise<Value>,
 	clock: Clock,

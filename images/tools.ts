@@ -8,19 +8,25 @@ const programs = ["disco", "disco-registrator", "disco-template", "disco-env"];
 const library = "lib/disco";
 const installLine = "docker run --rm disco-edge tools | sudo tar -x -C /usr/local";
 
-/** Writes the four programs with their Node to standard output, in the layout of the archive from `npm run package`. Error: `USAGE`. */
+/**
+ * Writes a tar archive of the four programs and their Node binary to standard output, in the same layout as
+ * `npm run package`. Error: `USAGE`.
+ */
 export async function writeTools(args: readonly string[], stop: AbortSignal): Promise<void> {
 	if (args.length > 0) throw new DiscoError("USAGE", `tools takes no arguments; run: ${installLine}`);
 	if (process.stdout.isTTY)
 		throw new DiscoError(
 			"USAGE",
-			`tools writes a tar archive, which a terminal would damage; run it without -t: ${installLine}`,
+			`tools writes a tar archive, which a terminal would corrupt; run it without -t: ${installLine}`,
 		);
 
 	await pipeline(archive(), process.stdout, { signal: stop });
 }
 
-/** The archive has no entries for `bin/` and `lib/`, because tar would change the owner and mode of the existing ones. */
+/**
+ * Yields the archive. It has no entries for `bin/` and `lib/`, because tar would change the owner and mode of the
+ * existing directories.
+ */
 async function* archive(): AsyncGenerator<Uint8Array> {
 	const builtMs = statSync("/opt/disco/disco.js").mtimeMs;
 
@@ -30,6 +36,7 @@ async function* archive(): AsyncGenerator<Uint8Array> {
 	for (const name of ["examples", "LICENSE", "LICENSE.node"]) {
 		if (existsSync(`/opt/${name}`)) yield* copied(`/opt/${name}`, `${library}/${name}`);
 	}
+
 	const manifest = JSON.stringify({ name: "disco", version, type: "module" });
 	yield* generated(`${library}/package.json`, `${manifest}\n`, builtMs, 0o644);
 

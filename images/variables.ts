@@ -1,7 +1,10 @@
 import { withoutBalancerSecrets } from "../lib/routes/secret-variables.ts";
 import type { Environment } from "./child.ts";
 
-/** Returns the variables for a program other than the balancer. AWS's keys stay for an agent that may find its cluster with them. */
+/**
+ * Returns the environment for a program other than the balancer, without the balancer's secrets. The AWS keys are kept
+ * for an agent that may need them to discover its cluster.
+ */
 export function sharedVariables(env: Environment, agentArgs: readonly string[] = []): Environment {
 	const mayAskAws = agentArgs.some((arg) => /provider=|^--?config-(?:file|dir)/.test(arg));
 	return withoutBalancerSecrets(mayAskAws ? undefined : env["DISCO_DNS_PROVIDER"]?.trim().toLowerCase(), env);

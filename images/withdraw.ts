@@ -2,13 +2,15 @@ import type { Client } from "../client/index.ts";
 import { isContainerOf, unconfirmedCheck, unconfirmedPrefix } from "../lib/catalog/container-instances.ts";
 
 /**
- * Keeps other machines away from an owner's containers until they are registered again. disco-edge does this when it stops, because Docker may
- * be stopping, too, and can give out the published ports again before the cluster notices that this agent is gone.
+ * Keeps other machines from routing to an owner's containers until they are registered again. disco-edge does this when
+ * it stops, because Docker may be stopping too, and could reassign the published ports before the cluster notices that
+ * this agent is gone.
  */
 export async function withdrawContainers(client: Client, owner: string): Promise<void> {
 	const services = Object.values(await client.agent.services()).filter(({ ID, Meta }) =>
 		isContainerOf(owner, ID, Meta),
 	);
+
 	const check = { Name: unconfirmedCheck.name, Notes: unconfirmedCheck.notes, TTL: "1h", Status: "critical" } as const;
 	await Promise.all(
 		services.map(({ ID }) => client.agent.registerCheck({ ...check, ID: `${unconfirmedPrefix}${ID}`, ServiceID: ID })),

@@ -12,18 +12,20 @@ const unitNs: Readonly<Record<string, number>> = {
 	h: 3600e9,
 };
 
-/** Longer texts are not durations, because adding up a million parts would block the event loop. */
+/** Longer strings are rejected, because adding up a million parts would block the event loop. */
 const lengthMax = 65_536;
 
 /**
- * Returns Go's duration text (`10s`, `1m30s`, `1.5h`, `-2ms`, `0`) in milliseconds, including fractions; undefined if it is not a
- * duration.
+ * Parses a Go duration (`10s`, `1m30s`, `1.5h`, `-2ms`, `0`) into milliseconds, keeping fractions. Returns undefined if
+ * the string is not a duration.
  */
 export function tryParseDurationMs(text: string): number | undefined {
 	if (text.length > lengthMax) return undefined;
+
 	const signless = text.replace(/^[+-]/, "");
 	if (signless === "0") return 0;
 	if (!/^(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|\u00b5s|\u03bcs|ms|s|m|h))+$/.test(signless)) return undefined;
+
 	let totalNs = 0;
 	for (const [, amount, unit] of signless.matchAll(/(\d+(?:\.\d*)?|\.\d+)(ns|us|\u00b5s|\u03bcs|ms|s|m|h)/g)) {
 		totalNs += Number(amount) * (unitNs[unit ?? ""] ?? 0);
@@ -31,23 +33,30 @@ export function tryParseDurationMs(text: string): number | undefined {
 	return ((text.startsWith("-") ? -1 : 1) * totalNs) / 1e6;
 }
 
-/** Like `tryParseDurationMs`, but throws `DURATION_INVALID` with `what` (the name of the field or flag) in the message. */
+/**
+ * Like `tryParseDurationMs`, but throws `DURATION_INVALID` with `what` (the name of the field or flag) in the message.
+ */
 export function parseDurationMs(text: string, what: string): number {
 	const parsedMs = tryParseDurationMs(text);
 	if (parsedMs === undefined) {
-		throw new DiscoError("DURATION_INVALID", `${what}: "${text}" is not a duration; write it like 10s, 1m30s or 500ms`);
+		throw new DiscoError(
+			"DURATION_INVALID",
+			`${what}: "${text}" is not a duration; use a value such as 10s, 1m30s or 500ms`,
+		);
 	}
 	return parsedMs;
 }
 
-/** Returns a duration as Go prints it (`time.Duration.String`): `1m30s`, `1.5s`, `10ms`, `0s`. */
+/** Formats a duration as Go does (`time.Duration.String`): `1m30s`, `1.5s`, `10ms`, `0s`. */
 export function formatDuration(durationMs: number): string {
 	const totalNs = Math.round(Math.abs(durationMs) * 1e6);
 	if (totalNs === 0) return "0s";
+
 	const sign = durationMs < 0 ? "-" : "";
 	if (totalNs < 1e3) return `${sign}${totalNs}ns`;
 	if (totalNs < 1e6) return `${sign}${trimmed(totalNs / 1e3)}\u00b5s`;
 	if (totalNs < 1e9) return `${sign}${trimmed(totalNs / 1e6)}ms`;
+
 	const hours = Math.floor(totalNs / 3600e9);
 	const minutes = Math.floor((totalNs % 3600e9) / 60e9);
 	const seconds = trimmed((totalNs % 60e9) / 1e9);
@@ -56,7 +65,7 @@ export function formatDuration(durationMs: number): string {
 	return `${sign}${seconds}s`;
 }
 
-/** Returns a number with at most nine decimals and without trailing zeros. */
+/** Formats a number with at most nine decimals and no trailing zeros. */
 function trimmed(value: number): string {
 	return value.toFixed(9).replace(/\.?0+$/, "");
 }

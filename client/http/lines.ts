@@ -5,11 +5,15 @@ import type { StreamedAnswer } from "./transport.ts";
 /** Maximum length of a line. */
 const lineLengthMax = 1024 * 1024;
 
-/** Yields the lines of a streamed answer without their ends. Calls `open` when the first line is read. Error: `ANSWER_TOO_LARGE`. */
+/**
+ * Yields the lines of a streamed response, without their newlines. Calls `open` only when the first line is requested.
+ * Error: `ANSWER_TOO_LARGE`.
+ */
 export async function* linesOf(open: () => Promise<StreamedAnswer>): AsyncGenerator<string, void, undefined> {
 	const response = await open();
 	const decoder = new StringDecoder("utf8");
 	let rest = "";
+
 	try {
 		for await (const chunk of response.body) {
 			const parts = (rest + decoder.write(chunk)).split("\n");

@@ -12,24 +12,24 @@ export interface ConnectionPool {
 	readonly connectTimeoutMs: number;
 	/** Time after which an idle connection is closed. */
 	readonly idleMs: number;
-	/** Sends a request again, because its kept connection was closed. */
-	repeat(exchange: Exchange): void;
+	/** Retries a request whose keep-alive connection turned out to be closed. */
+	retry(exchange: Exchange): void;
 	/** Called when a connection can be used for another request. */
 	keep(connection: QuickConnection): void;
 	/** Called when a connection is closed. */
 	forget(connection: QuickConnection): void;
 }
 
-/** Answers are copied out of this buffer as soon as they arrive, so all connections share it. */
+/** All connections share this read buffer, which is safe because response data is copied out as soon as it arrives. */
 const received = Buffer.allocUnsafeSlow(65_536);
 
-/** A connection to an agent with at most one request at a time. */
+/** A connection to an agent that carries one request at a time. */
 export class QuickConnection {
 	readonly #pool: ConnectionPool;
 	readonly #socket: Socket;
-	/** Runs until the connection is open. */
+	/** The connection timeout, which is cleared once the socket has connected. */
 	#connecting: NodeJS.Timeout | undefined;
-	/** The request in progress, with its answer and its time limit. */
+	/** The request in progress, with its response and its timeout. */
 	#exchange: Exchange | undefined;
 	#answer: QuickResponse | undefined;
 	#limit: NodeJS.Timeout | undefined;
@@ -38,6 +38,7 @@ export class QuickConnection {
 	constructor(pool: ConnectionPool) {
 		const { address, connectTimeoutMs, idleMs } = pool;
 		this.#pool = pool;
+
 		this.#socket = connect({
 			...(address.socketPath === undefined ? { host: address.host, port: address.port } : { path: address.socketPath }),
 			noDelay: true,
@@ -51,12 +52,16 @@ export class QuickConnection {
 				},
 			},
 		});
+
 		this.#connecting = setTimeout(() => this.#fail(noConnection(address, connectTimeoutMs)), connectTimeoutMs);
-		// With a listener as its second argument, `setTimeout` would notice only the first time, which may be during a blocking query.
+
+		// Passing the listener to `setTimeout` would register it only for the first timeout, which may occur during a
+		// blocking query.
 		this.#socket.setTimeout(idleMs);
 		this.#socket.on("timeout", () => {
 			if (this.#exchange === undefined) this.#socket.destroy();
 		});
+
 		this.#socket.once("connect", () => clearTimeout(this.#connecting));
 		this.#socket.on("error", (error) => this.#fail(error));
 		this.#socket.once("close", () => this.close());
@@ -66,14 +71,16 @@ export class QuickConnection {
 		const { text, request } = exchange;
 		const { signal, timeoutMs } = request;
 		this.#exchange = exchange;
+
 		signal?.addEventListener("abort", this.#onAbort);
 		if (timeoutMs > 0)
 			this.#limit = setTimeout(() => this.#fail(timedOut(this.#pool.address, request, timeoutMs)), timeoutMs);
+
 		if (this.#isKept) this.#socket.ref();
 		this.#socket.write(text, "latin1");
 	}
 
-	/** Closes the connection, so that its request fails. */
+	/** Closes the connection, which fails any request in progress. */
 	close(): void {
 		this.#fail(Object.assign(new Error("socket hang up"), { code: "ECONNRESET" }));
 	}
@@ -84,6 +91,7 @@ export class QuickConnection {
 			this.close();
 			return;
 		}
+
 		this.#answer ??= new QuickResponse(exchange.bytesMax);
 		const response = this.#answer;
 		const progress = response.push(data);
@@ -92,12 +100,14 @@ export class QuickConnection {
 			this.#fail(tooLarge(exchange.request.target.split("?")[0] as string, exchange.bytesMax));
 			return;
 		}
+
 		this.#finish();
 		if (progress === "complete" && response.keepsAlive) {
 			this.#isKept = true;
 			this.#socket.unref();
 			this.#pool.keep(this);
 		} else this.close();
+
 		const { status, headers } = response;
 		exchange.resolve(progress === "complete" ? { status, headers, body: response.body() } : undefined);
 	}
@@ -115,14 +125,16 @@ export class QuickConnection {
 	#fail(error: Error): void {
 		const exchange = this.#exchange;
 		const isStale = this.#isKept && this.#answer === undefined && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+
 		this.#finish();
 		clearTimeout(this.#connecting);
 		this.#socket.destroy();
 		this.#pool.forget(this);
+
 		if (exchange === undefined) return;
 		if (isStale) {
-			exchange.stale++;
-			this.#pool.repeat(exchange);
+			exchange.staleAttempts++;
+			this.#pool.retry(exchange);
 		} else exchange.reject(transportError(error, this.#pool.address.text));
 	}
 }

@@ -5,27 +5,29 @@ import { QuickConnection } from "./quick-connection.ts";
 import type { TransportRequest } from "./transport.ts";
 import { aborted, connectTimeoutMsDefault, idleConnectionMsDefault, staleMax } from "./transport-limits.ts";
 
-/** Limits the idle connections, as `node:http` does. */
+/** Maximum number of idle connections, as in `node:http`. */
 const idleMax = 256;
 
 /**
- * Sends requests that change nothing over plain HTTP. A program that sends a thousand of them and ends would spend most of its time in `node:http`. Everything
- * unusual is left to it.
+ * A minimal client for read-only requests over plain HTTP. Without it, a program that sends a thousand requests and
+ * exits would spend most of its time in `node:http`. Anything unusual is still left to `node:http`.
  */
 export interface QuickReads {
 	/**
-	 * Returns the complete answer, or undefined if `node:http` must send the request: immediately because of the request, or later because of
-	 * the answer's form. Errors: those of `Transport.send`, and `ANSWER_TOO_LARGE`.
+	 * Returns the complete response, or undefined if the caller must fall back to `node:http`. An unsupported request
+	 * returns undefined immediately; an unsupported response resolves to undefined. Errors: those of `Transport.send`,
+	 * and `ANSWER_TOO_LARGE`.
 	 */
 	read(request: TransportRequest, bytesMax: number): Promise<Answer | undefined> | undefined;
-	/** Closes all connections, so that requests in progress fail. */
+	/** Closes all connections, which fails any requests in progress. */
 	close(): void;
 }
 
-/** Returns undefined if these options need `node:http`. */
+/** Creates the client, or returns undefined if these options require `node:http`. */
 export function createQuickReads(address: AgentAddress, options: ClientOptions): QuickReads | undefined {
 	const idleMs = options.idleConnectionMs ?? idleConnectionMsDefault;
 	if (options.quickReads !== true || address.protocol !== "http" || idleMs <= 0) return undefined;
+
 	const connectTimeoutMs = options.connectTimeoutMs ?? connectTimeoutMsDefault;
 	const all = new Set<QuickConnection>();
 	const idle: QuickConnection[] = [];
@@ -33,7 +35,7 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 		address,
 		idleMs,
 		connectTimeoutMs,
-		repeat: start,
+		retry: start,
 		keep(connection: QuickConnection) {
 			if (idle.length < idleMax) idle.push(connection);
 			else connection.close();
@@ -45,9 +47,9 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 		},
 	};
 
-	/** Sends the request on a kept connection, if there is one. */
+	/** Sends the request on an idle connection if there is one, or else on a new connection. */
 	function start(exchange: Exchange): void {
-		let connection = exchange.stale < staleMax ? idle.pop() : undefined;
+		let connection = exchange.staleAttempts < staleMax ? idle.pop() : undefined;
 		if (connection === undefined) {
 			connection = new QuickConnection(pool);
 			all.add(connection);
@@ -61,7 +63,7 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 			if (text === undefined) return undefined;
 			return new Promise((resolve, reject) => {
 				if (request.signal?.aborted === true) reject(aborted());
-				else start({ request, text, bytesMax, resolve, reject, stale: 0 });
+				else start({ request, text, bytesMax, resolve, reject, staleAttempts: 0 });
 			});
 		},
 		close() {
@@ -70,22 +72,26 @@ export function createQuickReads(address: AgentAddress, options: ClientOptions):
 	};
 }
 
-/** Returns undefined if the request contains something that `node:http` refuses or changes. */
+/** Serializes a request. Returns undefined if it contains something that `node:http` would reject or modify. */
 function requestText(address: AgentAddress, request: TransportRequest): string | undefined {
 	const { method, target, headers, body } = request;
 	const path = address.pathPrefix + target;
 	if (!/^\/[!-~]*$/.test(path)) return undefined;
-	// The text is sent with one byte for each character.
+
+	// The request is sent as Latin-1, one byte per character, so the body must be plain ASCII.
 	if (body !== undefined && (typeof body !== "string" || !/^[\t -~]*$/.test(body))) return undefined;
+
 	let text = `${method} ${path} HTTP/1.1\r\n`;
 	const entries = Object.entries(headers);
-	// `node:http` sends only the last of two headers whose names differ in case, such as the caller's token instead of the client's.
+	// If two header names differ only in case, `node:http` sends just the last one (for example, the caller's token
+	// instead of the client's).
 	if (new Set(entries.map(([name]) => name.toLowerCase())).size < entries.length) return undefined;
 	for (const [name, value] of entries) {
 		if (!/^[\w-]+$/.test(name) || /^(?:host|connection|expect|content-length)$/i.test(name)) return undefined;
 		if (!/^[\t -~]*$/.test(value)) return undefined;
 		text += `${name}: ${value}\r\n`;
 	}
+
 	if (body !== undefined) text += `Content-Length: ${body.length}\r\n`;
 	return `${text}Host: ${hostOf(address)}\r\nConnection: keep-alive\r\n\r\n${body ?? ""}`;
 }

@@ -1,21 +1,21 @@
-/** How far an answer has been read. `unusual`: this parser does not support its form. */
+/** How much of a response has been parsed. `unusual` means that this parser does not support the response's format. */
 export type Progress = "incomplete" | "complete" | "unusual" | "too large";
 
 const headBytesMax = 16_384;
 const chunkLineMax = 16;
 const version = "HTTP/1.1 ";
-/** The status, and lines with a name and a value. */
+/** Matches a status line followed by `name: value` header lines. */
 const usualHead = /^HTTP\/1\.1 ([2-5]\d\d)(?: [^\r\n]*)?(?:\r\n[\w-]+:[^\r\n]*)*$/;
 const [lineFeed, headEnd] = [10, Buffer.from("\r\n\r\n")];
 
 /**
- * Reads the usual form of an HTTP/1.1 answer: each header once, and a body with a length or in chunks. Everything else is `unusual`, so that
- * `node:http` can read it instead.
+ * Parses a typical HTTP/1.1 response: each header appears once, and the body either has a Content-Length or is chunked.
+ * Anything else is reported as `unusual`, so that the caller can fall back to `node:http`.
  */
 export class QuickResponse {
 	status = 0;
 	readonly headers: Record<string, string> = Object.create(null);
-	/** Whether the connection can be used again. */
+	/** Whether the connection can be reused. */
 	keepsAlive = true;
 
 	readonly #bytesMax: number;
@@ -23,7 +23,7 @@ export class QuickResponse {
 	#state: "head" | "body" | "size" | "chunk" | "chunk end" | "last" = "head";
 	/** Bytes of the body or of the current chunk that have not arrived yet. */
 	#missing = 0;
-	/** The part of a line between chunks that has arrived. */
+	/** The part of a chunk framing line that has arrived so far. */
 	#line = "";
 	readonly #parts: Buffer[] = [];
 	#sizeBytes = 0;
@@ -36,10 +36,11 @@ export class QuickResponse {
 		return this.#parts.length === 1 ? (this.#parts[0] as Buffer) : Buffer.concat(this.#parts, this.#sizeBytes);
 	}
 
-	/** Reads the next bytes. They are copied, so that the caller can use the buffer again. */
+	/** Parses the next bytes. They are copied, so the caller can reuse the buffer. */
 	push(received: Buffer): Progress {
 		let data = received;
 		let at = 0;
+
 		if (this.#state === "head") {
 			if (this.#head !== undefined) data = Buffer.concat([this.#head, received]);
 			const end = data.indexOf(headEnd);
@@ -48,9 +49,11 @@ export class QuickResponse {
 				const isHttp = data.toString("latin1", 0, version.length) === version.slice(0, data.length);
 				return isHttp && data.length <= headBytesMax ? "incomplete" : "unusual";
 			}
+
 			if (!this.#readHead(data.toString("latin1", 0, end))) return "unusual";
 			at = end + headEnd.length;
 		}
+
 		return this.#readBody(data, at);
 	}
 
@@ -58,6 +61,7 @@ export class QuickResponse {
 		const status = usualHead.exec(text)?.[1];
 		if (status === undefined) return false;
 		this.status = Number(status);
+
 		for (let at = text.indexOf("\r\n"); at >= 0; ) {
 			const colon = text.indexOf(":", at);
 			const end = text.indexOf("\r\n", colon);
@@ -67,13 +71,16 @@ export class QuickResponse {
 			this.headers[name] = text.slice(colon + 1, end < 0 ? undefined : end).trim();
 			at = end;
 		}
+
 		const { connection, "content-length": length, "transfer-encoding": encoding } = this.headers;
 		this.keepsAlive = connection === undefined || connection.toLowerCase() === "keep-alive";
+
 		if (this.status === 204 || this.status === 304) return length === undefined && encoding === undefined;
 		if (encoding !== undefined) {
 			this.#state = "size";
 			return encoding === "chunked" && length === undefined;
 		}
+
 		this.#state = "body";
 		this.#missing = Number(length);
 		return length !== undefined && /^\d{1,15}$/.test(length);
@@ -83,6 +90,7 @@ export class QuickResponse {
 		let at = from;
 		for (;;) {
 			if (this.#state === "head") return this.#end(data, at);
+
 			if (this.#state === "body" || this.#state === "chunk") {
 				if (this.#sizeBytes + this.#missing > this.#bytesMax) return "too large";
 				const part = data.subarray(at, at + this.#missing);
@@ -90,17 +98,21 @@ export class QuickResponse {
 				this.#sizeBytes += part.length;
 				this.#missing -= part.length;
 				at += part.length;
+
 				if (this.#missing > 0) return "incomplete";
 				if (this.#state === "body") return this.#end(data, at);
 				this.#state = "chunk end";
 			}
+
 			const lineEnd = data.indexOf(lineFeed, at);
 			this.#line += data.toString("latin1", at, lineEnd < 0 ? data.length : lineEnd + 1);
 			if (this.#line.length > chunkLineMax) return "unusual";
 			if (lineEnd < 0) return "incomplete";
 			at = lineEnd + 1;
+
 			const line = this.#line;
 			this.#line = "";
+
 			if (this.#state === "size") {
 				const size = /^([\da-f]{1,10})\r\n$/i.exec(line)?.[1];
 				if (size === undefined) return "unusual";
@@ -114,7 +126,7 @@ export class QuickResponse {
 		}
 	}
 
-	/** Nothing may follow an answer before the next request. */
+	/** Completes the response. Any bytes after it are unexpected and make the connection unusable. */
 	#end(data: Buffer, at: number): Progress {
 		if (at < data.length) this.keepsAlive = false;
 		return "complete";

@@ -3,41 +3,47 @@ import { statusError } from "../errors.ts";
 import type { Answer } from "./exchange.ts";
 import type { CallOptions, QueryValue, Requester } from "./request.ts";
 
-/** Options of every read; they are the query parameters of the API. */
+/** Options that every read accepts. They map to the API's query parameters. */
 export interface ReadOptions extends CallOptions {
-	/** Waits until the index is greater than this one, or until `waitMs` is over. 0 does not wait. */
+	/** Blocks until the index is greater than this one, or until `waitMs` has passed. 0 does not block. */
 	readonly index?: number;
-	/** Longest time to wait with `index` (default: 5 minutes). */
+	/** Maximum time to wait when `index` is set (default: 5 minutes). */
 	readonly waitMs?: number;
 	readonly consistency?: "default" | "consistent" | "stale";
-	/** Sorts the answer by round-trip time from this node; `_agent` is the node of the agent. */
+	/** Sorts the results by round-trip time from this node; `_agent` means the agent's own node. */
 	readonly near?: string;
 	readonly nodeMeta?: Readonly<Record<string, string>>;
 	/** An expression in the API's filter language, such as `Service.Port == 80`. */
 	readonly filter?: string;
 }
 
-/** An answer with the values of its headers. */
+/** The value that a read returned, with the metadata from the response headers. */
 export interface ReadResult<T> {
 	readonly value: T;
-	/** Pass this to the next read to wait for changes; 0 if the answer has no index. */
+	/** Pass this to the next read to wait for changes. It is 0 if the response has no index. */
 	readonly index: number;
 	readonly knownLeader: boolean;
-	/** Time since the server that answered last heard from the leader. */
+	/** Time since the responding server last heard from the leader. */
 	readonly lastContactMs: number;
-	/** The consistency that the agent really used (`default`, `stale`, ...), if it reports it. */
+	/** The consistency mode that the agent actually used (`default`, `stale`, ...), if the agent reports it. */
 	readonly effectiveConsistency?: string;
-	/** Set if the agent left out entries that the token may not read. The index does not change when the token gets the right. */
+	/**
+	 * Set if the agent left out entries that the token may not read. The index does not change when the token is granted
+	 * the permission.
+	 */
 	readonly filteredByAcls?: true;
-	/** Set if the agent's access control denies by default. An empty answer can then mean that the token may not read the entries. */
+	/**
+	 * Set if the agent's default ACL policy is deny. An empty response can then mean that the token may not read the
+	 * entries.
+	 */
 	readonly deniesByDefault?: true;
 }
 
 const waitMsDefault = 300_000;
-/** Additional time for a read that waits: for the network and a busy agent. */
+/** Extra time that a blocking query is allowed, to cover network delays and a busy agent. */
 const graceMs = 15_000;
 
-/** Reads JSON. Errors: those of `Requester.call`, and `ANSWER_INVALID` if the answer is not JSON. */
+/** Reads JSON. Errors: those of `Requester.call`, and `ANSWER_INVALID` if the response is not JSON. */
 export async function read<T>(
 	requester: Requester,
 	path: string,
@@ -60,7 +66,7 @@ export async function readOptional<T>(
 	return result(response, response.status === 404 ? undefined : parse(response.body.toString("utf8")));
 }
 
-/** Returns the answer if its status is 2xx or `alsoStatus`. */
+/** Sends a read and returns the raw response. Fails unless the status is 2xx or `allowedStatus`. */
 export async function readResponse(
 	requester: Requester,
 	path: string,
@@ -71,23 +77,24 @@ export async function readResponse(
 	const { token, datacenter, signal } = options;
 	const request = { path, query: queryOf(query, options), token, datacenter, signal, timeoutMs: timeoutOf(options) };
 	if (alsoStatus === undefined) return requester.call(request);
+
 	const response = await requester.request(request);
 	if (response.status === alsoStatus || (response.status >= 200 && response.status < 300)) return response;
 	throw statusError(requester.address, "GET", path, response);
 }
 
-/** Parses the JSON of an answer. Error: `ANSWER_INVALID`. */
+/** Parses a JSON response body. Error: `ANSWER_INVALID`. */
 export function parseJson<T>(text: string, path: string): T {
 	try {
 		return JSON.parse(text) as T;
 	} catch (error) {
-		throw new DiscoError("ANSWER_INVALID", `the answer to ${path} is not JSON; is this the agent's HTTP address?`, {
+		throw new DiscoError("ANSWER_INVALID", `the response to ${path} is not JSON; is this the agent's HTTP address?`, {
 			cause: error,
 		});
 	}
 }
 
-/** Returns only the options that all calls have. */
+/** Picks the options that are common to all calls. */
 export function callOptions(options: CallOptions): CallOptions {
 	return {
 		token: options.token,
@@ -97,7 +104,7 @@ export function callOptions(options: CallOptions): CallOptions {
 	};
 }
 
-/** Returns the value together with the information in the answer's headers. */
+/** Combines a value with the metadata in the response headers. */
 export function result<T>(response: Answer, value: T): ReadResult<T> {
 	const effective = header(response, "x-consul-effective-consistency");
 	return {
@@ -140,6 +147,7 @@ function queryOf(own: Readonly<Record<string, QueryValue>>, options: ReadOptions
 function timeoutOf(options: ReadOptions): number | undefined {
 	if (options.timeoutMs !== undefined) return options.timeoutMs;
 	if (options.index === undefined || options.index <= 0) return undefined;
+
 	const waitMs = options.waitMs ?? waitMsDefault;
 	// The agent adds up to one sixteenth to the wait, so that not all callers return at the same time.
 	return waitMs + waitMs / 16 + graceMs;

@@ -6,8 +6,8 @@ import { type AgentAddress, parseAgentAddress } from "../address.ts";
 const secretHeaders: ReadonlySet<string> = new Set(["x-consul-token", "authorization"]);
 
 /**
- * Returns the address to which an answer redirects, for example from http to https; undefined if the answer is final. A redirect
- * to another path is final, too, because following it would read or write something else.
+ * Returns the address that a response redirects to (for example, from http to https), or undefined if the response is
+ * final. A redirect to a different path also counts as final, because following it would read or write something else.
  */
 export function redirectedAddress(
 	address: AgentAddress,
@@ -17,8 +17,10 @@ export function redirectedAddress(
 	const isFollowed = [301, 302, 307, 308].includes(status) || (status === 303 && method === "GET");
 	const location = headers.location;
 	if (!isFollowed || location === undefined || !location.endsWith(target)) return undefined;
+
 	const base = location.slice(0, location.length - target.length);
 	if (!/^https?:\/\/[^/@\s]+/i.test(base)) return undefined;
+
 	try {
 		const next = parseAgentAddress(base);
 		return next.text === address.text ? undefined : next;
@@ -28,7 +30,10 @@ export function redirectedAddress(
 	}
 }
 
-/** Returns the headers, but without the user's secrets if `to` is another host or a connection without encryption. */
+/**
+ * Returns the headers to send after a redirect. Credentials are removed if `to` is a different host or downgrades HTTPS
+ * to HTTP.
+ */
 export function headersFor(
 	to: AgentAddress,
 	from: AgentAddress,
@@ -37,15 +42,16 @@ export function headersFor(
 	const isTrusted =
 		to.host.toLowerCase() === from.host.toLowerCase() && !(from.protocol === "https" && to.protocol === "http");
 	if (isTrusted) return headers;
+
 	const entries = Object.entries(headers);
 	const open = entries.filter(([name]) => !secretHeaders.has(name.toLowerCase()));
 	return open.length === entries.length ? headers : Object.fromEntries(open);
 }
 
-/** Returns an error that says what to do if the new host, which did not get the token, needs one. */
+/** Returns the error for a redirect target that requires the token, which was withheld from it. */
 export function withheldError(from: AgentAddress, to: AgentAddress): DiscoError {
 	return new DiscoError(
 		"TOKEN_WITHHELD",
-		`the agent at ${from.text} redirects to ${to.text}, which is another host and therefore does not get the token; use that address`,
+		`the agent at ${from.text} redirects to ${to.text}, but the token is not sent to another host; use that address directly`,
 	);
 }

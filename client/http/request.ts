@@ -7,34 +7,37 @@ import { createQuickReads } from "./quick-reads.ts";
 import { createTransport, type StreamedAnswer, type TransportRequest } from "./transport.ts";
 import { tooLarge } from "./transport-limits.ts";
 
-/** A query parameter: `true` has no value (`?recurse`), undefined and false are omitted, and a list repeats the parameter. */
+/**
+ * A query parameter: `true` has no value (`?recurse`), undefined and false are omitted, and a list repeats the
+ * parameter.
+ */
 export type QueryValue = string | number | bigint | boolean | readonly string[] | undefined;
 
-/** Options of every call. */
+/** Options that every call accepts. */
 export interface CallOptions {
-	/** Replaces the client's value. */
+	/** Overrides the client's token. */
 	readonly token?: string | undefined;
 	/** The datacenter to query (default: the agent's own). */
 	readonly datacenter?: string | undefined;
 	/** Cancels the call, which then fails with `REQUEST_ABORTED`. */
 	readonly signal?: AbortSignal | undefined;
-	/** Longest time for the whole call; 0: no limit. */
+	/** Timeout for the whole call; 0 means no limit. */
 	readonly timeoutMs?: number | undefined;
 }
 
 export interface RequestOptions extends CallOptions {
 	/** Default: `GET`. */
 	readonly method?: string;
-	/** Encoded; starts with `/v1/`. */
+	/** The URL-encoded path, starting with `/v1/`. */
 	readonly path: string;
 	readonly query?: Readonly<Record<string, QueryValue>> | undefined;
 	readonly headers?: Readonly<Record<string, string>>;
 	readonly body?: string | Uint8Array | undefined;
 	/** A body to send as JSON, instead of `body`. */
 	readonly json?: unknown;
-	/** Set if the request changes nothing, so that it can be repeated. A GET never changes anything. */
+	/** Marks the request as read-only, so that it is safe to retry. GET requests are read-only by default. */
 	readonly isRead?: boolean;
-	/** Replaces the client's value. */
+	/** Overrides the client's maximum response size. */
 	readonly answerBytesMax?: number;
 }
 
@@ -43,11 +46,11 @@ export interface Requester {
 	/** The agent's address, for messages. */
 	readonly address: string;
 	/**
-	 * Sends a request and returns the complete answer, whatever its status. Errors: `AGENT_UNREACHABLE`, `TLS_FAILED`,
+	 * Sends a request and returns the complete response, whatever its status. Errors: `AGENT_UNREACHABLE`, `TLS_FAILED`,
 	 * `REQUEST_TIMEOUT`, `REQUEST_ABORTED`, `ANSWER_INVALID`, `ANSWER_TOO_LARGE`.
 	 */
 	request(options: RequestOptions): Promise<Answer>;
-	/** Like `request`, but the body arrives in pieces (for logs and snapshots). Default: no timeout. */
+	/** Like `request`, but streams the body (for logs and snapshots). There is no timeout by default. */
 	stream(options: RequestOptions): Promise<StreamedAnswer>;
 	/** Like `request`, but fails with `HTTP_STATUS` unless the status is 2xx. */
 	call(options: RequestOptions): Promise<Answer>;
@@ -68,7 +71,7 @@ function hasToken({ headers }: TransportRequest): boolean {
 	return headers["x-consul-token"] !== undefined;
 }
 
-/** Errors: `ADDRESS_INVALID`, and those of `readTokenFile`. */
+/** Creates the requester for an agent. Errors: `ADDRESS_INVALID`, and those of `readTokenFile`. */
 export function createRequester(options: ClientOptions): Requester {
 	const address = parseAgentAddress(options.address ?? defaultAddress, { tls: options.tlsEnabled ?? false });
 	const transport = createTransport(address, options);
@@ -76,8 +79,10 @@ export function createRequester(options: ClientOptions): Requester {
 		options.token === undefined && options.tokenFile !== undefined
 			? followTokenFile(options.tokenFile)
 			: () => options.token ?? "";
+
 	const allQuick = createQuickReads(address, options);
 	let quickReads = allQuick;
+
 	const sent = (request: RequestOptions, timeoutMs: number): TransportRequest => ({
 		method: request.method ?? "GET",
 		target: request.path + queryText({ dc: request.datacenter ?? options.datacenter, ...request.query }),
@@ -87,24 +92,29 @@ export function createRequester(options: ClientOptions): Requester {
 		...bodyOf(request),
 		signal: request.signal,
 	});
-	/** Returns undefined if the request must be sent in the other way. */
+
+	/** Tries the quick client. Returns undefined if the request must go through the regular transport instead. */
 	const readQuickly = async (request: TransportRequest, bytesMax: number): Promise<Answer | undefined> => {
 		if (quickReads === undefined || !request.isRead) return undefined;
 		const reading = quickReads.read(request, bytesMax);
 		if (reading === undefined) return undefined;
 		const response = await reading;
 		if (response !== undefined && !isRedirect(response)) return response;
-		// This agent, or a proxy in front of it, will probably send the next answers in the same form.
+
+		// This agent, or a proxy in front of it, will probably keep responding this way, so stop using the quick client.
 		quickReads = undefined;
 		return undefined;
 	};
+
 	const request = async (wanted: RequestOptions): Promise<Answer> => {
 		const whole = sent(wanted, options.timeoutMs ?? timeoutMsDefault);
 		const bytesMax = wanted.answerBytesMax ?? options.answerBytesMax ?? responseBytesMaxDefault;
+
 		const quick = await readQuickly(whole, bytesMax);
 		const response = quick ?? (await wholeAnswer(await transport.send(whole), bytesMax, wanted.path));
+
 		const { status, body } = response;
-		// Agents do not tell callers without a token whether they have left something out.
+		// Agents do not reveal to callers without a token whether the results were filtered.
 		const lacksToken = whole.isRead && response.headers["x-consul-default-acl-policy"] === "deny" && !hasToken(whole);
 		if (
 			(isFiltered(response) || lacksToken) &&
@@ -112,8 +122,10 @@ export function createRequester(options: ClientOptions): Requester {
 		) {
 			options.onAllHidden?.(wanted.path, { lacksToken: !isFiltered(response) });
 		}
+
 		return response;
 	};
+
 	return {
 		address: address.text,
 		request,
@@ -145,6 +157,7 @@ async function wholeAnswer(response: StreamedAnswer, bytesMax: number, path: str
 		}
 		chunks.push(chunk);
 	}
+
 	const body = chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks, sizeBytes);
 	return { status: response.status, headers: response.headers, body };
 }
@@ -180,10 +193,11 @@ function queryText(query: Readonly<Record<string, QueryValue>>): string {
 			}
 		}
 	}
+
 	return parts.length === 0 ? "" : `?${parts.join("&")}`;
 }
 
-/** Returns a path below `/v1/` from its parts, which it encodes. */
+/** URL-encodes the segments and joins them into a path under `/v1/`. */
 export function v1(...segments: readonly string[]): string {
 	return `/v1/${segments.map(encodeURIComponent).join("/")}`;
 }

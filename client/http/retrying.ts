@@ -5,18 +5,20 @@ import type { Requester, RequestOptions } from "./request.ts";
 import { retry } from "./retry.ts";
 
 /**
- * Returns a requester that repeats reads after errors that can be temporary: connection errors, time-outs, and the statuses 429
- * and 5xx. It does not repeat writes, because the first attempt may have succeeded, and it does not repeat streams.
+ * Returns a requester that retries reads after errors that may be temporary: connection errors, timeouts, and the
+ * statuses 429 and 5xx. It does not retry writes, because the first attempt may have succeeded, nor does it retry
+ * streams.
  */
 export function withRetries(requester: Requester, retries: ReadRetries): Requester {
 	const repeat = (options: RequestOptions, once: () => Promise<Answer>) =>
 		(options.method ?? "GET") === "GET"
 			? retry(once, { ...retries, ...(options.signal && { signal: options.signal }) })
 			: once();
+
 	return {
 		...requester,
 		call: (options) => repeat(options, () => requester.call(options)),
-		/** Returns the last answer if no attempt succeeds. */
+		/** Returns the last response if no attempt succeeds. */
 		async request(options) {
 			let last: { readonly answer: Answer; readonly error: HttpStatusError } | undefined;
 			try {

@@ -1,19 +1,22 @@
 import { DiscoError } from "../../lib/errors.ts";
 
-/** An event of a stream; `id` is the last ID that the stream has sent. */
+/** An event in a stream. `id` is the most recent ID that the stream has sent. */
 export interface ServerSentEvent {
-	/** The event's name, or `message` without one. `comment` is a line that only shows that the connection is alive. */
+	/**
+	 * The event's name, or `message` if it has none. `comment` stands for a comment line, which only serves as a
+	 * heartbeat.
+	 */
 	readonly event: string;
 	readonly id: string;
 	readonly data: string;
 }
 
-/** Maximum size of an event, which is also the maximum size of an answer. */
+/** Maximum size of an event, the same as the default maximum size of a response. */
 const eventBytesMax = 256 * 1024 * 1024;
 
 /**
- * Parses a stream of events (WHATWG HTML section 9.2.6), which can arrive in any pieces. An incomplete event at the end is
- * ignored. Error: `ANSWER_TOO_LARGE`.
+ * Parses a stream of server-sent events (WHATWG HTML section 9.2.6), however it is split into chunks. An incomplete
+ * event at the end is ignored. Error: `ANSWER_TOO_LARGE`.
  */
 export async function* eventsOf(body: AsyncIterable<Buffer>): AsyncGenerator<ServerSentEvent, void, undefined> {
 	const decoder = new TextDecoder("utf-8");
@@ -22,13 +25,16 @@ export async function* eventsOf(body: AsyncIterable<Buffer>): AsyncGenerator<Ser
 	let event = "";
 	let id = "";
 	let data: string[] = [];
+
 	for await (const chunk of body) {
 		sizeBytes += chunk.length;
 		if (sizeBytes > eventBytesMax) {
-			throw new DiscoError("ANSWER_TOO_LARGE", `an event is larger than ${eventBytesMax} bytes; ask for less`);
+			throw new DiscoError("ANSWER_TOO_LARGE", `an event is larger than ${eventBytesMax} bytes; request less data`);
 		}
+
 		pieces.push(decoder.decode(chunk, { stream: true }));
 		if (!chunk.includes(0x0a)) continue;
+
 		const lines = pieces.join("").split("\n");
 		pieces = [lines.pop() ?? ""];
 		for (const ended of lines) {
@@ -40,6 +46,7 @@ export async function* eventsOf(body: AsyncIterable<Buffer>): AsyncGenerator<Ser
 				sizeBytes = 0;
 				continue;
 			}
+
 			const [, name = "", value = ""] = /^([^:]*)(?:: ?([\s\S]*))?$/.exec(line) ?? [];
 			if (name === "") yield { event: "comment", id, data: value };
 			else if (name === "event") event = value;

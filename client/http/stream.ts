@@ -3,10 +3,10 @@ import { callOptions } from "./read.ts";
 import type { CallOptions, QueryValue, Requester } from "./request.ts";
 import type { StreamedAnswer } from "./transport.ts";
 
-/** Maximum size of an error's text that is read. */
+/** Maximum number of bytes to read from an error response. */
 const errorBytesMax = 4_000;
 
-/** Opens an answer that is read piece by piece. Errors: those of `Requester.stream`, and `HTTP_STATUS`. */
+/** Sends a request and returns the response as a stream. Errors: those of `Requester.stream`, and `HTTP_STATUS`. */
 export async function streamOf(
 	requester: Requester,
 	path: string,
@@ -18,7 +18,7 @@ export async function streamOf(
 	throw await streamError(requester, path, response);
 }
 
-/** Returns the error for an answer with an unexpected status, and closes its connection. */
+/** Builds the error for a streamed response with an unexpected status, and closes its connection. */
 export async function streamError(
 	requester: Requester,
 	path: string,
@@ -31,6 +31,7 @@ export async function streamError(
 		sizeBytes += chunk.length;
 		if (sizeBytes >= errorBytesMax) break;
 	}
+
 	response.cancel();
 	return statusError(requester.address, "GET", path, { status: response.status, body: Buffer.concat(chunks) });
 }

@@ -3,7 +3,7 @@ import type { AgentAddress } from "../address.ts";
 
 export const connectTimeoutMsDefault = 10_000;
 export const idleConnectionMsDefault = 30_000;
-/** Kept connections that a request may find closed. */
+/** Maximum number of closed keep-alive connections that a single request tries. */
 export const staleMax = 10;
 
 export function aborted(): DiscoError {
@@ -18,7 +18,7 @@ export function timedOut(
 	const path = request.target.split("?")[0];
 	return new DiscoError(
 		"REQUEST_TIMEOUT",
-		`the agent at ${address.text} did not answer ${request.method} ${path} within ${timeoutMs} ms`,
+		`the agent at ${address.text} did not respond to ${request.method} ${path} within ${timeoutMs} ms`,
 		{ retryable: true },
 	);
 }
@@ -26,11 +26,14 @@ export function timedOut(
 export function noConnection(address: AgentAddress, connectTimeoutMs: number): DiscoError {
 	return new DiscoError(
 		"AGENT_UNREACHABLE",
-		`cannot reach the agent at ${address.text}: no connection in ${connectTimeoutMs} ms`,
+		`cannot reach the agent at ${address.text}: connection timed out after ${connectTimeoutMs} ms`,
 		{ retryable: true },
 	);
 }
 
 export function tooLarge(path: string, bytesMax: number): DiscoError {
-	return new DiscoError("ANSWER_TOO_LARGE", `the answer to ${path} is larger than ${bytesMax} bytes; ask for less`);
+	return new DiscoError(
+		"ANSWER_TOO_LARGE",
+		`the response to ${path} is larger than ${bytesMax} bytes; request less data`,
+	);
 }

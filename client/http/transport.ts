@@ -20,21 +20,21 @@ import {
 	timedOut,
 } from "./transport-limits.ts";
 
-/** A request as it is sent. */
+/** A request in the form in which it is sent. */
 export interface TransportRequest {
 	readonly method: string;
-	/** Encoded, with its query; starts with `/`. */
+	/** The URL-encoded path and query, starting with `/`. */
 	readonly target: string;
 	readonly headers: Readonly<Record<string, string>>;
 	readonly body?: string | Uint8Array;
 	readonly signal?: AbortSignal | undefined;
-	/** Longest time for the whole call; 0: no limit. */
+	/** Timeout for the whole call; 0 means no limit. */
 	readonly timeoutMs: number;
-	/** Whether the request changes nothing, so that it can be repeated. */
+	/** Whether the request is read-only, and therefore safe to retry. */
 	readonly isRead: boolean;
 }
 
-/** An answer whose body has not been read yet. Read it to the end or call `cancel`. */
+/** A response whose body has not been read yet. Read it to the end or call `cancel`. */
 export interface StreamedAnswer {
 	readonly status: number;
 	readonly headers: IncomingHttpHeaders;
@@ -45,27 +45,30 @@ export interface StreamedAnswer {
 
 export interface Transport {
 	/**
-	 * Sends a request, and resolves when the head of the answer has arrived.
-	 * Errors: `AGENT_UNREACHABLE`, `TLS_FAILED`, `REQUEST_TIMEOUT`, `REQUEST_ABORTED`, `ANSWER_INVALID`, `TLS_FILE_UNREADABLE`.
+	 * Sends a request, and resolves when the response headers have arrived.
+	 * Errors: `AGENT_UNREACHABLE`, `TLS_FAILED`, `REQUEST_TIMEOUT`, `REQUEST_ABORTED`, `ANSWER_INVALID`,
+	 * `TLS_FILE_UNREADABLE`.
 	 */
 	send(request: TransportRequest): Promise<StreamedAnswer>;
-	/** Closes all connections, so that requests in progress fail. Can be called several times. */
+	/** Closes all connections, which fails any requests in progress. Safe to call more than once. */
 	close(): void;
 }
 
 /**
- * Creates HTTP/1.1 connections to an agent and keeps them open. Each request in progress, including each blocking query, uses
- * its own.
- * `node:https` is loaded with the first TLS request, because that takes about 15 ms.
+ * Creates a transport that keeps a pool of HTTP/1.1 connections to an agent. Each request in progress, including each
+ * blocking query, has its own connection. `node:https` is not loaded until the first TLS request, because loading it
+ * takes about 15 ms.
  */
 export function createTransport(address: AgentAddress, options: ClientOptions): Transport {
 	const idleMs = options.idleConnectionMs ?? idleConnectionMsDefault;
 	const pool = { keepAlive: idleMs > 0, keepAliveMsecs: 30_000, maxSockets: Number.POSITIVE_INFINITY, timeout: idleMs };
+
 	let plain: Agent | undefined;
 	const plainAgent = () => {
 		plain ??= new Agent(pool);
 		return plain;
 	};
+
 	let secure: Promise<{ agent: HttpsAgent; request: typeof httpRequest }> | undefined;
 	const loadSecure = () => {
 		secure ??= Promise.all([import("node:https"), import("../../lib/tls/client-files.ts")]).then(
@@ -76,12 +79,15 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 		);
 		return secure;
 	};
-	/** Counts the calls of `close`, because the requests that it ends must not be repeated. */
+
+	/** Counts the calls to `close`, so that the requests it interrupts are not retried. */
 	let closings = 0;
+
 	const attempt = (to: AgentAddress, request: TransportRequest) =>
 		to.protocol === "http"
 			? exchange(httpRequest, plainAgent(), to, request, options.connectTimeoutMs)
 			: loadSecure().then((wire) => exchange(wire.request, wire.agent, to, request, options.connectTimeoutMs));
+
 	const sendTo = async (to: AgentAddress, request: TransportRequest): Promise<StreamedAnswer> => {
 		const closingsBefore = closings;
 		for (let attempts = 1; ; attempts++) {
@@ -89,14 +95,15 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 				return await attempt(to, request);
 			} catch (error) {
 				if (!(error instanceof StaleConnection)) throw error;
-				// The agent may close a kept connection just when it is used again. When it stops, it closes all of them. Only requests that are
-				// safe to repeat are sent again (RFC 9110 section 9.2.2).
+				// The agent may close a keep-alive connection just as it is being reused, and it closes all of them when it
+				// stops. Only requests that are safe to retry are sent again (RFC 9110 section 9.2.2).
 				if (!request.isRead || attempts === staleMax || closings > closingsBefore) {
 					throw transportError(error.cause, to.text);
 				}
 			}
 		}
 	};
+
 	return {
 		async send(request) {
 			const response = await sendTo(address, request);
@@ -113,7 +120,7 @@ export function createTransport(address: AgentAddress, options: ClientOptions): 
 
 const redirectsMax = 5;
 
-/** Repeats a request, with its method and body, at each address to which the answers redirect. */
+/** Follows redirects by resending the request, with the same method and body, to each new address. */
 async function follow(
 	from: AgentAddress,
 	first: AgentAddress,
@@ -123,10 +130,12 @@ async function follow(
 ): Promise<StreamedAnswer> {
 	let [to, response] = [first, redirect];
 	let { headers } = request;
+
 	for (let count = 0; count < redirectsMax; count++) {
 		response.cancel();
 		headers = headersFor(to, from, headers);
 		response = await sendTo(to, { ...request, headers });
+
 		const next = redirectedAddress(to, request, response);
 		if (next === undefined) {
 			if (headers === request.headers || !isForToken(response)) return response;
@@ -135,16 +144,17 @@ async function follow(
 		}
 		to = next;
 	}
+
 	response.cancel();
 	throw new DiscoError("REDIRECTED_TOO_OFTEN", `the agent at ${from.text} redirects more than ${redirectsMax} times`);
 }
 
-/** Returns whether a request without a token was refused, or its answer was filtered. */
+/** Returns whether a request that was sent without a token was denied, or its response was filtered. */
 function isForToken({ status, headers }: StreamedAnswer): boolean {
 	return status === 401 || status === 403 || headers["x-consul-results-filtered-by-acls"] === "true";
 }
 
-/** The agent closed a kept connection just when it was used again. */
+/** Signals that the agent closed a keep-alive connection just as it was being reused. */
 class StaleConnection extends Error {}
 
 function exchange(
@@ -159,6 +169,7 @@ function exchange(
 			reject(aborted());
 			return;
 		}
+
 		const outgoing = start({
 			agent,
 			method: request.method,
@@ -169,6 +180,7 @@ function exchange(
 				: { socketPath: address.socketPath, headers: { host: "localhost", ...withLength(request) } }),
 		});
 		const limits = watchLimits(outgoing, address, request, connectTimeoutMs);
+
 		let answered = false;
 		outgoing.once("response", (incoming) => {
 			answered = true;
@@ -182,25 +194,27 @@ function exchange(
 				},
 			});
 		});
+
 		outgoing.on("error", (error) => {
 			if (answered) return;
 			limits.stop();
 			const stale =
-				limits.broken() === undefined && outgoing.reusedSocket && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
+				limits.failure() === undefined && outgoing.reusedSocket && /^E(?:CONNRESET|PIPE)$/.test(errorCode(error) ?? "");
 			reject(
 				stale
 					? new StaleConnection("kept connection closed", { cause: error })
-					: (limits.broken() ?? transportError(error, address.text)),
+					: (limits.failure() ?? transportError(error, address.text)),
 			);
 		});
+
 		outgoing.end(request.body);
 	});
 }
 
-/** Ends an exchange early: when the caller's signal is aborted, or when the connection or the whole answer takes too long. */
+/** Aborts a request when the caller's signal fires, or when connecting or the whole call takes too long. */
 interface Limits {
-	/** Returns why the exchange was ended; undefined if it was not. */
-	broken(): DiscoError | undefined;
+	/** Returns the reason why the request was aborted, or undefined if it was not. */
+	failure(): DiscoError | undefined;
 	stop(): void;
 }
 
@@ -216,12 +230,15 @@ function watchLimits(
 		stop();
 		outgoing.destroy(reason);
 	};
+
 	const onAbort = () => strike(aborted());
 	request.signal?.addEventListener("abort", onAbort, { once: true });
+
 	const whole =
 		request.timeoutMs > 0
 			? setTimeout(() => strike(timedOut(address, request, request.timeoutMs)), request.timeoutMs)
 			: undefined;
+
 	let connecting: NodeJS.Timeout | undefined;
 	outgoing.once("socket", (socket) => {
 		if (!socket.connecting || reason !== undefined) return;
@@ -230,24 +247,26 @@ function watchLimits(
 		}, connectTimeoutMs);
 		socket.once("connect", () => clearTimeout(connecting));
 	});
+
 	const stop = () => {
 		clearTimeout(whole);
 		clearTimeout(connecting);
 		request.signal?.removeEventListener("abort", onAbort);
 	};
-	return { broken: () => reason, stop };
+	return { failure: () => reason, stop };
 }
 
 async function* readBody(incoming: IncomingMessage, address: AgentAddress, limits: Limits): AsyncGenerator<Buffer> {
 	try {
 		for await (const chunk of incoming) yield chunk as Buffer;
 	} catch (error) {
-		throw limits.broken() ?? transportError(error, address.text);
+		throw limits.failure() ?? transportError(error, address.text);
 	} finally {
 		limits.stop();
 	}
-	const broken = limits.broken();
-	if (broken !== undefined) throw broken;
+
+	const failure = limits.failure();
+	if (failure !== undefined) throw failure;
 }
 
 function withLength(request: TransportRequest): Record<string, string> {

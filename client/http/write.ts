@@ -1,7 +1,7 @@
 import { callOptions, parseJson } from "./read.ts";
 import type { CallOptions, QueryValue, Requester } from "./request.ts";
 
-/** The part of a write request after its path. */
+/** The method, body and query of a write request. */
 interface Content {
 	readonly method?: "PUT" | "POST" | "DELETE";
 	readonly json?: unknown;
@@ -9,7 +9,7 @@ interface Content {
 	readonly query?: Readonly<Record<string, QueryValue>>;
 }
 
-/** Sends a change whose answer contains no data. The default method is `PUT`. */
+/** Sends a write whose response contains no data. The default method is `PUT`. */
 export async function write(
 	requester: Requester,
 	path: string,
@@ -19,7 +19,7 @@ export async function write(
 	await requester.call({ method: "PUT", path, ...callOptions(options), ...content });
 }
 
-/** Like `write`, but returns the answer's JSON. Error: `ANSWER_INVALID` if it is not JSON. */
+/** Like `write`, but returns the parsed JSON response. Error: `ANSWER_INVALID` if the response is not JSON. */
 export async function writeJson<T>(
 	requester: Requester,
 	path: string,

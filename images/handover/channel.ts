@@ -4,19 +4,19 @@ import { connect, createServer, type Socket } from "node:net";
 import { createInterface } from "node:readline";
 
 /**
- * The words between the container that holds the volume and the others (docs/internals/handover.md). Other releases are at the other end, so
- * words keep their meaning, and unknown ones are ignored.
+ * The messages that the container holding the volume exchanges with the others (docs/internals/handover.md). The other
+ * end may be a different release, so a message must never change its meaning, and unknown messages are ignored.
  */
 type Word = "holder" | "successor" | "release" | "listening" | "stopped";
 
-/** A connection to another container. Each line is a word with its arguments. */
+/** A connection to another container. Each line is a message type followed by its arguments. */
 export class Peer {
 	readonly #socket: Socket;
 	readonly #heard = new Map<string, readonly string[]>();
 
 	constructor(socket: Socket, onChange: () => void) {
 		this.#socket = socket;
-		// An error means that the other container has ended, which `isOpen` shows.
+		// An error means that the other container has exited, which callers see through `isOpen`.
 		socket.on("error", onChange).on("close", onChange);
 		createInterface({ input: socket })
 			.on("error", onChange)
@@ -31,12 +31,12 @@ export class Peer {
 		return !this.#socket.destroyed;
 	}
 
-	/** Returns the arguments of a word if the other container has sent it. */
-	heard(word: Word): readonly string[] | undefined {
+	/** Returns the arguments of a message, or undefined if the other container has not sent it. */
+	received(word: Word): readonly string[] | undefined {
 		return this.#heard.get(word);
 	}
 
-	say(word: Word, ...args: readonly string[]): void {
+	send(word: Word, ...args: readonly string[]): void {
 		if (this.#socket.writable) this.#socket.write(`${[word, ...args].join(" ")}\n`);
 	}
 
@@ -45,14 +45,15 @@ export class Peer {
 	}
 }
 
-/** Connects to the holder. The connection closes by itself if no container listens. */
+/** Connects to the holder. The connection closes by itself if no container is listening. */
 export function visit(path: string, onChange: () => void): Peer {
 	return new Peer(connect(path), onChange);
 }
 
-/** Accepts the other containers. Only the holder of the volume's lock may call this. */
+/** Accepts connections from the other containers. Only the holder of the volume's lock may call this. */
 export async function receiveVisitors(path: string, greet: (visitor: Peer) => void, onChange: () => void) {
 	const visitors = new Set<Peer>();
+
 	rmSync(path, { force: true });
 	const server = createServer((socket) => {
 		const visitor = new Peer(socket, onChange);
@@ -61,6 +62,7 @@ export async function receiveVisitors(path: string, greet: (visitor: Peer) => vo
 		greet(visitor);
 	});
 	await once(server.listen(path), "listening");
+
 	return {
 		all: () => [...visitors].filter(({ isOpen }) => isOpen),
 		close() {

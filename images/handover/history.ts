@@ -4,12 +4,18 @@ import { join } from "node:path";
 import { writeFileAtomic } from "../../lib/node/index.ts";
 import { containerIdIn } from "../../lib/node/own-container.ts";
 
-/** Returns the container's short ID, which Docker and Podman have in the paths of its mounts. With other engines, each start is a new container. */
+/**
+ * Returns the container's short ID, which Docker and Podman include in the paths of its mounts. With other engines the
+ * ID is random, so each start counts as a new container.
+ */
 export function containerId(mountInfo: string): string {
 	return containerIdIn(mountInfo)?.slice(0, 12) ?? randomBytes(6).toString("hex");
 }
 
-/** Records which containers have used the volume. Their order decides which one is newer, because clocks can be wrong after a reboot. */
+/**
+ * Records which containers have used the volume. Their order decides which one is newer, because clocks can be wrong
+ * after a reboot.
+ */
 export class History {
 	readonly #id: string;
 	readonly #orderFile: string;
@@ -45,12 +51,14 @@ export class History {
 			await writeFileAtomic(this.#orderFile, [...order, this.#id].join("\n"), { mode: 0o600 });
 	}
 
-	/** Whether this container has begun to replace another one, and has not served since. */
+	/** Whether this container has started to replace another one, and has not served since. */
 	get isOnTrial(): boolean {
 		return existsSync(this.#trialFile);
 	}
 
-	/** Why its programs failed after the other container had stopped its own; empty if they did not. */
+	/**
+	 * Why this container's programs failed after the other container had stopped its own, or empty if they did not fail.
+	 */
 	get failure(): string {
 		return read(this.#trialFile);
 	}

@@ -50,7 +50,7 @@ test("only a container that passes its checks takes over, and the old listeners 
 	expect(await start("wrong", { check: () => Promise.reject(new Error("no such option")) })).toContain(
 		"no such option",
 	);
-	expect(await start("bridged", { network: "own" })).toContain("both need --network host");
+	expect(await start("bridged", { network: "own" })).toContain("both containers need --network host");
 	void start("new");
 	await reached("old closes");
 	expect(events).toEqual(["old listens", "new checks", "old stops for handover", "new listens", "old closes"]);

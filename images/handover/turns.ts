@@ -10,41 +10,49 @@ import { type Peer, receiveVisitors, visit } from "./channel.ts";
 import { History } from "./history.ts";
 
 const pollMs = 100;
-/** A replaced container leaves a free volume to the newer one for this long. */
+/** A replaced container waits this long before it takes a free volume, to give the newer container the first chance. */
 const yieldMs = 3_000;
-/** `docker stop` may follow `docker run` before the new container has connected. */
+/**
+ * How long to wait for a successor, because `docker stop` may follow `docker run` before the new container has
+ * connected.
+ */
 const successorMs = 1_000;
 const responseMs = 5_000;
 
-/** The time in which a container holds the volume. */
+/** The period during which a container holds the volume. */
 export interface Turn {
-	/** Its reason is `handoverReason` if another container continues. */
+	/** Aborted when the turn ends. The reason is `handoverReason` if another container takes over. */
 	readonly stop: AbortSignal;
-	/** Whether this container replaces another one, which continues if `serve` fails. */
+	/** Whether this container is replacing another one, which resumes if `serve` fails. */
 	readonly isTrial: boolean;
-	/** Called when this container's HAProxy listens. Resolves when the former ones do not. */
+	/** Called when this container's HAProxy is listening. Resolves once the previous ones have stopped listening. */
 	readonly onListening: () => Promise<void>;
 }
 
 export interface Container {
 	readonly id: string;
-	/** Identifies its network namespace. */
+	/** Identifies the container's network namespace. */
 	readonly network: string;
-	/** The folder in the volume where containers meet. */
+	/** The directory in the volume through which the containers coordinate. */
 	readonly dir: string;
 	readonly haproxies: Pick<HaproxyProcesses, "isListening" | "stopListening">;
-	/** Fails if the container's options are wrong. `previous` is the ID of the last holder. Changes no data. */
+	/**
+	 * Fails if the container's options are invalid. `previous` is the ID of the last holder. Does not change any data.
+	 */
 	readonly check: (previous: string) => Promise<void>;
-	/** Runs the programs, and leaves HAProxy to `haproxies`. */
+	/** Runs the programs. It leaves HAProxy running, under the control of `haproxies`. */
 	readonly serve: (turn: Turn) => Promise<void>;
 	readonly clock: Clock;
 	readonly log: (line: string) => void;
 	readonly stop: AbortSignal;
 }
 
-/** Lets the containers of one volume take turns. Only the holder of its lock runs programs (docs/internals/handover.md). */
+/**
+ * Lets the containers that share a volume take turns. Only the holder of the volume's lock runs programs
+ * (docs/internals/handover.md).
+ */
 export class Turns {
-	/** Whether a newer container serves. */
+	/** Whether a newer container is serving. */
 	isIdle = false;
 	readonly #container: Container;
 	readonly #history: History;
@@ -61,15 +69,21 @@ export class Turns {
 		container.stop.addEventListener("abort", this.#changed);
 	}
 
-	/** Resolves after `stop`, when no other container needs this one's listeners. Errors: `HANDOVER_FAILED`, and those of `serve`. */
+	/**
+	 * Resolves after `stop`, when no other container needs this one's listeners. Errors: `HANDOVER_FAILED`, and those of
+	 * `serve`.
+	 */
 	async run(): Promise<void> {
 		const { dir, clock, stop } = this.#container;
 		mkdirSync(dir, { recursive: true, mode: 0o700 });
+
 		if (this.#history.isOnTrial) this.#yield(2 * yieldMs);
 		else if (this.#history.isReplaced) this.#yield(yieldMs);
+
 		while (!this.#isDone()) {
 			const holder = visit(this.#socket, this.#changed);
 			await this.#meet(holder).finally(() => holder.close());
+
 			if (clock.monotonicMs() >= this.#yieldsUntilMs) {
 				if (stop.aborted) return;
 				await this.#serveIfFree();
@@ -78,15 +92,19 @@ export class Turns {
 		}
 	}
 
-	/** Resolves when no other container holds the volume. */
+	/**
+	 * Negotiates with the current holder, either replacing it or standing by. Resolves when no other container holds the
+	 * volume.
+	 */
 	async #meet(holder: Peer): Promise<void> {
 		const { log, stop } = this.#container;
-		const hasAnswered = () => holder.heard("holder") !== undefined || !holder.isOpen || this.#isDone();
+		const hasAnswered = () => holder.received("holder") !== undefined || !holder.isOpen || this.#isDone();
 		if (!(await this.#until(hasAnswered, responseMs))) {
-			log("another container has the volume and does not answer; waiting until it answers or is stopped");
+			log("another container holds the volume and is not responding; waiting until it responds or is stopped");
 			await this.#until(hasAnswered);
 		}
-		const [other, network] = holder.heard("holder") ?? [];
+
+		const [other, network] = holder.received("holder") ?? [];
 		if (other === undefined) return;
 		if (this.#history.isNewerThan(other) && !stop.aborted) await this.#replace(holder, other, network);
 		else await this.#standBy(holder, other);
@@ -94,15 +112,19 @@ export class Turns {
 
 	async #replace(holder: Peer, other: string, itsNetwork: string | undefined): Promise<void> {
 		const { network, log, stop } = this.#container;
-		// Docker restarts a container that has failed, and each further attempt would restart the other one's programs.
+		// Do not try again after a failure. Docker restarts a failed container, and every new attempt would restart the
+		// other container's programs.
 		if (this.#history.failure !== "") throw failed(this.#history.failure);
 		this.#history.recordTrial();
-		if (network !== itsNetwork) throw failed(`container ${other} is in another network, and both need --network host`);
-		holder.say("successor");
+		if (network !== itsNetwork)
+			throw failed(`container ${other} is in a different network; both containers need --network host`);
+
+		holder.send("successor");
 		await this.#check();
 		if (stop.aborted) return;
+
 		log(`taking over from container ${other}`);
-		holder.say("release");
+		holder.send("release");
 		await this.#until(() => !holder.isOpen || stop.aborted);
 		this.#yield(0);
 	}
@@ -110,15 +132,17 @@ export class Turns {
 	async #standBy(holder: Peer, other: string): Promise<void> {
 		const { haproxies, log } = this.#container;
 		const isOver = () => !holder.isOpen || this.#isDone();
-		await this.#until(() => isOver() || holder.heard("listening") !== undefined);
+		await this.#until(() => isOver() || holder.received("listening") !== undefined);
+
 		if (!isOver()) {
 			await haproxies.stopListening();
-			holder.say("stopped");
-			log(`container ${other} serves now; this one is idle and can be removed`);
+			holder.send("stopped");
+			log(`container ${other} is now serving; this one is idle and can be removed`);
 			this.isIdle = true;
 			await this.#until(isOver);
 			this.isIdle = false;
 		}
+
 		this.#yield(haproxies.isListening ? 0 : yieldMs);
 	}
 
@@ -134,10 +158,11 @@ export class Turns {
 		const { dir, log } = this.#container;
 		const history = this.#history;
 		if (history.isOnTrial) await this.#check();
+
 		const lock = await tryFlock(dir);
 		if (lock === "taken") return;
 		try {
-			if (history.isReplaced && !history.isOnTrial) log("no newer container runs, so this one serves again");
+			if (history.isReplaced && !history.isOnTrial) log("no newer container is running, so this one is serving again");
 			await history.recordHolder();
 			await this.#hold();
 		} catch (error) {
@@ -149,34 +174,42 @@ export class Turns {
 		}
 	}
 
+	/** Runs this container's turn: serves until it is stopped or another container asks it to release the volume. */
 	async #hold(): Promise<void> {
 		const { id, network, haproxies, serve, log, stop } = this.#container;
+
 		let isListening = false;
 		const greet = (visitor: Peer) => {
-			visitor.say("holder", id, network);
-			if (isListening) visitor.say("listening");
+			visitor.send("holder", id, network);
+			if (isListening) visitor.send("listening");
 		};
 		const visitors = await receiveVisitors(this.#socket, greet, this.#changed);
-		const hasSuccessor = () => visitors.all().some((visitor) => visitor.heard("successor"));
-		const isAsked = () => visitors.all().some((visitor) => visitor.heard("release"));
+
+		const hasSuccessor = () => visitors.all().some((visitor) => visitor.received("successor"));
+		const isAsked = () => visitors.all().some((visitor) => visitor.received("release"));
+
 		const end = new AbortController();
 		const endWhenDue = async () => {
 			await this.#until(() => isAsked() || stop.aborted);
 			await this.#until(hasSuccessor, successorMs);
 			await this.#until(() => isAsked() || !hasSuccessor(), responseMs);
 			if (hasSuccessor()) log("handing over to a new container");
-			end.abort(hasSuccessor() || !stop.aborted || this.#history.isOnTrial ? handoverReason : undefined);
+
+			const isHandover = hasSuccessor() || !stop.aborted || this.#history.isOnTrial;
+			end.abort(isHandover ? handoverReason : undefined);
 		};
+
 		const onListening = async () => {
 			isListening = true;
 			this.#history.endTrial();
-			for (const visitor of visitors.all()) visitor.say("listening");
+			for (const visitor of visitors.all()) visitor.send("listening");
 			await haproxies.stopListening();
 			await this.#until(
-				() => visitors.all().every((each) => each.heard("stopped") ?? each.heard("successor")),
+				() => visitors.all().every((each) => each.received("stopped") ?? each.received("successor")),
 				responseMs,
 			);
 		};
+
 		try {
 			await Promise.all([endWhenDue(), serve({ stop: end.signal, isTrial: this.#history.isOnTrial, onListening })]);
 			if (hasSuccessor()) this.#yield(yieldMs);
@@ -190,11 +223,12 @@ export class Turns {
 		return this.#container.stop.aborted && !this.#container.haproxies.isListening;
 	}
 
+	/** Leaves a free volume to other containers for this long. */
 	#yield(forMs: number): void {
 		this.#yieldsUntilMs = this.#container.clock.monotonicMs() + forMs;
 	}
 
-	/** Returns false if the condition is not met within the limit. */
+	/** Waits for a condition. Returns false if it is not met within the limit. */
 	async #until(isMet: () => boolean, limitMs?: number): Promise<boolean> {
 		const limit = { isReached: false };
 		const expire = () => {
@@ -202,6 +236,7 @@ export class Turns {
 			this.#changed();
 		};
 		const timer = limitMs === undefined ? undefined : this.#container.clock.after(limitMs, expire);
+
 		while (!isMet() && !limit.isReached) await once(this.#events, "change");
 		timer?.cancel();
 		return isMet();
@@ -211,6 +246,6 @@ export class Turns {
 function failed(reason: string): DiscoError {
 	return new DiscoError(
 		"HANDOVER_FAILED",
-		`failed to take over: ${reason}. The old container continues; remove this one, and start a corrected one`,
+		`failed to take over: ${reason}. The old container keeps serving; remove this one, and start a new one with the problem fixed`,
 	);
 }

@@ -3,9 +3,9 @@ import type { Timer } from "../../lib/env/index.ts";
 import { errorMessage } from "../../lib/errors.ts";
 import { StaleServers, type StaleServersDependencies } from "./stale-servers.ts";
 
-/** A balancer that has not confirmed a change after this time hangs. */
+/** A balancer that has not confirmed a change within this time is considered hung. */
 const hangMs = 30_000;
-/** HAProxy may serve this long with routes that can be out of date. */
+/** How long HAProxy may keep serving routes that could be out of date. */
 const unattendedMs = 300_000;
 /** Released endpoints are guarded for this long after the balancer has confirmed the last change. */
 const forgetMs = 12_000;
@@ -13,18 +13,18 @@ const forgetMs = 12_000;
 type TimerName = "kill" | "stop" | "forget";
 
 export interface FenceDependencies extends StaleServersDependencies {
-	/** Whether routes can also change on other machines, where this process does not see it. */
+	/** Whether routes can also change on other machines, where this process cannot see the change. */
 	readonly isCluster: boolean;
 	readonly stopServing: () => Promise<void>;
 }
 
 /**
- * Keeps HAProxy away from the addresses of stopped containers without waiting for the balancer, which may be busy or down.
- * Docker gives such an address to the next container, which would then get the requests of another site.
+ * Keeps HAProxy away from the addresses of stopped containers without waiting for the balancer, which may be busy or
+ * down. Docker reassigns such an address to the next container, which would then receive another site's requests.
  */
 export class Fence {
 	readonly #dependencies: FenceDependencies;
-	/** The endpoint of each usable container, by its identity and labels. */
+	/** The endpoint of each usable container, keyed by its identity and labels. */
 	#owned: ReadonlyMap<string, { readonly id: string; readonly endpoint: string }> = new Map();
 	/** Endpoints that HAProxy may still use for a previous owner. */
 	readonly #stale: StaleServers;
@@ -39,7 +39,7 @@ export class Fence {
 	}
 
 	containersChanged(services: readonly ContainerService[]): void {
-		// `disco deploy` lets the balancer use a container that Docker still calls `starting`.
+		// `disco deploy` lets the balancer use a container that Docker still reports as `starting`.
 		const usable = services.filter(({ status, isStarting }) => status !== "critical" || isStarting);
 		const owned = new Map(
 			usable.map(({ id, address, port, meta }) => [
@@ -56,7 +56,7 @@ export class Fence {
 		this.#update();
 	}
 
-	/** Called when the balancer has received the newest containers. */
+	/** Called when the balancer has received the latest list of containers. */
 	confirmed(): void {
 		this.#isConfirmed = true;
 		if (this.#killBalancer !== undefined) this.#update();
@@ -94,7 +94,7 @@ export class Fence {
 		}
 	}
 
-	/** Keeps an earlier timer of the same name, so that constant changes cannot postpone it. */
+	/** Starts a timer, unless one with the same name is already running, so that constant changes cannot postpone it. */
 	#schedule(name: TimerName, delayMs: number, action: () => Promise<void>): void {
 		const { clock } = this.#dependencies;
 		if (this.#timers.has(name)) return;
@@ -106,7 +106,10 @@ export class Fence {
 		this.#timers.set(name, timer);
 	}
 
-	/** A reload that had begun before the balancer knew of a change ends soon, and the balancer then corrects its servers. */
+	/**
+	 * Forgets the released endpoints after a delay. By then, any reload that began before the balancer learned of the
+	 * change has finished, and the balancer has corrected its servers.
+	 */
 	#forgetSoon(): void {
 		this.#schedule("forget", forgetMs, async () => {
 			if (!this.#stale.forgetDisabled()) this.#forgetSoon();

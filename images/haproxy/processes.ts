@@ -8,15 +8,15 @@ import type { HaproxySystem } from "./system.ts";
 export const haproxySocket = `${edgeBalancerDir}/run/haproxy.sock`;
 const masterSocket = `${edgeBalancerDir}/run/master.sock`;
 
-/** Thousands of certificates take long to load on a small machine. */
+/** Generous, because thousands of certificates take a long time to load on a small machine. */
 const startMs = 300_000;
 const reloadMs = 60_000;
 const pollMs = 100;
-/** HAProxy closes its listeners in its next loop after the signal. */
+/** Time for HAProxy to close its listeners, which it does in the next iteration of its event loop after the signal. */
 const signalMs = 100;
-/** After a request has ended, the rest of its response may still be in HAProxy's buffers. */
+/** Time to wait after the last request, because the rest of its response may still be in HAProxy's buffers. */
 const quietMs = 1_000;
-/** WebSockets get this long, because they never end by themselves, and their clients reconnect. */
+/** Grace period for WebSockets. They never close by themselves, and their clients will reconnect. */
 const tunnelMs = 3_000;
 
 export interface ProcessesDependencies {
@@ -28,7 +28,7 @@ export interface ProcessesDependencies {
 /** An HAProxy master process with its workers. */
 interface Master {
 	readonly pid: number;
-	/** Aborted when it has exited, with the exit code or signal as the reason. */
+	/** Aborted when the process has exited, with the exit code or signal as the reason. */
 	readonly exited: AbortSignal;
 	socket: string;
 	isListening: boolean;
@@ -36,7 +36,7 @@ interface Master {
 
 /**
  * Owns the HAProxy processes of this container, so that they outlive the balancer. The current one belongs to the
- * running balancer. A retired one serves its last routes until a successor has taken its listeners.
+ * running balancer. A retired one serves its last routes until a successor has taken over its listeners.
  */
 export class HaproxyProcesses {
 	readonly #socketPrefix: string;
@@ -50,8 +50,8 @@ export class HaproxyProcesses {
 	}
 
 	/**
-	 * Starts HAProxy, with the listeners of the one that serves now. Resolves when it listens, with a signal that reports
-	 * its exit. Errors: `HAPROXY_EXITED`, `HAPROXY_TIMEOUT`.
+	 * Starts HAProxy, taking over the listeners of the one that is currently serving. Resolves once it is listening, with
+	 * a signal that reports its exit. Errors: `HAPROXY_EXITED`, `HAPROXY_TIMEOUT`.
 	 */
 	async start({ argv: [program = "", ...args], env }: HaproxyCommand, isQuiet: boolean): Promise<AbortSignal> {
 		const { client, system } = this.#dependencies;
@@ -59,14 +59,15 @@ export class HaproxyProcesses {
 
 		const exited = new AbortController();
 		const pid = await system.spawn({ argv: [program, ...takeover, ...args], env }, isQuiet, (reason) =>
-			exited.abort(`HAProxy has exited with ${reason}`),
+			exited.abort(`HAProxy exited with ${reason}`),
 		);
 		const master = { pid, exited: exited.signal, socket: masterSocket, isListening: true };
 		this.#current = master;
 		exited.signal.addEventListener("abort", () => this.#retired.delete(master) && system.remove(master.socket));
 
 		try {
-			// The previous master may still have this socket, and would report the success of its own start.
+			// Match on the PID, because the previous master may still own this socket and would report that its own start
+			// succeeded.
 			await new HaproxyMaster(client, masterSocket).settled({ timeoutMs: startMs, signal: exited.signal, pid });
 		} catch (error) {
 			this.#current = undefined;
@@ -79,8 +80,9 @@ export class HaproxyProcesses {
 	}
 
 	/**
-	 * Called when the balancer has exited. Moves the master's socket, so that the next HAProxy can have its path. It first
-	 * waits for a reload to end, because a master that reloads opens that path again, and ignores signals.
+	 * Retires the current HAProxy after the balancer has exited. Moves the master's socket, so that the next HAProxy can
+	 * use its path. It first waits for any reload to finish, because a reloading master reopens that path and ignores
+	 * signals.
 	 */
 	async retire(): Promise<void> {
 		const { client, system, log } = this.#dependencies;
@@ -91,7 +93,7 @@ export class HaproxyProcesses {
 		this.#retired.add(master);
 		await new HaproxyMaster(client, masterSocket)
 			.settled({ timeoutMs: reloadMs, signal: master.exited })
-			.catch((error: unknown) => log(`failed to wait for the end of HAProxy's reload: ${errorMessage(error)}`));
+			.catch((error: unknown) => log(`failed to wait for HAProxy's reload to finish: ${errorMessage(error)}`));
 		if (master.exited.aborted) return;
 
 		master.socket = `${this.#socketPrefix}-${master.pid}.sock`;
@@ -103,11 +105,11 @@ export class HaproxyProcesses {
 		return [...this.#retired].some(({ isListening }) => isListening);
 	}
 
-	/** Closes the listeners of the retired processes. Open connections continue. */
+	/** Closes the listeners of the retired processes. Open connections are not affected. */
 	async stopListening(): Promise<void> {
 		const { client, system } = this.#dependencies;
 		for (const master of this.#retired) {
-			// The master passes the signal on, and a second one can kill a worker that is exiting.
+			// Signal each master only once. It forwards the signal, and a second one can kill a worker that is exiting.
 			if (!master.isListening) continue;
 			master.isListening = false;
 			system.signal(master.pid, "SIGUSR1");
@@ -116,11 +118,12 @@ export class HaproxyProcesses {
 	}
 
 	/**
-	 * Resolves when no request is in progress; `docker stop -t` sets the limit. After a handover it also waits for TCP
-	 * connections. Without a successor it does not, because the ports are closed in the meantime.
+	 * Resolves when no request is in progress; `docker stop -t` sets the time limit. After a handover it also waits for
+	 * TCP connections. Without a successor it does not, because the ports stay closed while it waits.
 	 */
 	async drain(): Promise<void> {
 		await this.stopListening();
+
 		const { client, system } = this.#dependencies;
 		const { clock } = client;
 		const hasSuccessor = await system.accepts(haproxySocket);

@@ -5,15 +5,20 @@ import { isNotListening } from "../../lib/haproxy/index.ts";
 
 /** Docker needs about this long to start another container. */
 const pollMs = 250;
-/** With thousands of servers, the pause grows so that no more than this is read. */
+/** Limits the read rate. With thousands of servers, the pause between polls grows accordingly. */
 const bytesPerMs = 500;
-/** A lost reply is soon retried, and a busy HAProxy still gets enough time in the end. */
+/**
+ * The timeout starts short so that a lost reply is retried quickly, and grows so that a busy HAProxy eventually gets
+ * enough time.
+ */
 const replyTimeout = { firstMs: 1_000, maxMs: 16_000 };
 /** A reload can cut a connection off, so only repeated failures are logged. */
 const failuresToLog = 3;
 /** The bit of `srv_admin_state` that `state maint` sets. */
 const maintenanceBit = 1;
-/** Follows the ID of the service in the name of a route's server (template/balancer/proxy/backends.ts). */
+/**
+ * Matches the suffix that follows the service ID in the name of a route's server (template/balancer/proxy/backends.ts).
+ */
 const nameEnd = /^(?:\.checked\d*)?\.[0-9a-f]{8}$/;
 
 export interface StaleServersDependencies {
@@ -25,23 +30,23 @@ export interface StaleServersDependencies {
 
 /** An endpoint that has lost its owner. */
 interface Release {
-	/** The IDs of the services that had it. */
+	/** The IDs of the services that used to own the endpoint. */
 	readonly previousIds: Set<string>;
-	/** Whether the balancer knows a new owner, and may have added servers for it. */
+	/** Whether the balancer knows of a new owner, and may have added servers for it. */
 	isHandedOver: boolean;
 	/** Whether HAProxy has confirmed that no stale server is enabled. */
 	wasDisabled: boolean;
 }
 
 /**
- * Keeps the servers at released endpoints disabled. One command is not enough: its reply can be lost, a reload in progress
- * reads a file that still has these servers, and a balancer that lags behind enables them again. So this polls HAProxy
- * for as long as it has endpoints.
+ * Keeps the HAProxy servers at released endpoints disabled. A single command is not enough: its reply can be lost, a
+ * reload in progress reads a file that still lists these servers, and a lagging balancer enables them again. This class
+ * therefore polls HAProxy for as long as there are released endpoints.
  */
 export class StaleServers {
 	readonly #dependencies: StaleServersDependencies;
 	readonly #releases = new Map<string, Release>();
-	/** Set while the loop runs. It ends the pause between two rounds. */
+	/** Set while the loop is running. Aborting it cuts short the pause between two rounds. */
 	#wake: AbortController | undefined;
 
 	constructor(dependencies: StaleServersDependencies) {
@@ -56,7 +61,10 @@ export class StaleServers {
 		else this.#wake.abort();
 	}
 
-	/** From now on, only those servers at the endpoint are stale that are named after another, previous service. */
+	/**
+	 * Records that the endpoint has a new owner. From now on, a server at the endpoint is stale only if it is named after
+	 * a different, previous owner.
+	 */
 	handOver(endpoint: string, serviceId: string): void {
 		const release = this.#releases.get(endpoint);
 		if (release === undefined) return;
@@ -66,7 +74,7 @@ export class StaleServers {
 		if (release.previousIds.size === 0) this.#releases.delete(endpoint);
 	}
 
-	/** Forgets the endpoints for which HAProxy has confirmed the change. Returns whether none is left. */
+	/** Forgets the endpoints whose servers HAProxy has confirmed as disabled. Returns true if no endpoints remain. */
 	forgetDisabled(): boolean {
 		for (const [endpoint, { wasDisabled }] of this.#releases) if (wasDisabled) this.#releases.delete(endpoint);
 		return this.#releases.size === 0;
@@ -85,6 +93,7 @@ export class StaleServers {
 
 		while (this.#releases.size > 0) {
 			if (this.#wake?.signal.aborted !== false) this.#wake = new AbortController();
+
 			let readBytes = 0;
 			try {
 				readBytes = await this.#disable(timeoutMs);
@@ -94,18 +103,23 @@ export class StaleServers {
 				if (!isNotListening(error) && ++failures === failuresToLog)
 					log(`failed to guard HAProxy: ${errorMessage(error)}; retrying`);
 			}
+
 			await pause(Math.max(pollMs, readBytes / bytesPerMs), clock, this.#wake.signal);
 		}
 		this.#wake = undefined;
 	}
 
-	/** Returns the size of HAProxy's list of servers. Errors: `HAPROXY_REFUSED`, and those of `ask`. */
+	/**
+	 * Disables the stale servers, and returns the size of HAProxy's server list in bytes. Errors: `HAPROXY_REFUSED`, and
+	 * those of `ask`.
+	 */
 	async #disable(timeoutMs: number): Promise<number> {
 		const ask = async (command: string, expected: RegExp) => {
 			const reply = await this.#dependencies.ask(command, timeoutMs);
 			if (expected.test(reply)) return reply;
 			throw new DiscoError("HAPROXY_REFUSED", `refused "${command}": ${reply.split("\n")[0]}`);
 		};
+
 		const due = [...this.#releases.values()];
 
 		const state = await ask("show servers state", /^1\n/);

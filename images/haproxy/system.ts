@@ -6,12 +6,15 @@ import { signalGroup, signalProcess } from "../../lib/process/group.ts";
 import { accepts } from "../child.ts";
 import { copyUnlessRoutine } from "../edge-log.ts";
 
-/** The processes and socket files of the operating system, as `HaproxyProcesses` uses them. */
+/** The operations on processes and socket files that `HaproxyProcesses` needs from the operating system. */
 export interface HaproxySystem {
-	/** Starts a master, and returns its pid. `onExit` gets its signal or exit code, after its workers were killed, too. */
+	/**
+	 * Starts a master and returns its PID. `onExit` receives its signal or exit code, after its workers have been killed
+	 * too.
+	 */
 	spawn(command: HaproxyCommand, isQuiet: boolean, onExit: (reason: string) => void): Promise<number>;
 	signal(pid: number, signal: "SIGUSR1" | "SIGKILL"): void;
-	/** Returns whether a process listens at this socket. */
+	/** Returns whether a process is listening on this socket. */
 	accepts(socket: string): Promise<boolean>;
 	/** Does nothing if the socket does not exist. */
 	move(socket: string, to: string): void;
@@ -21,7 +24,7 @@ export interface HaproxySystem {
 export const nodeHaproxySystem: HaproxySystem = {
 	async spawn({ argv: [program = "", ...args], env }, isQuiet, onExit) {
 		const child = spawn(program, args, {
-			// One arena saves memory in Node, but HAProxy's threads would wait for each other.
+			// A single malloc arena saves memory in Node, but would make HAProxy's threads wait for each other.
 			env: { ...env, MALLOC_ARENA_MAX: undefined },
 			stdio: ["ignore", "inherit", isQuiet ? "pipe" : "inherit"],
 			detached: true,

@@ -11,7 +11,7 @@ function maskOf(address: InterfaceAddress): bigint {
 const allOnes = (address: InterfaceAddress) => (1n << BigInt(bitsOf(address))) - 1n;
 const networkOf = (address: InterfaceAddress) => address.value & maskOf(address);
 const lastOf = (address: InterfaceAddress) => networkOf(address) | (allOnes(address) ^ maskOf(address));
-/** Returns whether the network has only one or two addresses. All of them are usable then (RFC 3021). */
+/** Returns whether the network has only one or two addresses, in which case all of them are usable (RFC 3021). */
 const isTiny = (address: InterfaceAddress) => address.prefixLength >= bitsOf(address) - 1;
 
 function textOf(address: InterfaceAddress, value: bigint): string {
@@ -23,7 +23,7 @@ function withPrefix(address: InterfaceAddress, value: bigint): string {
 	return `${textOf(address, value)}${prefixLength === bitsOf(address) ? "" : `/${prefixLength}`}`;
 }
 
-/** Returns the address as a number. Fails for the other IP version, as go-sockaddr does. */
+/** Returns an attribute that formats the address as a number. It fails for the other IP version, as in go-sockaddr. */
 function numberFor(version: 4 | 6, name: string): (address: InterfaceAddress) => string {
 	return (address) => {
 		if (address.version === version) return String(address.value);
@@ -67,8 +67,8 @@ export function compareNetworkSize(one: InterfaceAddress, other: InterfaceAddres
 }
 
 /**
- * Operations of `math`, such as `math "address" "+1"`: they return a neighbour of the address or of its network, or apply a mask
- * to the address. Results beyond the last address wrap around.
+ * The operations of `math`, as in `math "address" "+1"`. They add an offset to the address or to its network, or apply
+ * a mask to the address. Results beyond the last address wrap around.
  */
 export const operations: Readonly<
 	Record<string, (address: InterfaceAddress, by: bigint, isMinus: boolean) => InterfaceAddress>

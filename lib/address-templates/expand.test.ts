@@ -163,7 +163,7 @@ describe("templates in addresses", () => {
 		['{{ GetAllInterfaces | attr "nope" }}', /attribute "nope" is not one of address/],
 		['{{ GetAllInterfaces | offset 99 | attr "address" }}', /greater than the number of addresses, 13/],
 		['{{ GetPrivateIP | attr "address" }}', /not a string/],
-		['{{ GetAllInterfaces | math "address" "1" | attr "address" }}', /write \+N or -N/],
+		['{{ GetAllInterfaces | math "address" "1" | attr "address" }}', /expected \+N or -N/],
 		["{{ GetPrivateIP", /has \{\{ without \}\}/],
 		["{{ GetPrivateIP | }}", /a function is missing/],
 	])("%s is refused", (template, reason) => {

@@ -4,14 +4,15 @@ import { functions, type PipeValue } from "./functions.ts";
 import { type InterfaceAddress, interfaceAddresses } from "./interface-address.ts";
 
 /**
- * Replaces each `{{ ... }}` in a text with information about this machine's addresses. The expressions are pipes of go-sockaddr's
- * functions, such as `{{ GetPrivateInterfaces | include "network" "10.0.0.0/8" | attr "address" }}`. A text without expressions
- * is returned unchanged.
+ * Replaces each `{{ ... }}` in a string with information about this machine's addresses. The expressions are pipelines
+ * of go-sockaddr functions, such as `{{ GetPrivateInterfaces | include "network" "10.0.0.0/8" | attr "address" }}`. A
+ * string without expressions is returned unchanged.
  *
- * Errors name the key: `CONFIG_INVALID` if a template is wrong, and `ADDRESS_NONE` if the resulting text is empty.
+ * Errors, which mention `key`: `CONFIG_INVALID` if a template is invalid, and `ADDRESS_NONE` if the result is empty.
  */
 export function expandAddresses(key: string, text: string, known?: readonly InterfaceAddress[]): string {
 	if (!text.includes("{{")) return text;
+
 	const addresses = known ?? interfaceAddresses();
 	const expanded = text
 		.replaceAll(/\{\{-?((?:"(?:[^"\\]|\\.)*"|`[^`]*`|[^"`])*?)-?\}\}/g, (_, inner: string) => {
@@ -24,6 +25,7 @@ export function expandAddresses(key: string, text: string, known?: readonly Inte
 			}
 		})
 		.trim();
+
 	if (expanded.includes("{{")) throw invalid(`${key}: "${text}" has {{ without }}`);
 	if (expanded === "") {
 		const all = addresses.map((each) => `${each.name} ${attributes["string"]?.(each)}`).join(", ");
@@ -32,16 +34,21 @@ export function expandAddresses(key: string, text: string, known?: readonly Inte
 	return expanded;
 }
 
-/** Evaluates a pipe. The first call receives the machine's addresses, and each further call the result of the previous one. */
+/**
+ * Evaluates a pipeline. The first call receives the machine's addresses, and each later call receives the result of the
+ * previous one.
+ */
 function evaluate(inner: string, addresses: readonly InterfaceAddress[]): PipeValue {
 	let value: PipeValue = addresses;
 	for (const [at, words] of callsOf(inner).entries()) {
 		const [name = "", ...rest] = words;
 		if (name === "." && at === 0 && rest.length === 0) continue;
+
 		const called = Object.hasOwn(functions, name) ? functions[name] : undefined;
 		if (called === undefined) {
 			throw new Error(`unknown function "${name}"; use one of ${Object.keys(functions).join(", ")}`);
 		}
+
 		if (called.isSource === true && at > 0) throw new Error(`${name} must be the first function`);
 		if (called.isSource !== true && at === 0) {
 			throw new Error(`${name} needs addresses; begin with GetAllInterfaces | ${name}`);
@@ -52,22 +59,29 @@ function evaluate(inner: string, addresses: readonly InterfaceAddress[]): PipeVa
 			);
 		}
 		if (typeof value === "string") throw new Error(`${name} needs a list of addresses, not a string`);
+
 		value = called.run(rest, value);
 	}
+
 	return value;
 }
 
-/** Splits a pipe into its calls, and each call into words: strings without their quotes, and all other words as they are. */
+/**
+ * Splits a pipeline into calls, and each call into words. Strings are unquoted, and all other words are kept as they
+ * are.
+ */
 function callsOf(inner: string): string[][] {
 	const calls: string[][] = [[]];
 	const token = /\s*(?:("(?:[^"\\]|\\.)*")|`([^`]*)`|(\|)|([^\s|"`()]+))\s*/y;
+
 	while (token.lastIndex < inner.length) {
 		const match = token.exec(inner);
-		if (match === null) throw new Error("only function calls, strings in quotes and | are supported");
+		if (match === null) throw new Error("only function calls, quoted strings and | are supported");
 		const [, quoted, raw, bar, word] = match;
 		if (bar === undefined) calls.at(-1)?.push(quoted === undefined ? (raw ?? word ?? "") : unquoted(quoted));
 		else calls.push([]);
 	}
+
 	if (calls.some((call) => call.length === 0)) throw new Error("a function is missing");
 	return calls;
 }

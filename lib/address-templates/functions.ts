@@ -2,17 +2,17 @@ import { attributes, compareNetworkSize, operations } from "./attributes.ts";
 import { addressText, type InterfaceAddress } from "./interface-address.ts";
 import { isForwardable, isInAny, rfcNetworks } from "./networks.ts";
 
-/** A value in a pipe: addresses, or at the end also a text. */
+/** A value in a pipeline: a list of addresses or, at the end, possibly a string. */
 export type PipeValue = readonly InterfaceAddress[] | string;
 
 /**
- * A function of the template language. Its words come first, the input from the pipe last. It fails with an `Error` that says
- * what is wrong and what would be right.
+ * A function in the template language. It receives its arguments first and the piped input last. On bad input it throws
+ * an `Error` that says what is wrong and what was expected.
  */
 export interface TemplateFunction {
-	/** Number of words that it expects, without the input from the pipe. */
+	/** Number of arguments that it expects, not counting the piped input. */
 	readonly words: number;
-	/** Set if the function starts with the machine's addresses; other functions use the input from the pipe. */
+	/** Set if the function starts a pipeline with the machine's addresses. Other functions use the piped input. */
 	readonly isSource?: true;
 	readonly run: (words: readonly string[], addresses: readonly InterfaceAddress[]) => PipeValue;
 }
@@ -52,16 +52,16 @@ const flags: Readonly<Record<string, (address: InterfaceAddress) => boolean>> = 
 const interfaceFlags = new Set(["broadcast", "down", "loopback", "multicast", "point-to-point", "up"]);
 
 /**
- * Returns a filter for flags. Flags of the interface must all be set; of the other flags one is enough. This is the result of
- * go-sockaddr's bit mask.
+ * Returns a filter for flags. An address matches if it has all of the given interface flags, or any one of the other
+ * flags. This mirrors the effect of go-sockaddr's bit mask.
  */
 function chooseByFlags(word: string): (address: InterfaceAddress) => boolean {
 	const named = word.split("|").map((name) => ({ name: name.trim().toLowerCase(), has: oneOf(flags, name, "flag") }));
-	const ofInterface = named.filter(({ name }) => interfaceFlags.has(name));
-	const ofAddress = named.filter(({ name }) => !interfaceFlags.has(name));
+	const forInterface = named.filter(({ name }) => interfaceFlags.has(name));
+	const forAddress = named.filter(({ name }) => !interfaceFlags.has(name));
 	return (address) =>
-		(ofInterface.length > 0 && ofInterface.every(({ has }) => has(address))) ||
-		ofAddress.some(({ has }) => has(address));
+		(forInterface.length > 0 && forInterface.every(({ has }) => has(address))) ||
+		forAddress.some(({ has }) => has(address));
 }
 
 const choices: Readonly<Record<string, Choose>> = {
@@ -112,13 +112,17 @@ const comparisons: Readonly<Record<string, Compare>> = {
 	type: (one, other) => one.version - other.version,
 };
 
-/** Sorts by `default,-type,+size`. The first criterion in which two addresses differ decides. */
+/**
+ * Sorts by a list of criteria such as `default,-type,+size`. The first criterion on which two addresses differ decides
+ * their order.
+ */
 function sorted(word: string, addresses: readonly InterfaceAddress[]): InterfaceAddress[] {
 	const clauses = word.split(",").map((clause): Compare => {
 		const [, sign, name = ""] = /^\s*([+-]?)(.*?)\s*$/.exec(clause) ?? [];
 		const compare = oneOf(comparisons, name, "order");
 		return sign === "-" ? (one, other) => -compare(one, other) : compare;
 	});
+
 	return [...addresses].sort((one, other) => {
 		for (const compare of clauses) {
 			const result = compare(one, other);
@@ -139,8 +143,8 @@ function filtered(
 }
 
 /**
- * Returns addresses that routers forward, of interfaces that are up, and either only private ones (RFC 6890) or only others. The
- * interface with the default route comes first.
+ * Returns the forwardable addresses of interfaces that are up: either the private ones (RFC 6890) or the public ones.
+ * The interface with the default route comes first.
  */
 function forwardable(addresses: readonly InterfaceAddress[], wantsPrivate: boolean): InterfaceAddress[] {
 	const usable = addresses.filter((address) => isForwardable(address) && address.flags.includes("up"));
@@ -202,11 +206,11 @@ export const functions: Readonly<Record<string, TemplateFunction>> = {
 		run([name = "", by = ""], addresses) {
 			const operation = oneOf(operations, name, "operation");
 			const [, sign = "", digits] = /^([+-]?)(\d{1,39})$/.exec(by) ?? [];
-			if (digits === undefined || (sign === "") !== (name.toLowerCase() === "mask")) {
-				throw new Error(
-					`math "${name}" "${by}": write ${name.toLowerCase() === "mask" ? "a length such as 24" : "+N or -N"}`,
-				);
+			const isMask = name.toLowerCase() === "mask";
+			if (digits === undefined || (sign === "") !== isMask) {
+				throw new Error(`math "${name}" "${by}": expected ${isMask ? "a length such as 24" : "+N or -N"}`);
 			}
+
 			return addresses.map((address) => operation(address, BigInt(digits), sign === "-"));
 		},
 	},

@@ -1,4 +1,4 @@
-/** Evaluates expressions about the machine's addresses in the language of go-sockaddr: `{{ GetInterfaceIP "eth0" }}`. */
+/** Evaluates go-sockaddr templates over the machine's addresses, such as `{{ GetInterfaceIP "eth0" }}`. */
 export { attributes } from "./attributes.ts";
 export { expandAddresses } from "./expand.ts";
 export { functions as addressFunctions, type PipeValue } from "./functions.ts";

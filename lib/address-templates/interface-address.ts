@@ -3,7 +3,7 @@ import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
 import { formatIpAddress, parseIpAddress } from "../net/ip-address.ts";
 
-/** One address of one interface of this machine. */
+/** An address on one of this machine's network interfaces. */
 export interface InterfaceAddress {
 	readonly name: string;
 	readonly version: 4 | 6;
@@ -16,7 +16,7 @@ export interface InterfaceAddress {
 	readonly isDefault: boolean;
 }
 
-/** Flags of netdevice(7) that templates can name. */
+/** The netdevice(7) flags that templates can refer to. */
 const flagBits: readonly (readonly [string, number])[] = [
 	["up", 0x1],
 	["broadcast", 0x2],
@@ -29,7 +29,10 @@ const flagBits: readonly (readonly [string, number])[] = [
 const bitsOfLoopback = 0x9;
 const bitsOfUsual = 0x1003;
 
-/** Index of an interface that is not in /sys, as in some network namespaces. These keep Node's order, which is also the kernel's. */
+/**
+ * The sort index for interfaces that are missing from /sys, as in some network namespaces. They keep Node's order,
+ * which is also the kernel's.
+ */
 const lastIndex = Number.MAX_SAFE_INTEGER;
 
 /** Returns every address of every interface that is up, in the kernel's order of interfaces. */
@@ -45,6 +48,7 @@ export function interfaceAddresses(): InterfaceAddress[] {
 				.filter(([, bit]) => (bits & bit) !== 0)
 				.map(([flag]) => flag)
 				.concat("running");
+
 			return entries.map((entry) => {
 				const prefixLength = Number(entry.cidr?.split("/")[1] ?? (entry.family === "IPv4" ? 32 : 128));
 				return { ...addressOf(entry.address, prefixLength), name, flags, isDefault: name === defaultName };
@@ -52,7 +56,7 @@ export function interfaceAddresses(): InterfaceAddress[] {
 		});
 }
 
-/** Returns an address without an interface, for example from `10.0.0.0` and 8. */
+/** Parses an address that has no interface, for example from `10.0.0.0` and 8. */
 export function addressOf(
 	text: string,
 	prefixLength: number,
@@ -72,7 +76,7 @@ function defaultInterface(): string {
 	return process.platform === "darwin" ? defaultOfMac(macRoute()) : defaultOfLinux(readOrEmpty("/proc/net/route"));
 }
 
-/** Returns the interface of the first default route in /proc/net/route (proc(5)): its destination is 0. */
+/** Returns the interface of the first default route (destination 0) in /proc/net/route; see proc(5). */
 function defaultOfLinux(routes: string): string {
 	for (const line of routes.split("\n").slice(1)) {
 		const [name = "", destination, , flags] = line.split("\t");
@@ -82,7 +86,7 @@ function defaultOfLinux(routes: string): string {
 	return "";
 }
 
-/** Returns the interface in the output of `route -n get default`, which has a line `interface: en0`. */
+/** Returns the interface from the output of `route -n get default`, which has a line such as `interface: en0`. */
 export function defaultOfMac(output: string): string {
 	return /^\s*interface:\s*(\S+)/m.exec(output)?.[1] ?? "";
 }

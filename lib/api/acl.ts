@@ -3,16 +3,16 @@ export interface AclPolicy {
 	readonly ID: string;
 	readonly Name: string;
 	readonly Description: string;
-	/** HCL or JSON; absent from lists. */
+	/** HCL or JSON. Omitted in list responses. */
 	readonly Rules?: string;
-	/** The datacenters in which the policy applies; null or missing: all. */
+	/** The datacenters in which the policy applies. Null or missing means all of them. */
 	readonly Datacenters?: readonly string[] | null;
 	readonly Hash: string;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;
 }
 
-/** Refers to a policy or role. One field is enough in requests; answers have both. */
+/** Refers to a policy or role. Requests need only one of the fields; responses have both. */
 export interface AclLink {
 	readonly ID?: string;
 	readonly Name?: string;
@@ -30,7 +30,7 @@ export interface AclNodeIdentity {
 	readonly Datacenter: string;
 }
 
-/** Refers to rules that are built in, such as `builtin/dns`. Consul has them since 1.17. */
+/** Refers to a built-in set of rules, such as `builtin/dns`. Available in Consul since 1.17. */
 export interface AclTemplatedPolicyLink {
 	readonly TemplateName: string;
 	readonly TemplateVariables?: AclTemplateVariables;
@@ -72,15 +72,15 @@ export interface AclRole extends AclGrants {
 }
 
 export interface AclToken extends AclGrants {
-	/** Its public name. */
+	/** The token's public ID. */
 	readonly AccessorID: string;
 	/** The secret that requests send. */
 	readonly SecretID: string;
-	/** Consul has it since 1.22. */
+	/** Available in Consul since 1.22. */
 	readonly Name?: string;
 	readonly Description: string;
 	readonly Roles?: readonly AclLink[];
-	/** Valid only in this datacenter. */
+	/** Whether the token is valid only in this datacenter. */
 	readonly Local: boolean;
 	/** The auth method that created the token. */
 	readonly AuthMethod?: string;
@@ -90,7 +90,7 @@ export interface AclToken extends AclGrants {
 	readonly Hash: string;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;
-	/** Only in answers to `expanded`. */
+	/** Present only if the request specified `expanded`. */
 	readonly ExpandedPolicies?: readonly AclPolicy[];
 	readonly ExpandedRoles?: readonly AclRole[];
 	readonly AgentACLDefaultPolicy?: string;
@@ -98,7 +98,7 @@ export interface AclToken extends AclGrants {
 	readonly ResolvedByAgent?: string;
 }
 
-/** Lets callers log in with credentials of another system. */
+/** Lets callers log in with credentials from another system. */
 export interface AclAuthMethod {
 	readonly Name: string;
 	/** `jwt`, `oidc`, `kubernetes` or `aws-iam`. */
@@ -108,7 +108,7 @@ export interface AclAuthMethod {
 	/** A Go duration. */
 	readonly MaxTokenTTL?: string;
 	readonly TokenLocality?: "local" | "global";
-	/** Settings of the type; missing in lists. */
+	/** Settings specific to the type. Omitted in list responses. */
 	readonly Config?: Readonly<Record<string, unknown>>;
 	readonly CreateIndex: number;
 	readonly ModifyIndex: number;
@@ -119,7 +119,7 @@ export interface AclBindingRule {
 	readonly ID: string;
 	readonly Description: string;
 	readonly AuthMethod: string;
-	/** An expression over the caller's attributes; empty: all callers. */
+	/** An expression over the caller's attributes. An empty expression matches all callers. */
 	readonly Selector: string;
 	readonly BindType: "service" | "role" | "node" | "policy" | "templated-policy";
 	/** Can contain `${...}` with the caller's attributes. */
@@ -130,7 +130,7 @@ export interface AclBindingRule {
 	readonly ModifyIndex: number;
 }
 
-/** Times are RFC 3339; the year 1 means never. */
+/** The status of ACL replication. Times are in RFC 3339 format; the year 1 means never. */
 export interface AclReplication {
 	readonly Enabled: boolean;
 	readonly Running: boolean;
@@ -157,38 +157,38 @@ export interface AclAuthorization extends AclAuthorizationRequest {
 	readonly Allow: boolean;
 }
 
-/** The permissions that a token used without a rule, and for which its policies still have none. */
+/** The permissions that a token has used without a matching rule, and that its policies still do not grant. */
 export interface AclTokenUses {
 	readonly AccessorID: string;
-	/** The machine whose programs sent the requests. Recorded only in the stage `counted` of `disco cluster secure`. */
+	/** The machine whose programs sent the requests. Recorded only in the `counted` stage of `disco cluster secure`. */
 	readonly Address?: string;
 	readonly Uses: readonly {
 		/** Such as `key:write`. */
 		readonly Permission: string;
 		readonly Names: readonly string[];
-		/** Whether there were more names. These are the latest ones. */
+		/** Whether more names were used than are listed. `Names` holds the most recent ones. */
 		readonly HasMore: boolean;
 		/** Seconds since the last use of each name, in the order of `Names`. */
 		readonly SecondsAgo: readonly number[];
 	}[];
 }
 
-/** A rule of a policy, with its place. */
+/** A rule, with the policy and line in which it appears. */
 export interface AclExplainedRule {
 	readonly Policy: string;
 	readonly Line: number;
-	/** The rule as a policy would contain it. */
+	/** The rule as it would be written in a policy. */
 	readonly Text: string;
 }
 
-/** A permission that a request needs, and the reasons why a token has it or not. */
+/** A permission that a request needs, and why a token does or does not have it. */
 export interface AclExplainedNeed {
 	/** Such as `key:write`. */
 	readonly Permission: string;
 	/** The key, service or node; empty for a resource without names. */
 	readonly Name: string;
 	readonly Allowed: boolean;
-	/** The rule that decided; null if the default policy did. */
+	/** The rule that decided, or null if the default policy did. */
 	readonly Rule: AclExplainedRule | null;
 	/** Rules that match as well but do not apply, with the reason. */
 	readonly Overruled: readonly (AclExplainedRule & { readonly Reason: string })[];
@@ -196,11 +196,11 @@ export interface AclExplainedNeed {
 	readonly Blocking: readonly AclExplainedRule[];
 	/** The rules that would allow it, one per line. */
 	readonly Missing: string;
-	/** A rule for one name that was probably meant for a prefix. */
+	/** An exact-match rule that was probably meant to be a prefix rule. */
 	readonly TooNarrow: AclExplainedRule | null;
 }
 
-/** Entries of an answer that the token may or may not see. */
+/** How many entries of a response the token may and may not see. */
 export interface AclExplainedList {
 	readonly Permission: string;
 	readonly Shown: number;
@@ -209,7 +209,7 @@ export interface AclExplainedList {
 	readonly HiddenNames?: readonly string[];
 }
 
-/** Why a token may send a request, or may not. */
+/** Explains why a token may or may not send a request. */
 export interface AclExplanation {
 	readonly Allowed: boolean;
 	/** The smallest policy that would allow everything. */
@@ -217,25 +217,28 @@ export interface AclExplanation {
 	/** The decision if no rule matches: `allow` or `deny`. */
 	readonly DefaultPolicy: string;
 	readonly Needs: readonly AclExplainedNeed[];
-	/** Absent if the question was about permissions, or if no server answered it. */
+	/** Absent if permissions were explained rather than a request, or if no server handled the call. */
 	readonly Lists?: readonly AclExplainedList[];
-	/** Set for a request without a token: the answer has only the first refusal, and does not say whether entries are hidden. */
+	/**
+	 * Set for a request without a token. The explanation then includes only the first denial, and does not reveal whether
+	 * entries are hidden.
+	 */
 	readonly Partial?: boolean;
-	/** The error that the request would fail with for another reason than a missing permission. */
+	/** The error that the request would fail with for a reason other than a missing permission. */
 	readonly OtherError?: string;
 	/** The token that was explained. */
 	readonly Token?: { readonly AccessorID: string; readonly Description: string };
 }
 
-/** A request to explain, or permissions. */
+/** Specifies what to explain: either a request or a list of permissions. */
 export interface AclExplainRequest {
-	/** Accessor ID of the token to explain (default: the one of this call). */
+	/** Accessor ID of the token to explain (default: the token of this call). */
 	readonly AccessorID?: string;
-	/** Such as `PUT`, together with `Path`. */
+	/** An HTTP method such as `PUT`, used together with `Path`. */
 	readonly Method?: string;
 	/** Path and query, such as `/v1/kv/app/color`. */
 	readonly Path?: string;
 	readonly Body?: string;
-	/** Explained if there is no `Path`. */
+	/** The permissions to explain if `Path` is not set. */
 	readonly Permissions?: readonly { readonly Permission: string; readonly Name?: string }[];
 }

@@ -1,20 +1,24 @@
-/** The gossip tag in which a server describes its scheduled backups, so that every agent knows them without a request or a token. */
+/**
+ * The gossip tag in which a server describes its scheduled backups, so that every agent knows about them without
+ * needing a request or a token.
+ */
 export const backupTag = "disco_backup";
 
-/** The scheduled backups of one server. Times are whole seconds. */
+/** The state of one server's scheduled backups. Times are rounded to whole seconds. */
 export interface BackupState {
 	readonly intervalMs: number;
-	/** Time of its newest good backup; 0 if it has none. */
+	/** Time of the server's newest good backup, or 0 if it has none. */
 	readonly newestMs: number;
-	/** The step that failed in its last attempt as the leader. */
+	/** The step that failed in the server's last attempt as leader. */
 	readonly failed: "" | "save" | "command";
 }
 
+/** Encodes the state as the value of the gossip tag. */
 export function backupTagOf({ intervalMs, newestMs, failed }: BackupState): string {
 	return `${Math.ceil(intervalMs / 1000)},${Math.floor(newestMs / 1000)},${failed}`;
 }
 
-/** Returns undefined for a member that makes no backups. */
+/** Decodes the state from a member's tags. Returns undefined if the member does not make backups. */
 export function backupStateOf(tags: Readonly<Record<string, string>>): BackupState | undefined {
 	const [, interval, newest, failed] = /^(\d{1,12}),(\d{1,12}),(\w*)/.exec(tags[backupTag] ?? "") ?? [];
 	if (failed === undefined) return undefined;
@@ -25,7 +29,10 @@ export function backupStateOf(tags: Readonly<Record<string, string>>): BackupSta
 	};
 }
 
-/** Returns whether a backup has a time that cannot be right, so that it must not delay the next one or count as recent. */
+/**
+ * Returns whether a backup's timestamp is implausibly far in the future. Such a backup must not delay the next one or
+ * count as recent.
+ */
 export function isFromFuture(timeMs: number, nowMs: number): boolean {
 	return timeMs > nowMs + 600_000;
 }

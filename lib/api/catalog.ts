@@ -31,7 +31,7 @@ interface MeshFields {
 	readonly Connect?: Readonly<Record<string, unknown>>;
 }
 
-/** A node in `/v1/catalog/nodes` and in health answers. */
+/** A node in `/v1/catalog/nodes` and in health responses. */
 export interface NodeRecord {
 	readonly ID: string;
 	readonly Node: string;
@@ -44,7 +44,7 @@ export interface NodeRecord {
 	readonly ModifyIndex: number;
 }
 
-/** A service instance inside health answers and `/v1/catalog/node`. */
+/** A service instance in health responses and `/v1/catalog/node`. */
 export interface ServiceRecord extends MeshFields {
 	readonly ID: string;
 	readonly Service: string;
@@ -71,7 +71,7 @@ export interface CheckDefinition {
 	readonly [field: string]: unknown;
 }
 
-/** A check in answers of the health and catalog endpoints. */
+/** A check in the responses of the health and catalog endpoints. */
 export interface HealthCheck {
 	readonly Node: string;
 	readonly CheckID: string;
@@ -79,7 +79,7 @@ export interface HealthCheck {
 	readonly Status: CheckStatus;
 	readonly Notes: string;
 	readonly Output: string;
-	/** Empty for a check of the node. */
+	/** Empty for a node check. */
 	readonly ServiceID: string;
 	readonly ServiceName: string;
 	readonly ServiceTags: readonly string[];

@@ -1,26 +1,26 @@
-/** A field of a check's registration. */
+/** A field in a check registration. */
 interface CheckOption {
 	readonly type: keyof OptionTypes;
-	/** The key in configuration files. Without one, files cannot set the option. */
+	/** The key in configuration files. An option without a key cannot be set in a file. */
 	readonly key?: string;
-	/** Whether the HTTP API accepts the key, too. Consul accepts some of them. */
+	/** Whether the HTTP API also accepts the configuration key, as Consul does for some options. */
 	readonly isKeyInApi?: true;
 }
 
-/** The values of the options in JSON. Durations are text in Go's format (`10s`). */
+/** The JSON type of each kind of option. Durations are strings in Go's format (`10s`). */
 interface OptionTypes {
 	readonly text: string;
 	readonly boolean: boolean;
 	readonly integer: number;
 	readonly duration: string;
 	readonly texts: readonly string[];
-	/** Values by the name of an HTTP header. */
+	/** HTTP header values, by header name. */
 	readonly header: Readonly<Record<string, readonly string[]>>;
 }
 
 /**
- * Everything that the registration of a check can contain, by the name in the HTTP API. The parser of the API, the OpenAPI document, the
- * keys of configuration files and the client's types follow from this table.
+ * Every option that a check registration can contain, by its name in the HTTP API. The API parser, the OpenAPI
+ * document, the configuration file keys and the client's types are all derived from this table.
  */
 export const checkOptions = {
 	ID: { type: "text" },
@@ -28,7 +28,7 @@ export const checkOptions = {
 	Name: { type: "text", key: "name" },
 	Notes: { type: "text", key: "notes" },
 	ServiceID: { type: "text", key: "service_id", isKeyInApi: true },
-	/** Token to write the check to the catalog with. It is never returned. */
+	/** The token with which the check is written to the catalog. It is never returned. */
 	Token: { type: "text", key: "token" },
 	/** Status before the first result. */
 	Status: { type: "text", key: "status" },
@@ -52,7 +52,7 @@ export const checkOptions = {
 	Args: { type: "texts", key: "args" },
 	/** Older name of `Args`. */
 	ScriptArgs: { type: "texts", key: "script_args", isKeyInApi: true },
-	/** A command for a shell, as in files from before Consul 1.0. */
+	/** A shell command, as in configuration files from before Consul 1.0. */
 	Script: { type: "text", key: "script" },
 	DockerContainerID: { type: "text", key: "docker_container_id", isKeyInApi: true },
 	Shell: { type: "text", key: "shell" },
@@ -74,5 +74,5 @@ export const checkOptions = {
 
 type Options = typeof checkOptions;
 
-/** The given options of a check, with the names and values of the HTTP API. */
+/** The options that are set on a check, with the names and value types of the HTTP API. */
 export type CheckOptions = { readonly [Name in keyof Options]?: OptionTypes[Options[Name]["type"]] };

@@ -49,11 +49,11 @@ it("the old container continues if the new one has a wrong option, cannot start 
 	await machine.docker("rename", "disco", "disco-old");
 	await withoutFailedRequest(machine, site, async () => {
 		await machine.start(["-frob"]);
-		await logged(machine, "disco", "failed to take over: the agent refuses its options");
+		await logged(machine, "disco", "failed to take over: the agent rejected its options");
 		await machine.docker("rm", "-f", "disco");
 
 		await machine.start(["-http-port=80"]);
-		await logged(machine, "disco", "failed to take over: the agent has ended", 2);
+		await logged(machine, "disco", "failed to take over: the agent exited", 2);
 		await logged(machine, "disco-old", serving, 2);
 		expect((await machine.logs()).match(/taking over/g)).toHaveLength(1);
 		await machine.docker("rm", "-f", "disco");

@@ -89,7 +89,7 @@ it("follows containers that exchange their addresses while the agent hangs, and 
 	try {
 		const checked = health();
 		await swap();
-		expect([await visit(), await checked]).toEqual([shop, "1 the agent does not answer at 127.0.0.1:8500"]);
+		expect([await visit(), await checked]).toEqual([shop, "1 the agent is not responding at 127.0.0.1:8500"]);
 	} finally {
 		process.kill(agent, "SIGKILL");
 	}
@@ -127,7 +127,7 @@ it("is unhealthy while another program has port 80", async () => {
 		await once(other.listen(80, "0.0.0.0"), "listening");
 		return true;
 	});
-	expect(await health()).toMatch(/^1 .*HAProxy does not listen/s);
+	expect(await health()).toMatch(/^1 .*HAProxy is not listening/s);
 	other.close();
 	await eventually("the shop is back", async () => (await visit()) === shop, 60_000);
 }, 180_000);

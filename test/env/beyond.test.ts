@@ -114,7 +114,7 @@ describe("functions that only disco-env has", () => {
 			await agent.client.kv.put("app/A", value);
 			await eventually(value, () => existsSync(out) && expected.test(readFileSync(out, "utf8")));
 		}
-		await eventually("the report", () => program.output().includes("on-change command ended with 1"));
+		await eventually("the report", () => program.output().includes("on-change command exited with 1"));
 		expect(events().map((event) => [event.what, event.pid])).toEqual([["start", pid]]);
 	});
 
@@ -231,7 +231,7 @@ describe("functions that only disco-env has", () => {
 		writeFileSync(config, 'exec { reload_signal = "SIGHUP" }\nprefix { format = "x" }');
 
 		const { stderr } = await once(["-once", "-config", config, "-prefix", "app", "-exec", "true", "lost"]);
-		expect(stderr).toMatch(/put quotes around.*exec.reload_signal has no effect.*without a path/s);
+		expect(stderr).toMatch(/quote the whole command.*exec.reload_signal has no effect.*without a path/s);
 	});
 
 	test("prints the variables once in one format, without a command", async () => {
@@ -346,7 +346,7 @@ describe("functions that only disco-env has", () => {
 		const before = events().length;
 		await agent.client.kv.put("app/HEALTH", "500");
 		await eventually("all others refuse", () => {
-			const refusing = fleet.filter((one) => /not restarted, because other programs/.test(one.output()));
+			const refusing = fleet.filter((one) => /not restarted because other programs/.test(one.output()));
 			return refusing.length === count - 1;
 		});
 		expect(fleet.filter((one) => /not ready after the restart/.test(one.output()))).toHaveLength(1);

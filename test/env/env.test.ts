@@ -242,7 +242,12 @@ describe("disco-env", () => {
 		],
 		["no command", ["-prefix", "app"], 15, /^disco-env: no command to run: .*\n$/],
 		["nothing to read", ["env"], 15, /^disco-env: nothing to read: .*\n$/],
-		["a missing file", ["-config", "/no/such", "env"], 15, /^disco-env: configuration \/no\/such: no such file\n$/],
+		[
+			"a missing file",
+			["-config", "/no/such", "env"],
+			15,
+			/^disco-env: cannot read configuration \/no\/such: no such file\n$/,
+		],
 		[
 			"no such command",
 			["-prefix", "app", "no-such-command"],
