@@ -1,13 +1,13 @@
-// Writes the table of allowed imports into ARCHITECTURE.md: node scripts/import-table.mjs
+// Writes the table of allowed imports into the manual: npm run generate -- imports
 import { readFileSync, writeFileSync } from "node:fs";
 import rules from "./import-rules.cjs";
 
-const document = "ARCHITECTURE.md";
+const document = "docs/internals/imports.md";
 const text = readFileSync(document, "utf8");
-const heading = "| folder | may import |\n|---|---|\n";
+const heading = "| directory | may import |\n|---|---|\n";
 
-/** Describes patterns in words, and returns folders unchanged. */
-const shown = (name) => (name.includes("(?!") ? "every `agent` folder except `sim`" : `\`${name}\``);
+/** Describes patterns in words, and returns directories unchanged. */
+const shown = (name) => (name.includes("(?!") ? "every `agent` directory except `sim`" : `\`${name}\``);
 const table = Object.entries(rules).map(
 	([folder, allowed]) => `| \`${folder}\` | ${allowed.map(shown).join(", ") || "nothing"} |\n`,
 );
@@ -17,7 +17,7 @@ const end = text.indexOf("\n\n", start) + 1;
 if (start < heading.length) throw new Error(`${document} has no table of imports`);
 const changed = text.slice(0, start) + table.join("") + text.slice(end);
 if (process.argv.includes("--check") && changed !== text) {
-	process.stderr.write(`the table of imports in ${document} is outdated: run node scripts/import-table.mjs\n`);
+	process.stderr.write(`the table of imports in ${document} is outdated: run npm run generate -- imports\n`);
 	process.exit(1);
 }
 if (changed !== text) writeFileSync(document, changed);
