@@ -3,12 +3,12 @@
  * Prints medians (min-max), the ratio of each pair, and the processor time that all four agents need for one answer, which is
  * more reliable on a busy machine.
  *
- *   npm run bench:cluster               all;  BENCH_ROUNDS=5 BENCH_SECONDS=3
- *   npm run bench:cluster -- elections  how long writes through the client agent fail after kill -9 of the leader, with the
+ *   npm run bench -- cluster               all;  BENCH_ROUNDS=5 BENCH_SECONDS=3
+ *   npm run bench -- cluster elections  how long writes through the client agent fail after kill -9 of the leader, with the
  *                                       default raft_multiplier (5) and with 1
- *   npm run bench:cluster -- engines    servers with Raft next to servers whose log is in etcd (-engine)
- *   npm run bench:cluster -- catch-up   how a follower that missed BENCH_ENTRIES=300000 catches up, and how that affects writes
- *   npm run bench:cluster -- recovery   how soon a server answers that must apply 100,000 entries (also Consul) or 1,000,000
+ *   npm run bench -- cluster engines    servers with Raft next to servers whose log is in etcd (-engine)
+ *   npm run bench -- cluster catch-up   how a follower that missed BENCH_ENTRIES=300000 catches up, and how that affects writes
+ *   npm run bench -- cluster recovery   how soon a server answers that must apply 100,000 entries (also Consul) or 1,000,000
  */
 import { catchUp } from "./catch-up.ts";
 import { type Cluster, row, startCluster } from "./cluster-processes.ts";

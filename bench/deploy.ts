@@ -1,7 +1,7 @@
 /**
  * Compares `disco deploy` with `docker compose up -d` under 100 POSTs a second. Needs root, `npm run tools` and a build.
  *
- *   npm run bench:deploy [-- one three bad compose]
+ *   npm run bench -- deploy [-- one three bad compose]
  */
 import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";

@@ -2,7 +2,7 @@
  * Compares disco's balancer with Traefik and Caddy, in the network namespace of a private Docker engine. disco and Traefik follow the same
  * containers at the same time, and Traefik repeats failed requests. Needs root, wrk, and `traefik` and `caddy` from conda-forge on the PATH.
  *
- *   npm run bench:edge [-- starts replacements throughput posts ports memory many]
+ *   npm run bench -- edge [-- starts replacements throughput posts ports memory many]
  */
 import { once } from "node:events";
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -2,7 +2,7 @@
  * Compares the time from the start of disco-env until its child runs with that of a minimal script that uses node:http and
  * spawn, in turns. Then measures the time from a change of a key until the child has restarted. It only prints the results.
  *
- *   npm run bench:env            BENCH_ROUNDS=15
+ *   npm run bench -- env            BENCH_ROUNDS=15
  */
 import { spawn, spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -2,7 +2,7 @@
  * Compares the log in etcd with disco's own Raft on this machine: three members of etcd and three servers, next to three servers with Raft.
  * Prints medians of several rounds that alternate, and the processor time of this process, in which all servers of disco run.
  *
- *   npm run bench:etcd      BENCH_ROUNDS=5 BENCH_SECONDS=3
+ *   npm run bench -- etcd      BENCH_ROUNDS=5 BENCH_SECONDS=3
  */
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";

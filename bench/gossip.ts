@@ -4,8 +4,8 @@
  * while 100 events are sent. The other members are in one process (gossip-others.ts). Needs `serf` (scripts/test-tools.sh) and a
  * built dist/.
  *
- *   npm run bench:gossip               all;  BENCH_SECONDS=60
- *   npm run bench:gossip -- 100        one size
+ *   npm run bench -- gossip               all;  BENCH_SECONDS=60
+ *   npm run bench -- gossip 100        one size
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";

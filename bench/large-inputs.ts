@@ -1,6 +1,6 @@
 /**
  * Sends the largest inputs that a server accepts to disco and to Consul, and prints the longest time that a small request needed meanwhile:
- * `npm run bench:large-inputs`.
+ * `npm run bench -- large-inputs`.
  */
 import { randomUUID } from "node:crypto";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";

@@ -1,7 +1,7 @@
 /**
  * Measures three machines with disco-edge, each with its own Docker engine. Traefik runs on one of them. Needs root, wrk and `npm run tools`.
  *
- *   npm run bench:machines [-- throughput starts replacements power]
+ *   npm run bench -- machines [-- throughput starts replacements power]
  */
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";

@@ -3,19 +3,19 @@
  * so that changes of the machine's speed affect both equally. A run ends after about 8 minutes and keeps its figures. The next run continues
  * with the rows that are missing. Nothing fails because of a time.
  *
- *   npm run bench                     measure what is missing, and print the tables
- *   npm run bench -- server client    measure the first table again: different requests at a server and through a client agent
- *   npm run bench -- large            measure the second table again: 500,000 keys and 100,000 instances
- *   npm run bench -- large-key        measure one of its rows again; also `large-health`, `server-key` and so on
- *   npm run bench -- kv-get dns-a     measure these rows again; `kv-get` stands for `kv-get-1`, `kv-get-16` and `kv-get-64`
- *   npm run bench -- new              forget all figures and begin again
- *   npm run bench -- write            replace each table in docs/reference/benchmarks.md of which every row is measured
+ *   npm run bench -- agent                     measure what is missing, and print the tables
+ *   npm run bench -- agent server client    measure the first table again: different requests at a server and through a client agent
+ *   npm run bench -- agent large            measure the second table again: 500,000 keys and 100,000 instances
+ *   npm run bench -- agent large-key        measure one of its rows again; also `large-health`, `server-key` and so on
+ *   npm run bench -- agent kv-get dns-a     measure these rows again; `kv-get` stands for `kv-get-1`, `kv-get-16` and `kv-get-64`
+ *   npm run bench -- agent new              forget all figures and begin again
+ *   npm run bench -- agent write            replace each table in docs/reference/benchmarks.md of which every row is measured
  *
  * Three measurements are not part of the tables:
  *
- *   npm run bench -- scaling          only disco, with 1,000,000 keys and 100,000 instances
- *   npm run bench -- dns-details      DNS compared with an empty UDP echo, 5,000 instances, TCP, under HTTP load
- *   npm run bench -- docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root and dockerd)
+ *   npm run bench -- agent scaling          only disco, with 1,000,000 keys and 100,000 instances
+ *   npm run bench -- agent dns-details      DNS compared with an empty UDP echo, 5,000 instances, TCP, under HTTP load
+ *   npm run bench -- agent docker-path      from docker start to the replaced haproxy.cfg, step by step (needs root and dockerd)
  *
  * BENCH_ROUNDS (3; tripled in the first two tables) and BENCH_SECONDS (2) change the length, BENCH_MINUTES (8) the end of a run, BENCH_CORES (all; also 1 and 2) the numbers of cores,
  * and BENCH_RESULTS (.disco/bench-table.json) the file with the figures.
@@ -82,7 +82,7 @@ if (words.length === 0 || chosen.length > 0) {
 		const shown = rowsOf(own).filter((row) => chosen.length === 0 || chosen.includes(row));
 		if (shown.length > 0) console.log(`${name}\n\n${format(shown)}`);
 	}
-	if (left > 0) console.log(`${left} measurements are missing; run \`npm run bench\` to continue.`);
+	if (left > 0) console.log(`${left} measurements are missing; run \`npm run bench -- agent\` to continue.`);
 }
 if (words.includes("write")) writeTables();
 process.exit();

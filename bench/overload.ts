@@ -2,8 +2,8 @@
  * Sends ten times more than a server can answer, and prints what a modest client and the cluster notice: three servers and a client agent in a
  * network namespace of their own (needs root, wrk and dnsperf). Each load ends by itself.
  *
- *   npm run bench:overload               all loads; BENCH_SECONDS=10 is the length of each
- *   npm run bench:overload -- dns put    only these
+ *   npm run bench -- overload               all loads; BENCH_SECONDS=10 is the length of each
+ *   npm run bench -- overload dns put    only these
  */
 import { spawnSync } from "node:child_process";
 import { type Agent, startCluster } from "./cluster-processes.ts";
@@ -33,7 +33,7 @@ if (process.env[insideVariable] === undefined) {
 const chosen = process.argv.slice(2);
 const unknown = chosen.find((name) => !loadNames.includes(name as LoadName));
 if (unknown !== undefined) {
-	console.error(`bench:overload: no load "${unknown}"; choose from ${loadNames.join(", ")}`);
+	console.error(`overload: no load "${unknown}"; choose from ${loadNames.join(", ")}`);
 	process.exit(2);
 }
 const cluster = await startCluster("disco", 1, { network, logLevel: "info" });

@@ -1,7 +1,7 @@
 /**
  * Compares a route without options with a minimal configuration of the same HAProxy. Needs h2load (Debian's nghttp2-client).
  *
- *   npm run bench:plain-route
+ *   npm run bench -- plain-route
  */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";

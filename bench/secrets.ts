@@ -2,7 +2,7 @@
  * Compares disco-template with consul-template on a real Vault, in turns: the requests for 20 secrets, and the time of `-once` with
  * 200 secrets and without any, also as the mean processor time of the program and of Vault. Needs root.
  *
- *   node --import tsx bench/secrets.ts [ROUNDS]
+ *   npm run bench -- secrets [ROUNDS]
  */
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

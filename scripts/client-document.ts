@@ -55,6 +55,6 @@ if (!before.includes(marker)) throw new Error(`${document} has no line ${marker}
 const text = `${written}\n\n${reference().trimEnd()}\n`;
 if (!process.argv.includes("--check")) writeFileSync(document, text);
 else if (before !== text) {
-	console.error(`${document} does not say what client/ exports: npm run document`);
+	console.error(`${document} does not say what client/ exports: npm run generate -- client`);
 	process.exitCode = 1;
 }

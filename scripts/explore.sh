@@ -25,8 +25,8 @@ step_invariants() {
 	suite containers edge-invariants && suite release edge-cluster-invariants
 }
 
-# Simulates thousands of clusters. `npm run sim:seeds` continues with further seeds.
-step_simulations() { suite quick agent/sim/; }
+# Simulates thousands of clusters. `npm run sim -- seeds` continues with further seeds.
+step_simulations() { suite quick agent/sim/ && suite check agent/sim/; }
 
 # Runs real agents under load and faults, with containers in a real Docker engine.
 step_soak() { bash scripts/soak.sh 30m --docker; }
@@ -48,10 +48,10 @@ step_fuzz() { npm run --silent fuzz -- 60s --seed "$(date +%s)"; }
 # have only 2,000, because 100 killed members of 10,000 cause a million suspicions, which take more than 15 minutes.
 step_gossip() {
 	local first again
-	npm run --silent sim:large -- --nodes 10000 --steps event,leave,join &&
-		npm run --silent sim:large -- --nodes 2000 &&
-		first=$(npm run --silent sim:large -- --nodes 10000 --steps event | grep '^trace') &&
-		again=$(npm run --silent sim:large -- --nodes 10000 --steps event | grep '^trace') || return 1
+	npm run --silent sim -- large --nodes 10000 --steps event,leave,join &&
+		npm run --silent sim -- large --nodes 2000 &&
+		first=$(npm run --silent sim -- large --nodes 10000 --steps event | grep '^trace') &&
+		again=$(npm run --silent sim -- large --nodes 10000 --steps event | grep '^trace') || return 1
 	[ "$first" = "$again" ] || { echo "10,000 members: the same seed is not the same run" && return 1; }
 }
 

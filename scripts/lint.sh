@@ -12,7 +12,8 @@ source scripts/check.sh
 check "types, promises, switches, deterministic core (oxlint)" env GOGC=400 "$bin/oxlint" --type-aware --type-check --deny-warnings .
 check "format and general lint (biome)" "$bin/biome" ci --colors=off --error-on-warnings .
 check "every test file is in a suite and has no fixed address" node --import tsx scripts/test/check.ts
-check "table of imports in ARCHITECTURE.md" node scripts/import-table.mjs --check
+check "comments are no wider than the code" node --import tsx scripts/comment-width.ts
+check "table of imports in docs/internals/imports.md" node scripts/import-table.mjs --check
 check "shell scripts parse" bash -c 'for script in scripts/*.sh scripts/package/*.sh .ci/run; do bash -n "$script" || exit 1; done'
 echo "$passed passed, $failed failed"
 [ "$failed" = 0 ]

@@ -1,5 +1,5 @@
 /**
- * Runs simulated clusters under faults on all cores: `npm run sim:seeds -- 10000`. Each seed is one cluster for a minute of simulated time. Prints
+ * Runs simulated clusters under faults on all cores: `npm run sim -- seeds 10000`. Each seed is one cluster for a minute of simulated time. Prints
  * every violation with the command that repeats it. The exit code is 1 after a violation.
  */
 import { type ChildProcess, fork } from "node:child_process";
@@ -23,7 +23,7 @@ const first = Number(values.seed ?? values.first);
 const count = values.seed === undefined ? Number(positionals[0] ?? 1_000) : 1;
 const jobs = Math.min(Number(values.jobs), count);
 if (![first, count, jobs].every((value) => Number.isInteger(value) && value > 0)) {
-	console.error("usage: npm run sim:seeds -- [COUNT] [--first SEED] [--jobs PROCESSES], or --seed SEED [--trace]");
+	console.error("usage: npm run sim -- seeds [COUNT] [--first SEED] [--jobs PROCESSES], or --seed SEED [--trace]");
 	process.exit(2);
 }
 
@@ -53,7 +53,7 @@ const seconds = (ms: number) => `${(ms / 1_000).toFixed(0)} s`;
 
 function violated(seed: number, what: string): void {
 	violations++;
-	console.log(`seed ${seed}: ${what}\n  repeat it with: npm run sim:seeds -- --seed ${seed} --trace`);
+	console.log(`seed ${seed}: ${what}\n  repeat it with: npm run sim -- seeds --seed ${seed} --trace`);
 }
 
 /** Runs seeds in one process until none is left. Starts another process if this one ends or hangs. */

@@ -1,5 +1,5 @@
 /**
- * Runs a simulated gossip pool from one seed and prints whether it behaved as promised: `npm run sim -- --seed 42 --nodes 100
+ * Runs a simulated gossip pool from one seed and prints whether it behaved as promised: `npm run sim -- gossip --seed 42 --nodes 100
  * --faults loss=0.3,pause,crash --seconds 60`. The same arguments result in the same trace hash. The exit code is 1 after a
  * violation.
  *

@@ -38,9 +38,13 @@ step_etcd() {
 # Runs real agents under load and faults, with containers in a real Docker engine.
 step_soak() { bash scripts/soak.sh 3m --docker --seed 1; }
 
-# Runs `npm test` on the Node that the packages contain. Its build stores functions that only this Node can use.
+# Runs `npm test` and `npm run check` on the Node that the packages contain. Its build stores functions that only this Node can use.
 step_node() {
-	env -u DISCO_LONG -u DISCO_BUILT PATH="$shipped:$PATH" node --import tsx scripts/test/main.ts quick && node scripts/build.mjs
+	(
+		unset DISCO_LONG
+		PATH=$shipped:$PATH
+		DISCO_BUILT=0 suite quick && suite check
+	) && node scripts/build.mjs
 }
 
 tools=${DISCO_TOOLS:-$HOME/.cache/disco-tools}

@@ -1,4 +1,4 @@
-// Makes the pictures of the web UI in docs/images/. Run it after a build: npm run pictures
+// Makes the pictures of the web UI in docs/images/. Run it after a build: npm run generate -- pictures
 import { chromium, type Page } from "playwright-core";
 import { type Scene, startScene } from "./ui-scene.ts";
 import { sampleFailures, sampleTraffic } from "./ui-traffic.ts";

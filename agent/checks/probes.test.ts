@@ -45,9 +45,9 @@ describe("HTTP check", () => {
 				request.on("end", () => response.end(`${request.method} ${agent} ${probe} ${body}`));
 			}
 		});
-		server.listen(0, "127.13.0.1");
+		server.listen(0, "127.0.0.1");
 		await once(server, "listening");
-		base = `http://127.13.0.1:${(server.address() as AddressInfo).port}`;
+		base = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 	});
 	afterAll(() => void server.closeAllConnections());
 
@@ -108,10 +108,10 @@ describe("HTTP check", () => {
 
 	it("is critical when nobody answers in time or at all", async () => {
 		expect((await run("http", { ...http("/silent"), timeoutMs: 100 }))?.output).toContain("context deadline exceeded");
-		const closed = await run("http", http("", { url: "http://127.13.0.1:1/" }));
+		const closed = await run("http", http("", { url: "http://127.0.0.1:1/" }));
 		expect(closed).toMatchObject({
 			status: "critical",
-			output: 'Get "http://127.13.0.1:1/": dial tcp 127.13.0.1:1: connect: connection refused',
+			output: 'Get "http://127.0.0.1:1/": dial tcp 127.0.0.1:1: connect: connection refused',
 		});
 		expect((await run("http", http("", { url: "nonsense" })))?.status).toBe("critical");
 	});
@@ -119,9 +119,9 @@ describe("HTTP check", () => {
 
 describe("TCP and UDP checks", () => {
 	it("tells an open port from a closed one", async () => {
-		const server = createTcpServer().listen(0, "127.13.0.1");
+		const server = createTcpServer().listen(0, "127.0.0.1");
 		await once(server, "listening");
-		const target = `127.13.0.1:${(server.address() as AddressInfo).port}`;
+		const target = `127.0.0.1:${(server.address() as AddressInfo).port}`;
 		expect(await run("tcp", { target })).toEqual({ status: "passing", output: `TCP connect ${target}: Success` });
 		server.close();
 		await once(server, "close");
@@ -132,9 +132,9 @@ describe("TCP and UDP checks", () => {
 	});
 
 	it("takes UDP silence for health and a refusal for none", async () => {
-		const socket = createSocket("udp4").bind(0, "127.13.0.1");
+		const socket = createSocket("udp4").bind(0, "127.0.0.1");
 		await once(socket, "listening");
-		const target = `127.13.0.1:${socket.address().port}`;
+		const target = `127.0.0.1:${socket.address().port}`;
 		expect((await run("udp", { target, timeoutMs: 50 }))?.status).toBe("passing");
 		socket.close();
 		await once(socket, "close");

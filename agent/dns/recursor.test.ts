@@ -10,7 +10,7 @@ import { nodeClock, nodeRandom } from "../../lib/node/index.ts";
 import { decodeQuery, type QueryMessage } from "./message.ts";
 import { createRecursor, type Transport } from "./recursor.ts";
 
-const host = "127.14.0.5";
+const host = "127.0.0.1";
 const closers: (() => void)[] = [];
 
 afterEach(() => {
@@ -130,7 +130,7 @@ describe("relay", () => {
 			clock.advance(2000);
 			return undefined;
 		});
-		const absent: Upstream = { address: { host: "127.14.0.6", port: 9 }, asked: [] };
+		const absent: Upstream = { address: { host: "127.0.0.1", port: 9 }, asked: [] };
 		const answering = await upstream((query) => reply(query, [address("198.51.100.7")]));
 		for (const transport of ["udp", "tcp"] as const) {
 			expect(await relayed([silent, absent, answering], transport, clock)).toMatchObject({ id: 4711 });

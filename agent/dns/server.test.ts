@@ -10,7 +10,7 @@ import { createTcpService } from "./tcp.ts";
 import { defaultDnsConfig } from "./testing/default-config.ts";
 import { createTestCatalog } from "./testing/test-catalog.ts";
 
-const host = "127.14.0.4";
+const host = "127.0.0.1";
 let clock: FakeClock;
 let server: DnsServer;
 const opened: Socket[] = [];
@@ -161,7 +161,10 @@ describe("TCP", () => {
 });
 
 describe("lifecycle", () => {
-	it("listens on UDP and TCP at one port, on every address", async () => {
+	// Only Linux has a second loopback address by default.
+	const itOnLinux = it.runIf(process.platform === "linux");
+
+	itOnLinux("listens on UDP and TCP at one port, on every address", async () => {
 		const two = create([
 			{ host, port: 0 },
 			{ host: "127.14.0.5", port: 0 },
@@ -179,7 +182,7 @@ describe("lifecycle", () => {
 		await server.close();
 	});
 
-	it("says which address is in use, and then listens nowhere", async () => {
+	itOnLinux("says which address is in use, and then listens nowhere", async () => {
 		const free = createServer();
 		free.listen(0, "127.14.0.5");
 		await once(free, "listening");

@@ -2,7 +2,7 @@
  * Compares disco's balancer with Traefik at 500 and 5,000 routes, on loopback. disco reads services from an agent that is already running,
  * and Traefik reads a file. With certificates, each host has its own pair in a file.
  *
- *   npm run bench:edge-scale [-- 500 5000 5000-tls]
+ *   npm run bench -- edge-scale [-- 500 5000 5000-tls]
  */
 import { mkdirSync, mkdtempSync, renameSync, writeFileSync } from "node:fs";
 import { Agent, get } from "node:http";

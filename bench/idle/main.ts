@@ -2,7 +2,7 @@
  * Measures the CPU time of idle machines with disco-edge and with Traefik. Each machine is a private Docker engine, and all
  * run at the same time. Needs root and `npm run tools`.
  *
- *   npm run bench:idle [-- ten many cluster]
+ *   npm run bench -- idle [-- ten many cluster]
  *
  * BENCH_IMAGE names an archive of `docker save disco-edge` to use instead of a build. BENCH_SECONDS sets the duration.
  */

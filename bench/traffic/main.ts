@@ -2,7 +2,7 @@
  * Measures how many requests suffer from one bad replica. Needs Traefik and Caddy. The scenarios run side by side as sites of
  * one balancer, and the balancers one after the other, for about a minute each.
  *
- *   npm run bench:traffic [-- disco traefik traefik-tuned caddy caddy-tuned]
+ *   npm run bench -- traffic [-- disco traefik traefik-tuned caddy caddy-tuned]
  */
 import { loadavg } from "node:os";
 import { setTimeout as sleep } from "node:timers/promises";

@@ -46,20 +46,28 @@ test.each([301, 302, 307, 308])(
 	},
 );
 
-test("another host never gets the token, and the error names the host if it needs one", async () => {
-	let status = 200;
-	const agent = await serve("127.0.0.2", () => [status]);
-	const front = await serve("127.0.0.1", (url) => [308, { location: `${agent.address}/behind${url}` }]);
-	const client = createClient({ address: front.address, token: "secret", basicAuth: { username: "u", password: "p" } });
-	await client.kv.put("a", "value");
-	expect(agent.seen).toEqual([{ method: "PUT", url: "/behind/v1/kv/a", token: undefined, body: "value" }]);
-	status = 403;
-	await expect(client.kv.put("a", "value")).rejects.toMatchObject({
-		code: "TOKEN_WITHHELD",
-		message: expect.stringContaining(`${agent.address}/behind`),
-	});
-	client.close();
-});
+// Only Linux has a second loopback address by default.
+test.runIf(process.platform === "linux")(
+	"another host never gets the token, and the error names the host if it needs one",
+	async () => {
+		let status = 200;
+		const agent = await serve("127.0.0.2", () => [status]);
+		const front = await serve("127.0.0.1", (url) => [308, { location: `${agent.address}/behind${url}` }]);
+		const client = createClient({
+			address: front.address,
+			token: "secret",
+			basicAuth: { username: "u", password: "p" },
+		});
+		await client.kv.put("a", "value");
+		expect(agent.seen).toEqual([{ method: "PUT", url: "/behind/v1/kv/a", token: undefined, body: "value" }]);
+		status = 403;
+		await expect(client.kv.put("a", "value")).rejects.toMatchObject({
+			code: "TOKEN_WITHHELD",
+			message: expect.stringContaining(`${agent.address}/behind`),
+		});
+		client.close();
+	},
+);
 
 test("a redirect to another path is not followed, because it would write another key", async () => {
 	const agent = await serve("127.0.0.1", () => [200]);

@@ -40,8 +40,9 @@ const implementations = [
 		make: (): Pair => ({
 			a: nodeNetwork,
 			b: nodeNetwork,
-			hostA: "127.11.0.1",
-			hostB: "127.11.0.2",
+			hostA: "127.0.0.1",
+			// Only Linux has a second loopback address by default.
+			hostB: process.platform === "linux" ? "127.11.0.2" : "127.0.0.1",
 			soon: (promise) => promise,
 		}),
 	},

@@ -3,6 +3,7 @@
 import { existsSync, mkdtempSync, readFileSync } from "node:fs";
 import { cpus, tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
+import { releaseOnlyMark } from "../../test/support/release-only.ts";
 import { dockerVersion, findProgram, toolsDir, toolsPath } from "../../test/support/tools.ts";
 import { type LanePlan, logOf, runLane } from "./lane.ts";
 import { endAll, run } from "./processes.ts";
@@ -44,14 +45,13 @@ const chosenFiles = (lane: Lane) =>
 		([path]) => parts.length === 0 || parts.some((each) => path.includes(each)),
 	);
 
-const processorMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
+const cpuMs = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys + times.irq, 0);
 
 /** Returns a function that describes the time since this call. */
 function stopwatch(): () => string {
-	const [beganMs, usedMs] = [performance.now(), processorMs()];
+	const [beganMs, usedMs] = [performance.now(), cpuMs()];
 	const seconds = (ms: number) => Math.round(ms / 1000);
-	return () =>
-		`${seconds(performance.now() - beganMs)} s, ${seconds(processorMs() - usedMs)} processor seconds of this machine`;
+	return () => `${seconds(performance.now() - beganMs)} s, ${seconds(cpuMs() - usedMs)} CPU seconds on this machine`;
 }
 
 function report(what: string, verdict: Verdict, time: string, output: () => string): void {
@@ -107,9 +107,12 @@ function failuresIn(log: string): string {
 	return start === -1 ? text.slice(-5_000) : text.slice(start, start + 40_000);
 }
 
+/** Returns whether `longIt` declared the test, and this run leaves such tests out. */
+const isReleaseOnly = (test: string) => !process.env["DISCO_LONG"] && test.endsWith(releaseOnlyMark);
+
 async function runStage(lanes: readonly Lane[]): Promise<void> {
 	// Outside of CI, tests for Linux are skipped on other systems.
-	const maySkip = (test: string) => test in listing.skips || !process.env["CI"];
+	const maySkip = (test: string) => isReleaseOnly(test) || !process.env["CI"];
 	const plans = lanes.map(
 		(lane, at): LanePlan => ({
 			lane,
@@ -143,7 +146,7 @@ function summarize(time: string): void {
 	if (slowest.length > 0) console.log("\nSlowest files:");
 	for (const { file, seconds } of slowest) console.log(`${seconds.toFixed(0).padStart(5)} s  ${file}`);
 	console.log("");
-	for (const test of skipped) console.log(`skip  ${test}${test in listing.skips ? ` (${listing.skips[test]})` : ""}`);
+	for (const test of skipped) console.log(`skip  ${test}`);
 	for (const failure of failures.slice(0, 100)) console.log(`FAIL  ${failure}`);
 	console.log(`${time}; the logs are in ${logs}\n\nNot run:`);
 	for (const other of Object.values(listing.suites))
@@ -157,8 +160,8 @@ if (checkNeeds(suite.stages.flat())) {
 	// .ci/run sets this variable after `npm test` has built dist/.
 	const isBuilt =
 		process.env["DISCO_BUILT"] === "1" || (await runStep("build", [process.execPath, "scripts/build.mjs"]));
-	// Lint runs next to the unit tests, which often wait. The later stages have time limits, so they run without it.
-	const hasLint = name === "quick" && parts.length === 0 && !isInterrupted;
+	// Lint runs next to the first stage. The later stages have time limits, so they run without it.
+	const hasLint = name === "check" && parts.length === 0 && !isInterrupted;
 	const lint = hasLint ? runStep("lint", ["bash", "scripts/lint.sh"]) : undefined;
 	for (const lanes of isBuilt ? suite.stages : []) if (!isInterrupted) await Promise.all([runStage(lanes), lint]);
 	await lint;

@@ -8,7 +8,7 @@ const run = (result: Partial<FileResult>, exitCode = 0) => ({
 	exitCode,
 });
 
-it("counts passed tests and listed skips", () => {
+it("counts passed tests and permitted skips", () => {
 	const verdict = judge(run({ tests: [test("passed"), test("skipped")] }), (name) => name === "a.test.ts > t");
 	expect(verdict).toEqual({ passed: 1, failures: [], skipped: ["a.test.ts > t"] });
 });
@@ -16,7 +16,7 @@ it("counts passed tests and listed skips", () => {
 it.each([
 	["a failed test", run({ tests: [test("failed")] }, 1), "a.test.ts > t"],
 	["a test that did not end", run({ tests: [test("pending")] }), "a.test.ts > t"],
-	["a skip that is not listed", run({ tests: [test("skipped")] }), "does not list it"],
+	["a skip that is not permitted", run({ tests: [test("skipped")] }), "may be skipped"],
 	["a test with a second attempt", run({ tests: [test("passed", true)] }), "second attempt"],
 	["a file that did not run", run({ file: "b.test.ts" }), "did not run"],
 	["a file without tests", run({ tests: [] }), "has no tests"],

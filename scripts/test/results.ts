@@ -43,7 +43,7 @@ export function judge({ files, results, exitCode }: LaneRun, maySkip: (test: str
 			else if (state === "passed") passed++;
 			else if (state !== "skipped") failures.push(test);
 			else if (result?.isBroken || maySkip(test)) skipped.push(test);
-			else failures.push(`${test} was skipped, but test/suites.json does not list it under "skips"`);
+			else failures.push(`${test} was skipped; in CI, only tests declared with longIt may be skipped`);
 		}
 	}
 	if (exitCode !== 0 && failures.length === 0) failures.push(`Vitest ended with exit status ${exitCode}`);

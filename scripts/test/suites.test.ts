@@ -5,7 +5,6 @@ const quick = { name: "unit", workers: 1, files: { "lib/*.test.ts": [] } };
 const programs = { name: "real", workers: 1, files: { "lib/x/git.test.ts": ["git"], "test/a.test.ts": [] } };
 const listing = (...lanes: readonly (typeof quick | typeof programs)[]): Suites => ({
 	suites: { all: { command: "", covers: "", stages: [lanes] } },
-	skips: {},
 });
 const files = ["lib/x/a.test.ts", "lib/x/git.test.ts", "test/a.test.ts"];
 

@@ -20,8 +20,6 @@ export interface Suite {
 
 export interface Suites {
 	readonly suites: Readonly<Record<string, Suite>>;
-	/** The reason for each test that may be skipped, by `FILE > NAME`. */
-	readonly skips: Readonly<Record<string, string>>;
 }
 
 const suitesFile = "test/suites.json";
@@ -65,11 +63,8 @@ export function filesOf(lane: Lane, suites: Suites, existing: readonly string[])
 export function listingProblems(suites: Suites, existing: readonly string[]): readonly string[] {
 	const found = entriesOf(suites).map((entry) => ({ entry, files: filesOfEntry(entry, suites, existing) }));
 	const listed = found.flatMap(({ files }) => files);
-	const skipped = Object.keys(suites.skips).map((name) => name.split(" > ")[0] ?? "");
-	const missing = [
-		...found.filter(({ files }) => files.length === 0).map(({ entry }) => entry),
-		...skipped.filter((path) => !existing.includes(path)),
-	];
+	const missing = found.filter(({ files }) => files.length === 0).map(({ entry }) => entry);
+
 	return [
 		...existing.filter((path) => !listed.includes(path)).map((path) => `${path} is in no suite of ${suitesFile}`),
 		...listed.filter((path, at) => listed.indexOf(path) !== at).map((path) => `${path} is twice in ${suitesFile}`),

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isExploring, isLong } from "../support/long.ts";
+import { isExploring, longIt } from "../support/long.ts";
 import { eventually } from "../support/programs.ts";
 import { type ClusterAgent, startCluster, type TestCluster } from "./cluster.ts";
 import { Contenders } from "./contenders.ts";
@@ -118,7 +118,7 @@ describe("servers whose network falls apart", () => {
 			});
 		});
 
-		it.runIf(isLong)("a follower loses all others", async () => {
+		longIt("a follower loses all others", async () => {
 			await underLoad(async ({ load, leader, followers: [cut, other], number }) => {
 				const rest = [leader, other as ClusterAgent];
 				await networks.split([number(cut as ClusterAgent)], [...rest.map(number), clientNumber]);
@@ -138,7 +138,7 @@ describe("servers whose network falls apart", () => {
 			});
 		});
 
-		it.runIf(isLong)("the leader does not receive the followers' packets, but they receive its", async () => {
+		longIt("the leader does not receive the followers' packets, but they receive its", async () => {
 			await underLoad(async ({ load, leader, followers, number }) => {
 				await networks.deafen(number(leader), followers.map(number));
 				await load.acknowledgedBy(followers, acknowledgedMin);
@@ -146,7 +146,7 @@ describe("servers whose network falls apart", () => {
 			});
 		});
 
-		it.runIf(isLong)("no server reaches another one", async () => {
+		longIt("no server reaches another one", async () => {
 			await underLoad(async ({ load, leader, followers }) => {
 				await networks.split([1], [2], [3]);
 				let acknowledged = 0;

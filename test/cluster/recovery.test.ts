@@ -4,6 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { type Client, createClient } from "../../client/index.ts";
 import { program, temporaryDir } from "../agent/support.ts";
 import { newNetwork } from "../support/addresses.ts";
+import { isLong, longIt } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 const network = newNetwork();
@@ -19,7 +20,6 @@ const hosts = {
 type Name = keyof typeof hosts;
 
 /** Two servers can elect a leader among themselves when they return. */
-const isLong = process.env["DISCO_LONG"] !== undefined;
 const others = isLong ? (["s2", "s3"] as const) : (["s2"] as const);
 let dir: string;
 const running = new Map<Name, Background>();
@@ -96,7 +96,7 @@ describe("a cluster that has lost its servers", () => {
 		expect([await textOf(client, "a"), await textOf(client, "b")]).toEqual(["1", "2"]);
 	}, 240_000);
 
-	it.runIf(isLong)(
+	longIt(
 		"is not changed by the lost servers when they return",
 		async () => {
 			const client = await clientOf("s1");

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
-import { isLong } from "../support/long.ts";
+import { longIt } from "../support/long.ts";
 import { type Background, background, eventually, outcome, succeed } from "../support/programs.ts";
 
 /** Runs the examples that need an engine as their pages describe it, with images that were created without a registry. */
@@ -45,7 +45,7 @@ describe("examples with containers", () => {
 		return response.ok ? ((await response.json()) as Record<string, unknown>) : undefined;
 	};
 
-	it.runIf(isLong)("docker-dns: Docker's alias also returns containers that hang, disco does not", async () => {
+	longIt("docker-dns: Docker's alias also returns containers that hang, disco does not", async () => {
 		const output = await succeed("sh", ["examples/docker-dns/run.sh"], {
 			env: { BRIDGE: bridge, ...web },
 			timeoutMs: 180_000,

@@ -6,6 +6,7 @@ import { newHost } from "../support/addresses.ts";
 import { busyboxDirectory, findProgram } from "../support/busybox.ts";
 import { isLong } from "../support/long.ts";
 import { outcome } from "../support/programs.ts";
+import { releaseOnlyMark } from "../support/release-only.ts";
 
 /** A runnable example: its script, and the output that readers must see. */
 export interface Example {
@@ -23,8 +24,11 @@ export interface Example {
  * and leave no process behind.
  */
 export function testExamples(list: readonly Example[]): void {
-	for (const { script, shows, wrapper = [] } of list.filter(({ isSlow }) => isLong || !isSlow)) {
-		test.each(["dash", "BusyBox"])(`${script} with %s`, async (shell) => {
+	for (const { script, shows, wrapper = [], isSlow } of list) {
+		const isSkipped = isSlow === true && !isLong;
+		const name = `${script} with %s${isSkipped ? releaseOnlyMark : ""}`;
+
+		test.skipIf(isSkipped).each(["dash", "BusyBox"])(name, async (shell) => {
 			const host = newHost();
 			const path = resolve("examples", script);
 			const [program = "sh", ...args] = [...wrapper, ...shellWords(shell, path), path];

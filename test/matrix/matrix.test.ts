@@ -12,11 +12,11 @@ import { onConsulRows } from "./on-consul.ts";
 import { type Elsewhere, type Outcome, type Row, table, type World } from "./row.ts";
 
 // Tests each of our programs with the reference's other programs, and with programs of other projects. The results must be equal
-// to the table in docs/reference/compatibility.md. DISCO_MATRIX=write updates the table (npm run matrix).
+// to the table in docs/reference/compatibility.md. DISCO_MATRIX=write updates the table (npm run generate -- matrix).
 
 const rows: readonly Row[] = [...consulCommandRows, ...consulTemplateRows, ...onConsulRows, ...curlRows];
 const document = "docs/reference/compatibility.md";
-const marker = "<!-- The table is written by test/matrix (npm run matrix). -->";
+const marker = "<!-- The table is written by test/matrix (npm run generate -- matrix). -->";
 const outcomes = new Map<Row | Elsewhere, Outcome>();
 
 /** Runs a program and waits for its end. Any exit code except 0 is an error that contains the output. */
@@ -85,6 +85,9 @@ describe("drop-in matrix", () => {
 		const [intro = "", , outro = ""] = before.split(marker);
 		const written = `${intro}${marker}\n\n${text}\n\n${marker}${outro}`;
 		if (process.env["DISCO_MATRIX"] === "write") writeFileSync(document, written);
-		expect(before === written || process.env["DISCO_MATRIX"] === "write", "npm run matrix writes the table").toBe(true);
+		expect(
+			before === written || process.env["DISCO_MATRIX"] === "write",
+			"npm run generate -- matrix writes the table",
+		).toBe(true);
 	});
 });

@@ -1,13 +1,13 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeEach, expect, test } from "vitest";
 import { freezeTree } from "../support/balancer.ts";
 import { isLong } from "../support/long.ts";
 import { outcome, whileRunning } from "../support/programs.ts";
 import { received, useMachines } from "./machines.ts";
 import { startApplication } from "./support.ts";
 
-const { m1, m2, network, agent, causes } = useMachines();
+const { m1, m2, network, agent, causes } = useMachines({ isFreshForEachTest: true });
 const [web, blog, billing, late] = [21, 22, 23, 24].map((last) => `${network}.${last}`) as [
 	string,
 	string,
@@ -22,10 +22,26 @@ const caller = (project: string, address: string) => ({
 });
 const servers: Server[] = [];
 
-beforeAll(() => {
+// Every test gets new machines, on which the projects shop and blog each have a database and an API.
+beforeEach(async () => {
 	m1.callers = [caller("shop", web), caller("blog", blog), caller("billing", billing)];
 	m2.callers = [caller("shop", web)];
 	for (const machine of [m1, m2]) machine.report();
+
+	for (const [machine, disco_project, from] of [
+		[m2, "shop", web],
+		[m1, "blog", blog],
+	] as const) {
+		await machine.run("db", await database(disco_project), { route: "tcp://db.internal:15432", disco_project });
+		await machine.run("api", await application(disco_project), {
+			route: "http://api.internal",
+			route_callers: "project",
+			disco_project,
+		});
+		await expect.poll(() => db(from)).toBe(disco_project);
+		await m1.balancer.until("http://api.internal/", disco_project, { from });
+	}
+	await m1.balancer.oldWorkersEnded();
 });
 afterAll(() => {
 	for (const server of servers) server.close();
@@ -48,20 +64,6 @@ const db = (from: string, port = 15432, machine = m1) => received(machine.node.A
 const refused = /^(?:ECONNRESET)?$/;
 
 test("two projects have the same names, and each reaches only its own", async () => {
-	for (const [machine, disco_project, from] of [
-		[m2, "shop", web],
-		[m1, "blog", blog],
-	] as const) {
-		await machine.run("db", await database(disco_project), { route: "tcp://db.internal:15432", disco_project });
-		await machine.run("api", await application(disco_project), {
-			route: "http://api.internal",
-			route_callers: "project",
-			disco_project,
-		});
-		await expect.poll(() => db(from)).toBe(disco_project);
-		await m1.balancer.until("http://api.internal/", disco_project, { from });
-	}
-	await m1.balancer.oldWorkersEnded();
 	for (let turn = 0; turn < 3; turn++) expect([await db(web), await db(blog)]).toEqual(["shop", "blog"]);
 	const outsiders = [billing, `${network}.99`].map(async (from) => {
 		const headers = { "x-forwarded-for": web };
@@ -104,6 +106,9 @@ test("a caller that is not known yet does not get the open name of another proje
 });
 
 test("a ban hits visitors, but not containers that call an internal name", async () => {
+	await m1.run("open", await application("open"), { route: "http://search.internal" });
+	await m1.balancer.until("http://search.internal/", "open", { from: blog });
+
 	const [key, visitor] = ["disco/routes/bans/all", `${network}.98`];
 	await agent().client.kv.put(key, `${network}.0/24\n`);
 	await m1.balancer.until("http://unknown.test/", 403, { from: web });

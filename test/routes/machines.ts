@@ -1,8 +1,8 @@
 import { randomBytes, randomUUID } from "node:crypto";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
-import { afterAll, beforeAll, beforeEach, onTestFailed } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, onTestFailed } from "vitest";
 import { ContainerFeed } from "../../images/container-feed.ts";
 import type { Caller, ContainerService } from "../../lib/catalog/container-instances.ts";
 import { newNetwork } from "../support/addresses.ts";
@@ -56,6 +56,13 @@ export class LinkedMachine {
 		});
 	}
 
+	/** Forgets the containers and the files of a stopped machine. */
+	reset(): void {
+		this.services.clear();
+		this.existing = undefined;
+		rmSync(this.dir, { recursive: true, force: true });
+	}
+
 	/** Tells the balancer what Docker runs. */
 	report(): void {
 		const { Node: node, Address: gateway } = this.node;
@@ -104,13 +111,15 @@ export class LinkedMachine {
 	}
 }
 
-/** Runs an agent and two linked balancers for the tests of a file. */
-export function useMachines() {
+/** Runs an agent and two linked balancers for all tests of a file, or new ones for each test. */
+export function useMachines({ isFreshForEachTest = false } = {}) {
+	const [before, after] = isFreshForEachTest ? [beforeEach, afterEach] : [beforeAll, afterAll];
 	const [network, dir] = [newNetwork(), newDir()];
 	let agent: DevAgent;
 	const m1 = new LinkedMachine("m1", `${network}.11`, dir.path, () => agent);
 	const m2 = new LinkedMachine("m2", `${network}.12`, dir.path, () => agent);
-	beforeAll(async () => {
+
+	before(async () => {
 		agent = await startDevAgent(discoWords, `${network}.1`);
 		writeFileSync(join(dir.path, "key"), randomBytes(32).toString("base64"));
 		await Promise.all([m1.start(), m2.start()]);
@@ -120,11 +129,13 @@ export function useMachines() {
 		}
 	});
 	beforeEach(() => onTestFailed(() => console.error(m1.balancer.output(), m2.balancer.output())));
-	afterAll(async () => {
+	after(async () => {
 		await Promise.all([m1.balancer?.stop(), m2.balancer?.stop()]);
 		await agent?.stop();
-		dir.remove();
+		for (const machine of [m1, m2]) machine.reset();
 	});
+	afterAll(() => dir.remove());
+
 	/** Returns the causes in the request logs of both balancers. */
 	const causes = async (address: string) =>
 		(await agent.client.consumers.requests({ address })).Requests.map(({ Cause }) => Cause);

@@ -1,4 +1,5 @@
-import { it } from "vitest";
+import { it, type TestFunction } from "vitest";
+import { releaseOnlyMark } from "./release-only.ts";
 
 /** Whether tests run many rounds and seeds, as in `npm run explore`. */
 export const isExploring = process.env["DISCO_EXPLORE"] !== undefined;
@@ -9,7 +10,11 @@ export const isLong = process.env["DISCO_LONG"] !== undefined;
 /** Returns the cases in the long form, and none in the short one. */
 export const onlyLong = <const Case>(...cases: readonly Case[]): readonly Case[] => (isLong ? cases : []);
 
-/** Declares a test that only the long form has. A shorter test of the same feature must remain. */
-export function longIt(name: string, test: () => Promise<void>, timeoutMs?: number): void {
+/**
+ * Declares a test that runs only in the release suite, and is reported as skipped elsewhere. A shorter test of the same
+ * feature must remain.
+ */
+export function longIt(name: string, test: TestFunction, timeoutMs?: number): void {
 	if (isLong) it(name, test, timeoutMs);
+	else it.skip(`${name}${releaseOnlyMark}`, test);
 }

@@ -27,7 +27,7 @@ async function start(command: string, rest: string, ...args: string[]) {
 
 test("reload runs after each change, also after it has failed, and SIGTERM ends disco-template", async () => {
 	const started = await start("reload", '[ "$(cat out)" = 2 ]');
-	await eventually("the failure", () => /ERR.*reload" ended with the non-zero status 1/.test(started.output()));
+	await eventually("the failure", () => /ERR.*reload" exited with non-zero status 1/.test(started.output()));
 	await put("2");
 	await eventually("the success", () => started.output().includes("ran command"));
 	await put("3");
@@ -40,9 +40,15 @@ test("reload runs after each change, also after it has failed, and SIGTERM ends 
 
 test("a change does not interrupt a reload, and causes another one", async () => {
 	file("hold", "");
-	await start("reload.sh", "while [ -e hold ]; do sleep 0.02; done; printf . >>runs");
+	const witness = ["-template", `${path("t")}:${path("seen")}:true`];
+	await start("reload.sh", "while [ -e hold ]; do sleep 0.02; done; printf . >>runs", ...witness);
 	await shows("runs", "1");
+
+	// The second template has its own command, and proves that the change arrives while the reload still runs.
 	await put("2");
+	await shows("seen", "2");
+	expect([content("out"), content("runs")]).toEqual(["1", "1"]);
+
 	rmSync(path("hold"));
 	await shows("runs", "1.2.");
 });
@@ -59,7 +65,7 @@ test("a program with the option --reload is restarted, and disco-template ends w
 test("disco-template says why it ends with another child", async () => {
 	const started = await start("apply", "");
 	expect(await started.exited).toMatchObject({ code: 0 });
-	expect(started.output()).toMatch(/exiting because .*apply" ended with status 0.*SOURCE:DESTINATION:COMMAND/);
+	expect(started.output()).toMatch(/exiting because .*apply" exited with status 0.*SOURCE:DESTINATION:COMMAND/);
 });
 
 test("-exec-mode command repeats a command with any name", async () => {
@@ -112,7 +118,7 @@ test("a program that has been deleted is not stopped for a restart", async () =>
 
 	rmSync(path("app"));
 	await put("2");
-	await eventually("the report", () => started.output().includes("no such program; the running program stays"));
+	await eventually("the report", () => started.output().includes("no such program; keeping the running program"));
 	expect(started.child.exitCode).toBeNull();
 });
 
