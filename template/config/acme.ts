@@ -18,23 +18,30 @@ export type AcmeLayer = { readonly [Key in TextKey]?: string | undefined } & {
 	readonly "dns-wait"?: number | undefined;
 };
 
-/** Returns how a `routes` block orders certificates; undefined if it orders none. Error: `CONFIG_VALUE_INVALID`. */
+/**
+ * Returns the ACME settings of a `routes` block, or undefined if it orders no certificates. Error:
+ * `CONFIG_VALUE_INVALID`.
+ */
 export function acmeOf(layer: AcmeLayer, httpPort: number) {
 	const { "acme-email": email, "acme-directory": given, "acme-ca-file": caFile, "acme-profile": profile } = layer;
 	const dns = dnsOf(layer);
+
 	if (email === undefined) {
 		const isForRecords = (layer["dns-records"] ?? []).length > 0 && layer["acme-wildcards"] === undefined;
 		const provider = isForRecords ? undefined : dns.dnsProvider;
-		if ((given ?? caFile ?? profile ?? dns.dnsCommand ?? provider) === undefined) return undefined;
+		const hasAcmeSettings = (given ?? caFile ?? profile ?? dns.dnsCommand ?? provider) !== undefined;
+		if (!hasAcmeSettings) return undefined;
 		throw invalid("acme_email", "is missing, so no certificate would be ordered");
 	}
 	if (!/^[^\s@,<>]+@[^\s@,<>]+$/.test(email)) throw invalid("acme_email", `"${email}" is not an email address`);
+
 	const directory =
 		given === undefined || given === "production" || given === "staging"
 			? acmeDirectories[given ?? "production"]
 			: given;
 	if (!directory.startsWith("https://") || !URL.canParse(directory))
-		throw invalid("acme_directory", `"${directory}" is not an https:// address, staging or production`);
+		throw invalid("acme_directory", `"${directory}" is not valid; use an https:// URL, staging or production`);
+
 	return { email, directory, caFile, profile, httpPort, ...dns };
 }
 
@@ -42,13 +49,15 @@ function dnsOf(layer: AcmeLayer) {
 	const { "acme-dns-command": dnsCommand, "dns-wait": seconds } = layer;
 	const dnsProvider = dnsProviderOf(layer);
 	if (dnsProvider === "command" && dnsCommand === undefined)
-		throw invalid("acme_dns_command", 'is missing, which the provider "command" runs');
+		throw invalid("acme_dns_command", 'is missing, but the DNS provider "command" requires it');
 	if (seconds !== undefined && (seconds < 0 || seconds > waitSecondsMax))
 		throw invalid("dns_wait", `must be from 0 to ${waitSecondsMax} seconds`);
+
 	const wildcards = wildcardsOf(layer);
 	if (wildcards.length > wildcardsMax) throw invalid("acme_wildcards", `the limit is ${wildcardsMax} domains`);
 	if (wildcards.length > 0 && (dnsProvider ?? dnsCommand) === undefined)
-		throw invalid("dns_provider", "is missing, and CAs validate wildcards only with the DNS-01 challenge");
+		throw invalid("dns_provider", "is missing, but wildcard certificates require the DNS-01 challenge");
+
 	return { dnsProvider, dnsCommand, wildcards, dnsWaitMs: seconds === undefined ? undefined : seconds * 1_000 };
 }
 
@@ -59,7 +68,10 @@ export function dnsProviderOf({ "dns-provider": given }: AcmeLayer) {
 	return provider;
 }
 
-/** Hosts that share a wildcard record also share a certificate, because a host's own challenge would hide that record. */
+/**
+ * Returns the domains that get a wildcard certificate. Hosts that share a wildcard record also share a certificate,
+ * because a challenge record for a single host would hide the wildcard record.
+ */
 export function wildcardsOf({ "acme-wildcards": given = [], "dns-records": records = [] }: AcmeLayer): string[] {
 	const implied = records.filter((each) => each.startsWith("*.")).map((each) => domainOf(each, "dns_records"));
 	return [...new Set([...given.map((each) => domainOf(each, "acme_wildcards")), ...implied])];
@@ -72,6 +84,7 @@ export function domainOf(given: string, key: string): string {
 	} catch (error) {
 		throw invalid(key, errorMessage(error));
 	}
+
 	if (!domain.includes(".") || /_|\.(?:\d+|localhost|test|internal)$/.test(domain))
 		throw invalid(key, `"${given}" is not a public domain, such as example.com`);
 	return domain;

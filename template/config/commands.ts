@@ -3,7 +3,7 @@ import type { Command } from "../../lib/process/command.ts";
 /** Matches `{{.Src}}`, with or without spaces. */
 const source = /\{\{\s*\.Src\s*\}\}/g;
 
-/** Returns whether the command contains the path of the new file. */
+/** Returns whether the command contains `{{.Src}}`, the placeholder for the path of the new file. */
 export function namesSource(command: Command): boolean {
 	const words = "argv" in command ? command.argv : [command.text];
 	return words.some((word) => word.search(source) >= 0);

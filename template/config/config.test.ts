@@ -187,7 +187,7 @@ describe("configuration", () => {
 		['template { perms = "9" }', /permissions in octal/],
 		['template { engine = "erb" }', /"go" or "handlebars"/],
 		['vault { adress = "x" }', /did you mean address/],
-		['token = "x"\nretry { }', /:1:1: token belongs into the block consul.*\n.*:2:1: retry belongs/],
+		['token = "x"\nretry { }', /:1:1: token belongs in the consul \{ \} block.*\n.*:2:1: retry belongs/],
 		["template {", /hcl:1:/],
 		['syslog { facility = "x" }', /syslog.facility: "x" is not one of/],
 		['consul { namespace = "x" }', /no namespaces/],

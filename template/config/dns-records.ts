@@ -4,21 +4,29 @@ import { type AcmeLayer, dnsProviderOf, domainOf, invalid, wildcardsOf } from ".
 const domainsMax = 100;
 const addressesMax = 4;
 
-/** Returns which DNS records a `routes` block keeps; undefined if it keeps none. Error: `CONFIG_VALUE_INVALID`. */
+/**
+ * Returns the settings for the DNS records that a `routes` block manages, or undefined if it manages none. Error:
+ * `CONFIG_VALUE_INVALID`.
+ */
 export function dnsRecordsOf(layer: AcmeLayer & { readonly "public-address"?: readonly string[] | undefined }) {
 	const { "dns-records": given = [], "public-address": addresses = [] } = layer;
 	if (given.length === 0) return undefined;
 	if (given.length > domainsMax) throw invalid("dns_records", `the limit is ${domainsMax} domains`);
 	if (addresses.length > addressesMax) throw invalid("public_address", `the limit is ${addressesMax} addresses`);
+
 	const provider = dnsProviderOf(layer);
 	if (provider === undefined || provider === "command")
-		throw invalid("dns_provider", "must be cloudflare, rfc2136 or route53, so that the balancer can keep DNS records");
+		throw invalid(
+			"dns_provider",
+			"must be cloudflare, rfc2136 or route53, so that the balancer can manage DNS records",
+		);
+
 	return {
 		provider,
 		domains: given.map((each) => domainOf(each, "dns_records")),
 		/** The domains whose hosts share one record. */
 		wildcards: wildcardsOf(layer),
-		/** Undefined if the balancer uses those of its machine. */
+		/** Undefined if the balancer uses the addresses of its machine. */
 		addresses: addresses.length === 0 ? undefined : addresses.filter((each) => each !== "none").map(addressOf),
 	} as const;
 }
@@ -27,6 +35,9 @@ function addressOf(given: string): string {
 	const parsed = given.includes("%") ? undefined : parseIpAddress(given);
 	const address = parsed && formatIpAddress(parsed);
 	if (address === undefined || address === "0.0.0.0" || address === "::")
-		throw invalid("public_address", `"${given}" is not the IP address of a machine, or none`);
+		throw invalid(
+			"public_address",
+			`"${given}" is not the IP address of a machine; specify such an address, or "none"`,
+		);
 	return address;
 }

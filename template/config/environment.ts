@@ -9,6 +9,7 @@ export function environmentLayer(variables: Variables): ConfigLayer {
 	const first = (...names: readonly string[]) => names.map((name) => variables[name]).find((value) => value);
 	const set = <Name extends string>(name: Name, value: string | undefined) =>
 		value === undefined ? {} : ({ [name]: value } as Record<Name, string>);
+
 	const ssl: SslLayer = {
 		...flagOf("enabled", variables["CONSUL_HTTP_SSL"]),
 		...flagOf("verify", variables["CONSUL_HTTP_SSL_VERIFY"]),
@@ -18,6 +19,7 @@ export function environmentLayer(variables: Variables): ConfigLayer {
 		...set("key", first("CONSUL_CLIENT_KEY")),
 		...set("serverName", first("CONSUL_TLS_SERVER_NAME")),
 	};
+
 	const auth = first("CONSUL_HTTP_AUTH");
 	const consul: ConsulLayer = {
 		...set("address", first("CONSUL_HTTP_ADDR")),
@@ -27,6 +29,7 @@ export function environmentLayer(variables: Variables): ConfigLayer {
 		...(auth === undefined ? {} : { auth: parseAuth(auth) }),
 		...(Object.keys(ssl).length === 0 ? {} : { ssl }),
 	};
+
 	return {
 		...(Object.keys(consul).length === 0 ? {} : { consul }),
 		...set("logLevel", first("CT_LOG", "CONSUL_TEMPLATE_LOG", "CONSUL_TEMPLATE_LOG_LEVEL")),

@@ -84,7 +84,7 @@ const waitBlock = block<WaitLayer>({
 
 const wait = textOr(parseWait, waitBlock);
 
-/** A list with one element is treated as a string, as in consul-template. */
+/** Reads a command. A list with one element is treated as a string, as in consul-template. */
 const command: Field<Command> = {
 	decode(entries, path) {
 		const words = texts.decode(entries, path);
@@ -92,14 +92,12 @@ const command: Field<Command> = {
 	},
 };
 
-/** Permissions: a string of octal digits, or a number in the file's syntax (HCL reads `0644` as octal). */
+/** Reads permissions: a string of octal digits, or a number in the file's syntax (HCL reads `0644` as octal). */
 const mode = field.custom((node, path): number => {
-	const bits =
-		node.kind === "number"
-			? node.value
-			: node.kind === "string" && /^[0-7]{1,5}$/.test(node.value)
-				? Number.parseInt(node.value, 8)
-				: Number.NaN;
+	let bits = Number.NaN;
+	if (node.kind === "number") bits = node.value;
+	else if (node.kind === "string" && /^[0-7]{1,5}$/.test(node.value)) bits = Number.parseInt(node.value, 8);
+
 	if (!(bits >= 0 && bits <= 0o7777)) throw invalidValue(node, path, 'permissions in octal such as "0644"');
 	return bits;
 });
@@ -254,17 +252,17 @@ const top: Rows<ConfigLayer> = {
 
 /** Top-level keys from other programs or older versions, and what to do instead. */
 const elsewhere: Readonly<Record<string, string>> = {
-	token: "belongs into the block consul { }",
-	auth: "belongs into the block consul { }",
-	retry: "belongs into the block consul { }",
-	ssl: "belongs into the block consul { }",
+	token: "belongs in the consul { } block",
+	auth: "belongs in the consul { } block",
+	retry: "belongs in the consul { } block",
+	ssl: "belongs in the consul { } block",
 };
 
 const onlyForPrograms = "it applies only to the program in the top-level exec block";
 
 /** Keys of consul-template that have no effect, with the reason. */
 const ignored = new Map([
-	["once", "use the option -once"],
+	["once", "use the -once option"],
 	["consul.transport", tunesGoClient],
 	["deduplicate.max_stale", "remove it"],
 	["deduplicate.block_query_wait", "the top-level block_query_wait applies"],
@@ -286,8 +284,9 @@ function refuseElsewhere({ entries }: ConfigObject): void {
 }
 
 /**
- * Reads the text of a configuration file (HCL or JSON), and adds to `warnings`. Errors: `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`,
- * `CONFIG_UNSUPPORTED`; each message starts with `FILE:LINE:COLUMN: `.
+ * Parses the text of a configuration file (HCL or JSON), and appends any warnings to `warnings`. Errors:
+ * `CONFIG_SYNTAX`, `CONFIG_KEY_UNKNOWN`, `CONFIG_VALUE_INVALID`, `CONFIG_UNSUPPORTED`; each message starts with
+ * `FILE:LINE:COLUMN: `.
  */
 export function parseConfigLayer(source: string, file: string, warnings: string[] = []): ConfigLayer {
 	const warn = (message: string) => warnings.push(message);

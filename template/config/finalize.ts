@@ -37,15 +37,15 @@ import type {
 } from "./types.ts";
 import { parseListenAddress, parseSignal, waitConfig } from "./values.ts";
 
-/** Settings that exist only on the command line: how the program runs. */
+/** The settings that exist only on the command line. They determine how the program runs. */
 type Mode = Pick<
 	CommandLine,
 	"once" | "dry" | "diff" | "showSecrets" | "noCommands" | "timeoutMs" | "parseOnly" | "compat"
 >;
 
 /**
- * Returns the merged layers with all defaults (RUNNER.md "Flags", "Configuration"). Errors: `LOG_LEVEL_UNKNOWN`,
- * `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `ENGINE_UNKNOWN`, `CONFIG_UNSUPPORTED`.
+ * Validates the merged layers and fills in all defaults (RUNNER.md "Flags", "Configuration"). Errors:
+ * `LOG_LEVEL_UNKNOWN`, `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `ENGINE_UNKNOWN`, `CONFIG_UNSUPPORTED`.
  */
 export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 	const logLevel = parseLogLevel(layer.logLevel ?? (mode.compat ? "WARN" : "INFO"));
@@ -55,25 +55,33 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 			`unknown log level "${layer.logLevel}"; use trace, debug, info, warn or err`,
 		);
 	}
+
 	const killSignal = parseSignal(layer.killSignal ?? "SIGINT", "kill_signal");
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "SIGHUP", "reload_signal");
 	const exec = mode.noCommands ? undefined : execConfig(layer.exec, mode);
 	const wait = mode.once ? undefined : waitConfig(layer.wait);
+
 	// A preview often uses the configuration of a running daemon, whose files, port and shared data it must not touch.
 	const isPreview = (mode.dry || mode.parseOnly) && !mode.compat;
 	const logFile = isPreview ? undefined : logFileConfig(layer.logFile);
 	const dedup = mode.once || isPreview ? undefined : dedupConfig(layer.dedup);
+
 	const etcdAddress = etcdAddressOf(layer.source);
 	if (etcdAddress !== undefined && dedup !== undefined) {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
-			"deduplicate does not work with the source etcd, because it needs an agent's sessions",
+			"deduplicate does not work with etcd as the source, because it needs an agent's sessions",
 		);
 	}
 	if (etcdAddress !== undefined && layer.routes !== undefined) {
-		throw new DiscoError("CONFIG_UNSUPPORTED", "routes does not work with the source etcd, because it needs services");
+		throw new DiscoError(
+			"CONFIG_UNSUPPORTED",
+			"the routes block does not work with etcd as the source, because it needs services",
+		);
 	}
+
 	const haproxy = haproxyConfigs(layer.haproxy ?? []);
+	const isOneOffPreview = isPreview && (mode.once || mode.parseOnly);
 	return Object.freeze({
 		consul: consulConfig(layer.consul ?? {}, mode),
 		secrets: {
@@ -100,7 +108,7 @@ export function finalizeConfig(layer: ConfigLayer, mode: Mode): RuntimeConfig {
 		dry: mode.dry,
 		diff: mode.diff,
 		noCommands: mode.noCommands,
-		...(layer.http === undefined || layer.http === "" || (isPreview && (mode.once || mode.parseOnly))
+		...(layer.http === undefined || layer.http === "" || isOneOffPreview
 			? {}
 			: { http: parseListenAddress(layer.http) }),
 		announce: announceOf(layer.announce),
@@ -134,7 +142,7 @@ function etcdAddressOf(source: string | undefined): string | undefined {
 	if (source === undefined) return undefined;
 	const address = /^etcd=(?<address>.+)$/s.exec(source)?.groups?.["address"];
 	if (address === undefined) {
-		throw new DiscoError("CONFIG_VALUE_INVALID", `source: unknown source "${source}"; write etcd=HOST:PORT`);
+		throw new DiscoError("CONFIG_VALUE_INVALID", `source: unknown source "${source}"; expected etcd=HOST:PORT`);
 	}
 	return address;
 }
@@ -146,6 +154,7 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
 			`consul.namespace "${layer.namespace}" is not supported: Consul's community edition has no namespaces; remove it and CONSUL_NAMESPACE`,
 		);
 	}
+
 	const retry = retryConfig(layer.retry, mode);
 	const auth = layer.auth?.enabled === false ? undefined : layer.auth;
 	return {
@@ -162,8 +171,8 @@ function consulConfig(layer: ConsulLayer, mode: Mode): ConsulConfig {
 }
 
 /**
- * Returns the settings for retries. consul-template gives up after 12 retries (about five minutes). Our daemon retries without
- * limit unless a number is configured, because it must survive an outage of the agent.
+ * Returns the retry settings. consul-template gives up after 12 retries (about five minutes). Our daemon retries
+ * indefinitely unless a number is configured, because it must survive an outage of the agent.
  */
 function retryConfig(layer: RetryLayer | undefined, mode: Mode): RetryConfig | undefined {
 	if (layer?.enabled === false) return undefined;
@@ -203,15 +212,17 @@ function environmentConfig(layer: EnvironmentLayer = {}): EnvironmentFilter {
 	};
 }
 
-/** Returns undefined for a command without words, because `command = ""` means that there is none. */
+/** Returns undefined for a blank command, because `command = ""` means no command. */
 function commandOf(command: Command | undefined): Command | undefined {
-	const words = command === undefined ? [] : "argv" in command ? command.argv : [command.text];
+	if (command === undefined) return undefined;
+	const words = "argv" in command ? command.argv : [command.text];
 	return words.some((word) => word.trim() !== "") ? command : undefined;
 }
 
 function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecConfig | undefined {
 	const command = commandOf(layer?.command);
 	if (layer === undefined || command === undefined || layer.enabled === false) return undefined;
+
 	const reloadSignal = parseSignal(layer.reloadSignal ?? "", "exec.reload_signal");
 	const mode = execModeOf(layer.mode, command, !once && !compat && reloadSignal === undefined);
 	if (mode === "command" && reloadSignal !== undefined) {
@@ -220,13 +231,16 @@ function execConfig(layer: ExecLayer | undefined, { once, compat }: Mode): ExecC
 			'exec.reload_signal needs a supervised program, but exec.mode is "command"; remove one of them',
 		);
 	}
+
+	const stopsDescendants = once || mode === "reload-word";
+	const defaultScope = stopsDescendants ? "descendants" : "tree";
 	return {
 		command,
 		mode,
 		timeoutMs: layer.timeoutMs ?? 30_000,
 		environment: environmentConfig(layer.environment),
 		killSignal: parseSignal(layer.killSignal ?? "SIGINT", "exec.kill_signal"),
-		scope: compat ? "group" : once || mode === "reload-word" ? "descendants" : "tree",
+		scope: compat ? "group" : defaultScope,
 		killTimeoutMs: layer.killTimeoutMs ?? 30_000,
 		reloadSignal: layer.reloadSignal === undefined ? undefined : (reloadSignal ?? "none"),
 		splayMs: layer.splayMs ?? 0,
@@ -254,10 +268,11 @@ function templateConfig(layer: TemplateLayer, top: ConfigLayer, mode: Mode): Tem
 	// `-template-error-fatal` overrides the setting of every template. In consul-template errors are fatal by default
 	// (RUNNER.md).
 	const errorFatal = top.templateErrorFatal ?? layer.errorFatal ?? (mode.compat ? true : undefined);
+
 	if (layer.prune === true && layer.forEach === undefined) {
 		throw new DiscoError(
 			"CONFIG_UNSUPPORTED",
-			"template.prune needs for_each, because it removes files of elements that no longer exist",
+			"template.prune needs for_each, because it removes the files of elements that no longer exist",
 		);
 	}
 
@@ -301,9 +316,10 @@ function limitsConfig(layer: TemplateLayer): LimitsConfig {
 		const shown = "argv" in check ? check.argv.join(" ") : check.text;
 		throw new DiscoError(
 			"CHECK_WITHOUT_SOURCE",
-			`template.check: "${shown}" does not use the new file; write {{.Src}} where its path belongs`,
+			`template.check: "${shown}" does not use the new file; put {{.Src}} where the file's path should go`,
 		);
 	}
+
 	return {
 		...optional("check", check),
 		checkTimeoutMs: layer.checkTimeoutMs ?? 30_000,
@@ -321,8 +337,8 @@ function limitsConfig(layer: TemplateLayer): LimitsConfig {
 }
 
 /**
- * Returns what to do after a failure. A file that `verify` has found not to work is rolled back by default. Without `verify` the
- * file stays, because a failing command alone does not prove that the file is wrong (RUNNER.md "Commands").
+ * Returns what to do after a failure. By default, a file that fails `verify` is rolled back. Without `verify` the file
+ * is kept, because a failing command alone does not prove that the file is wrong (RUNNER.md "Commands").
  */
 function onFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: string): OnFail {
 	const given = layer.onFail ?? (layer.verify === undefined ? "keep" : "rollback");
@@ -331,8 +347,8 @@ function onFail(layer: Pick<TemplateLayer, "onFail" | "verify">, path: string): 
 }
 
 /**
- * Returns what to do with data that is too old. `empty` is refused if there are several files, because their number also depends
- * on the data.
+ * Returns what to do with data that is too old. `multiFileKind` is set for a group or a template that writes several
+ * files. These cannot use `empty`, because the number of files also depends on the data.
  */
 function onStale(layer: Pick<TemplateLayer, "onStale" | "maxAgeMs">, several: string | undefined): OnStale {
 	const given = layer.onStale ?? "keep";
@@ -353,19 +369,21 @@ function groupConfig(layer: GroupLayer, top: ConfigLayer, mode: Mode): GroupConf
 	const templates = (layer.templates ?? []).map((template) => {
 		for (const key of ["command", "exec", "verify", "onFail", "maxAgeMs", "onStale", "wait", "errorFatal"] as const) {
 			if (template[key] !== undefined) {
-				const word = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
+				const configKey = key.replace(/Ms$/, "").replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
 				throw new DiscoError(
 					"CONFIG_UNSUPPORTED",
-					`group "${name}": set ${word} for the group, not for a template in it`,
+					`group "${name}": set ${configKey} for the group, not for a template in it`,
 				);
 			}
 		}
 		return templateConfig(template, top, mode);
 	});
 	if (templates.length === 0) throw new DiscoError("CONFIG_VALUE_INVALID", `group "${name}" has no template`);
+
 	// A group's actions have the same keys and defaults as those of a template.
 	const { command, commandTimeoutMs, commandEnvironment, verify, verifyTimeoutMs, onFail, errorFatal, maxAgeMs, wait } =
 		templateConfig(defined({ ...layer, templates: undefined, name: undefined }), top, mode);
+
 	return {
 		name,
 		templates,
@@ -389,7 +407,10 @@ function defined(layer: Readonly<Record<string, unknown>>): TemplateLayer {
 	return Object.fromEntries(Object.entries(layer).filter(([, value]) => value !== undefined));
 }
 
-/** Returns the template language: the one in `engine`, or else the one of the source's file extension (HANDLEBARS.md). */
+/**
+ * Returns the template language: `engine` if it is set, or else the one that the source's file extension implies
+ * (HANDLEBARS.md).
+ */
 function engineOf(layer: TemplateLayer): TemplateConfig["engine"] {
 	if (layer.engine === undefined) return /\.(?:hbs|handlebars)$/.test(layer.source ?? "") ? "handlebars" : "go";
 	if (layer.engine === "go" || layer.engine === "handlebars") return layer.engine;

@@ -19,27 +19,27 @@ const list = (usage: string, placeholder: string) => ({ kind: "list", usage, pla
 export const optionSpecs = {
 	template: list("Template, its destination and a command to run after changes; may be repeated", "SRC:DST:CMD"),
 	check: list(
-		"Command that must succeed before the file of the last -template is replaced; {{.Src}} is the new file",
+		"Command that must succeed before the file of the preceding -template is replaced; {{.Src}} is the new file",
 		"CMD",
 	),
 	verify: list("Command that must succeed after the file was replaced; otherwise the old file is restored", "CMD"),
 	config: list("Configuration file (HCL or JSON) or directory of such files; may be repeated, later ones win", "path"),
 	once: bool("Render every template once, then exit"),
-	timeout: duration("With -once: exit with 3 if data is still missing after this time"),
+	timeout: duration("With -once: exit with status 3 if data is still missing after this time"),
 	dry: bool("Print files to standard output instead of writing them; run no commands"),
-	diff: bool("With -dry: print the changes as a diff, and exit with 2 if there are any"),
+	diff: bool("With -dry: print the changes as a diff, and exit with status 2 if there are any"),
 	"show-secrets": bool("With -diff, plan or record: print secrets instead of hiding them"),
 	"no-commands": bool("Write files, but run neither commands nor -verify"),
 	"parse-only": bool("Execute the templates once without waiting for data, then exit"),
-	wait: string("Wait for this long without changes before rendering again, but at most MAX", "MIN[:MAX]"),
+	wait: string("Wait until nothing has changed for MIN before rendering again, but no longer than MAX", "MIN[:MAX]"),
 	"watch-templates": bool("Reload a template when its source changes"),
 	announce: string(
-		"Show this in disco's web UI: off, state (default), or changes (also the changed lines of files)",
+		"What to show in disco's web UI: off, state (default), or changes (also the changed lines of files)",
 		"WHAT",
 	),
 	http: string("Serve health, readiness, metrics and status at this address (default host: 127.0.0.1)", "[HOST:]PORT"),
 	exec: string(
-		'Supervise this program when every template is rendered. If it has the word "reload" and ends, run it after each change',
+		'Program to supervise once all templates are rendered. If it contains the word "reload" and exits, it runs after each change',
 		"command",
 	),
 	"exec-mode": string(
@@ -47,9 +47,9 @@ export const optionSpecs = {
 		"auto|supervise|command",
 	),
 	"exec-kill-signal": string("Signal that stops the program (default: SIGINT)", "signal"),
-	"exec-kill-timeout": duration("Time until a program that does not stop is killed (default: 30s)"),
+	"exec-kill-timeout": duration("Time to wait for the program to stop before killing it (default: 30s)"),
 	"exec-reload-signal": string("Signal to send after changes (default: restart the program)", "signal"),
-	"exec-splay": duration("Wait for a random time up to this one before a reload or restart (default: 0s)"),
+	"exec-splay": duration("Maximum random delay before a reload or restart (default: 0s)"),
 	"exec-env-pristine": bool("Start the program without the environment of disco-template"),
 	"exec-env-custom": list("Environment variable for the program; may be repeated", "NAME=VALUE"),
 	"exec-env-allowlist": list("Pass on only variables whose names match; may be repeated", "glob"),
@@ -63,16 +63,16 @@ export const optionSpecs = {
 	"consul-token-file": string("File with the ACL token (default: $CONSUL_HTTP_TOKEN_FILE)", "path"),
 	"consul-auth": string("User and password for HTTP basic authentication", "USER[:PASSWORD]"),
 	"consul-retry": bool("Retry failed requests (default: true)"),
-	"consul-retry-attempts": int("Number of retries; 0 means no limit (default: 0, with -once 12)"),
-	"consul-retry-backoff": duration("Time before the first retry; doubles with each one (default: 250ms)"),
-	"consul-retry-max-backoff": duration("Longest time before a retry (default: 1m)"),
+	"consul-retry-attempts": int("Number of retries; 0 means no limit (default: 0, or 12 with -once)"),
+	"consul-retry-backoff": duration("Time before the first retry; doubles with each retry (default: 250ms)"),
+	"consul-retry-max-backoff": duration("Maximum time between retries (default: 1m)"),
 	"consul-ssl": bool("Use TLS"),
-	"consul-ssl-verify": bool("Verify the certificate of the agent (default: true)"),
+	"consul-ssl-verify": bool("Verify the agent's certificate (default: true)"),
 	"consul-ssl-cert": string("Client certificate (PEM)", "path"),
 	"consul-ssl-key": string("Key of the client certificate (PEM)", "path"),
 	"consul-ssl-ca-cert": string("CA certificate (PEM)", "path"),
 	"consul-ssl-ca-path": string("Directory of CA certificates", "path"),
-	"consul-ssl-server-name": string("Name in the certificate of the agent", "name"),
+	"consul-ssl-server-name": string("Name to expect in the agent's certificate", "name"),
 	"consul-transport-dial-keep-alive": { ...duration(noEffect), hidden: true },
 	"consul-transport-dial-timeout": { ...duration(noEffect), hidden: true },
 	"consul-transport-disable-keep-alives": { ...bool(noEffect), hidden: true },
@@ -81,25 +81,27 @@ export const optionSpecs = {
 	"consul-transport-tls-handshake-timeout": { ...duration(noEffect), hidden: true },
 	retry: { ...duration("Old name of -consul-retry-backoff"), hidden: true },
 	...vaultFlags,
-	"max-stale": duration("Accept responses from followers that are up to this old; 0 asks the leader (default: 2s)"),
-	dedup: bool("Share the data of equal templates with other running disco-templates"),
+	"max-stale": duration(
+		"Accept responses from followers that are up to this old; 0 always queries the leader (default: 2s)",
+	),
+	dedup: bool("Share the data for identical templates with other disco-template processes"),
 	"default-left-delimiter": string("Left delimiter of Go templates (default: {{)", "text"),
 	"default-right-delimiter": string("Right delimiter of Go templates (default: }})", "text"),
 	"template-error-fatal": bool("Exit when a template or a command fails"),
 	"command-retry": bool("Retry a command that has failed or timed out (default: true)"),
 	"kill-signal": string("Signal that stops disco-template (default: SIGINT)", "signal"),
 	"reload-signal": string("Signal that reloads configuration and templates (default: SIGHUP)", "signal"),
-	"pid-file": string("File to write the process id to", "path"),
+	"pid-file": string("File to write the process ID to", "path"),
 	"log-level": string("Lowest level to log: trace, debug, info, warn or err (default: info)", "level"),
 	"log-format": string("Format of log lines: text, json or ecs (for Elasticsearch and Loki; default: text)", "format"),
-	"log-file": string("File to log to as well; its name gets a time stamp", "path"),
+	"log-file": string("File to log to as well; its name gets a timestamp", "path"),
 	"log-rotate-bytes": int("Start a new log file at this size (default: 0, no limit)"),
 	"log-rotate-duration": duration("Start a new log file after this time (default: 24h)"),
 	"log-rotate-max-files": int("Number of old log files to keep (default: 0, all)"),
 	syslog: bool("Log to syslog as well"),
-	"syslog-facility": string("Facility in syslog (default: LOCAL0)", "name"),
-	"syslog-name": string("Name in syslog (default: disco-template)", "name"),
-	compat: bool("Behave like consul-template where disco has another default ($DISCO_COMPAT=1)"),
+	"syslog-facility": string("Syslog facility (default: LOCAL0)", "name"),
+	"syslog-name": string("Program name in syslog (default: disco-template)", "name"),
+	compat: bool("Behave like consul-template where disco has a different default ($DISCO_COMPAT=1)"),
 	v: bool("Print the version"),
 	version: { ...bool("Print the version"), hidden: true },
 } as const satisfies FlagSpecs;
@@ -125,8 +127,8 @@ export interface CommandLine {
 }
 
 /**
- * Reads the command line. Errors (all with exit code 13): those of `lib/flags`, `ARGUMENT_UNEXPECTED`, `SIGNAL_UNKNOWN`,
- * `WAIT_INVALID`, `TEMPLATE_FLAG_EMPTY`.
+ * Reads the command line. Errors (all with exit code 13): those of `lib/flags`, `ARGUMENT_UNEXPECTED`,
+ * `SIGNAL_UNKNOWN`, `WAIT_INVALID`, `TEMPLATE_FLAG_EMPTY`.
  */
 export function parseCommandLine(args: readonly string[]): CommandLine {
 	const { values, inOrder, help } = parseOptions(args);
@@ -135,6 +137,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		if (text !== undefined) parseSignal(text, `option -${name}`);
 		return text;
 	};
+
 	const authText = values["consul-auth"];
 	const auth = authText === undefined ? undefined : { enabled: true, ...parseAuth(authText) };
 	const consul: ConsulLayer = defined({
@@ -158,6 +161,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 			serverName: values["consul-ssl-server-name"],
 		}),
 	});
+
 	const exec: ExecLayer = defined({
 		command: values.exec === undefined ? undefined : { text: values.exec },
 		environment: definedOrNothing<EnvironmentLayer>({
@@ -172,6 +176,7 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		reloadSignal: signal("exec-reload-signal"),
 		splayMs: values["exec-splay"],
 	});
+
 	const layer: ConfigLayer = defined({
 		consul: nonEmpty(consul),
 		vault: vaultLayerOf(values),
@@ -207,6 +212,8 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 		retriesCommands: values["command-retry"],
 		templateErrorFatal: values["template-error-fatal"],
 	});
+
+	// Even without a `-template`, this call rejects a misplaced `-check` or `-verify`.
 	if (values.template === undefined) templateLayers(inOrder);
 	if (values.diff === true && values.dry !== true) {
 		throw new DiscoError("FLAG_COMBINATION", "option -diff needs -dry, because it only shows changes");
@@ -217,11 +224,12 @@ export function parseCommandLine(args: readonly string[]): CommandLine {
 	if (values.timeout !== undefined && values.once !== true && values.dry !== true) {
 		throw new DiscoError("FLAG_COMBINATION", "option -timeout needs -once");
 	}
+
 	return {
 		layer,
 		warnings: [...ignoredOptions(inOrder, optionSpecs), ...replacedChecks(inOrder)],
 		configPaths: values.config ?? [],
-		// `-diff` renders once, and its exit status says whether there are changes.
+		// `-diff` renders once, and its exit status reports whether there are changes.
 		once: values.once ?? values.diff ?? false,
 		dry: values.dry ?? false,
 		diff: values.diff ?? false,
@@ -249,12 +257,16 @@ function parseOptions(args: readonly string[]) {
 	}
 }
 
-/** Reads `-template`, `-check` and `-verify`. The latter two belong to the `-template` before them. Error: `FLAG_MISPLACED`. */
+/**
+ * Reads `-template`, `-check` and `-verify`. The latter two belong to the `-template` before them. Error:
+ * `FLAG_MISPLACED`.
+ */
 function templateLayers(flags: readonly { readonly name: string; readonly text: string }[]): readonly TemplateLayer[] {
 	const layers: TemplateLayer[] = [];
 	for (const { name, text } of flags) {
 		if (name === "template") layers.push(parseTemplateFlag(text));
 		if (name !== "check" && name !== "verify") continue;
+
 		const last = layers.pop();
 		if (last === undefined) {
 			throw new DiscoError("FLAG_MISPLACED", `option -${name} "${text}" must come after its -template`);
@@ -264,7 +276,7 @@ function templateLayers(flags: readonly { readonly name: string; readonly text: 
 	return layers;
 }
 
-/** Returns a warning for each `-check` and `-verify` that replaces an earlier one of the same template. */
+/** Yields a warning for each `-check` or `-verify` that overrides an earlier one for the same template. */
 function* replacedChecks(flags: readonly { readonly name: string }[]): Iterable<string> {
 	const seen = new Set<string>();
 	for (const { name } of flags) {
@@ -274,7 +286,6 @@ function* replacedChecks(flags: readonly { readonly name: string }[]): Iterable<
 	}
 }
 
-/** Returns the help text. */
 export function helpText(): string {
 	return [
 		"Usage: disco-template [options]",
@@ -285,11 +296,11 @@ export function helpText(): string {
 		"  disco-template -template 'haproxy.ctmpl:/etc/haproxy/haproxy.cfg:systemctl reload haproxy'",
 		"",
 		"Commands:",
-		"  balancer [options]       Run HAProxy, and put services on the domains in their labels, with HTTPS",
-		"  plan [options]           Show what would change; exit with 2 if anything would",
-		"  status -http [HOST:]PORT Show what a running disco-template has rendered and what it waits for",
+		"  balancer [options]       Run HAProxy and route the domains in services' labels, with HTTPS",
+		"  plan [options]           Show what would change; exit with status 2 if anything would",
+		"  status -http [HOST:]PORT Show what a running disco-template has rendered and what it is waiting for",
 		"  test SPEC...             Test templates with recorded data, without an agent",
-		"  record [options]         Print the data that templates use, for test",
+		"  record [options]         Print the data that templates use, as input for the test command",
 		"",
 		"Options:",
 		flagsHelp(optionSpecs),
@@ -302,6 +313,7 @@ function defined<T extends object>(object: { readonly [Key in keyof T]?: T[Key] 
 	return Object.fromEntries(Object.entries(object).filter(([, value]) => value !== undefined)) as T;
 }
 
+/** Like `withoutUndefined`, but returns undefined if no key is left. */
 function definedOrNothing<T extends object>(object: { readonly [Key in keyof T]?: T[Key] | undefined }): T | undefined {
 	return nonEmpty(defined<T>(object));
 }

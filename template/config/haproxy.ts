@@ -7,7 +7,7 @@ import type { HaproxyBackendConfig, HaproxyConfig, SocketAddress, TemplateConfig
 
 const { durationMs, int, text, texts } = field;
 
-/** Default number of slots of a backend to which servers cannot be added while HAProxy runs. */
+/** The default number of slots for a backend that cannot have servers added while HAProxy runs. */
 const slotsDefault = 20;
 const slotsMax = 10_000;
 
@@ -55,7 +55,7 @@ export function haproxyConfigs(layers: readonly HaproxyLayer[]): readonly Haprox
 	const twice = names.find((name, position) => names.indexOf(name) < position);
 	if (twice !== undefined) {
 		throw invalid(
-			`haproxy.backend "${twice}": is there twice; several HAProxies with the same backends go into one block, as socket = ["...", "..."]`,
+			`haproxy.backend "${twice}": is defined twice; to give several HAProxy instances the same backends, use one block with socket = ["...", "..."]`,
 		);
 	}
 	return configs;
@@ -64,15 +64,21 @@ export function haproxyConfigs(layers: readonly HaproxyLayer[]): readonly Haprox
 function haproxyConfig(layer: HaproxyLayer): HaproxyConfig {
 	const sockets = (layer.sockets ?? []).map(parseSocket);
 	if (sockets.length === 0) {
-		throw invalid('haproxy.socket: is missing; give the path of "stats socket" in HAProxy\'s file, or HOST:PORT');
+		throw invalid(
+			'haproxy.socket: is missing; specify the path of "stats socket" from HAProxy\'s configuration, or HOST:PORT',
+		);
 	}
+
 	const backends = (layer.backends ?? []).map(backendConfig);
 	if (backends.length === 0 && layer.file === undefined) {
 		throw invalid('haproxy: has no backend; add one, as in backend "api" { service = "api" }');
 	}
 	if (layer.reload !== undefined && layer.file === undefined) {
-		throw invalid("haproxy.reload: goes with config, the destination of the template that writes HAProxy's file");
+		throw invalid(
+			"haproxy.reload: requires haproxy.config, the destination of the template that writes HAProxy's configuration",
+		);
 	}
+
 	return {
 		sockets,
 		file: layer.file,
@@ -95,11 +101,13 @@ export function withReloads(
 ): readonly TemplateConfig[] {
 	return configs.reduce((given, { file, reload, reloadTimeoutMs }) => {
 		if (file === undefined || reload === undefined) return given;
+
 		const own = given.find(({ destination }) => destination === file);
-		if (own === undefined) throw invalid(`haproxy.config: no template of its own has the destination "${file}"`);
+		if (own === undefined) throw invalid(`haproxy.config: no template outside a group has the destination "${file}"`);
 		if (own.command !== undefined) {
-			throw invalid(`haproxy.reload: the template of "${file}" has a command already; leave one of the two away`);
+			throw invalid(`haproxy.reload: the template for "${file}" already has a command; remove one of the two`);
 		}
+
 		const reloading = { ...own, command: reload, commandTimeoutMs: reloadTimeoutMs };
 		return given.map((one) => (one === own ? reloading : one));
 	}, templates);
@@ -120,25 +128,29 @@ function backendConfig(layer: HaproxyBackendLayer): HaproxyBackendConfig {
 	const name = layer.name ?? "";
 	const path = `haproxy.backend "${name}"`;
 	if (!/^[A-Za-z0-9_.:-]+$/.test(name)) {
-		throw invalid(`${path}: a name of a backend has letters, digits, "-", "_", "." and ":" only`);
+		throw invalid(`${path}: a backend name may only contain letters, digits, "-", "_", "." and ":"`);
 	}
+
 	const mode = layer.mode ?? "auto";
 	if (mode !== "auto" && mode !== "dynamic" && mode !== "slots") {
-		throw invalid(`${path}.mode: "${mode}" is not known; use "auto", "dynamic" or "slots"`);
+		throw invalid(`${path}.mode: unknown mode "${mode}"; use "auto", "dynamic" or "slots"`);
 	}
+
 	const slots = layer.slots ?? slotsDefault;
 	if (slots < 1 || slots > slotsMax) throw invalid(`${path}.slots: ${slots} is not a number from 1 to ${slotsMax}`);
+
 	const line = (layer.serverLine ?? "").trim();
 	const wrong = /[;#\n\r]/.exec(line)?.[0];
 	if (wrong !== undefined) {
 		throw invalid(
-			`${path}.server_line: ${JSON.stringify(wrong)} cannot stand in it; write words as on a server's line`,
+			`${path}.server_line: ${JSON.stringify(wrong)} is not allowed; specify only options, as on a server line`,
 		);
 	}
 	const word = /(?:^|\s)(weight|disabled|enabled)(?=\s|$)/.exec(line)?.[1];
 	if (word !== undefined) {
-		throw invalid(`${path}.server_line: "${word}" comes from the catalog; leave it away`);
+		throw invalid(`${path}.server_line: "${word}" is set from the catalog; remove it`);
 	}
+
 	const slowStart =
 		layer.slowStartMs === undefined || layer.slowStartMs === 0 ? "" : `slowstart ${layer.slowStartMs}ms`;
 	return {
@@ -152,7 +164,7 @@ function backendConfig(layer: HaproxyBackendLayer): HaproxyBackendConfig {
 }
 
 function atLeast(value: number, least: number, path: string): number {
-	if (value < least) throw invalid(`${path}: ${value}ms is too short; give at least ${least}ms`);
+	if (value < least) throw invalid(`${path}: ${value}ms is too short; use at least ${least}ms`);
 	return value;
 }
 

@@ -3,8 +3,8 @@ import type { AutoAuth, NomadLayer, ServerLayer, VaultLayer } from "../../lib/se
 import type { RoutesLayer } from "./routes.ts";
 
 /**
- * The settings from one source (the flags, a file, or the environment); settings that it does not contain are absent. Layers are
- * merged, and later ones override earlier ones.
+ * The settings from one source (the flags, a file, or the environment). A setting that the source does not mention is
+ * absent. Layers are merged, and later ones override earlier ones.
  */
 export interface ConfigLayer {
 	readonly consul?: ConsulLayer;
@@ -68,7 +68,10 @@ export interface ConsulLayer {
 	readonly auth?: { readonly enabled?: boolean; readonly username?: string; readonly password?: string };
 	readonly retry?: RetryLayer;
 	readonly ssl?: SslLayer;
-	/** Connection settings are accepted for compatibility, but have no effect, because Node's keep-alive agent does not need them. */
+	/**
+	 * Connection settings are accepted for compatibility, but have no effect, because Node's keep-alive agent does not
+	 * need them.
+	 */
 	readonly transport?: Readonly<Record<string, unknown>>;
 }
 
@@ -244,8 +247,8 @@ function spread<T extends object>(earlier: T, later: T): T {
 }
 
 /**
- * Returns `{ [name]: merge(a, b) }` if both layers have the setting; otherwise `{}`, because the caller has already copied the
- * one that exists.
+ * Returns `{ [name]: merge(a, b) }` if both layers have the setting; otherwise `{}`, because the caller has already
+ * copied the one that exists.
  */
 function merged<Name extends string, T>(
 	name: Name,

@@ -11,14 +11,15 @@ import { type ConfigLayer, mergeLayers } from "./layer.ts";
 import { findMistakes, refuseOverwrittenSource } from "./mistakes.ts";
 import type { RuntimeConfig } from "./types.ts";
 
-/** Larger files are refused, because they cannot be configurations. */
+/** Larger files are rejected, because they are unlikely to be configuration files. */
 const fileBytesMax = 16 * 1024 * 1024;
 
 /**
- * Loads the whole configuration: the environment, then the `-config` files in order, then `$CT_LOCAL_CONFIG`, then the flags.
+ * Loads the whole configuration: the environment, then the `-config` files in order, then `$CT_LOCAL_CONFIG`, then the
+ * flags.
  *
- * Errors (all with exit code 15): `CONFIG_UNREADABLE`, `CONFIG_SYNTAX` and those of the schema and the defaults; each message
- * begins with the file.
+ * Errors (all with exit code 15): `CONFIG_UNREADABLE`, `CONFIG_SYNTAX` and those of the schema and the defaults; each
+ * message begins with the file.
  */
 export function loadConfig(
 	commandLine: CommandLine,
@@ -42,13 +43,19 @@ export function loadConfig(
 	return Object.freeze({ ...config, warnings: [...warnings, ...findMistakes(merged, config)] });
 }
 
-/** Loads only the text of a configuration file, with all defaults, but without environment and flags. Errors: see `loadConfig`. */
+/**
+ * Loads only the text of a configuration file, with all defaults, but without environment and flags. Errors: see
+ * `loadConfig`.
+ */
 export function loadConfigText(text: string, name: string): RuntimeConfig {
 	const mode = { once: false, dry: false, diff: false, noCommands: false, parseOnly: false, compat: false };
 	return finalizeConfig(parseConfigLayer(text, name), mode);
 }
 
-/** Returns all files in a folder and its subfolders in the order of their names, whatever their extension. */
+/**
+ * Returns the file at `path` or, for a directory, all files in it and its subdirectories, sorted by name and regardless
+ * of extension.
+ */
 function filesOf(path: string): string[] {
 	let dir: boolean;
 	try {
@@ -73,5 +80,5 @@ function read(file: string): string {
 
 function reason(error: unknown): string {
 	const text = errorMessage(error);
-	return /^ENOENT/.test(text) ? "no such file or folder" : text;
+	return /^ENOENT/.test(text) ? "no such file or directory" : text;
 }

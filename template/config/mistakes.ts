@@ -1,4 +1,4 @@
-/** Finds settings that are valid by themselves, but damage a file or have no effect in their combination. */
+/** Finds settings that are valid individually, but damage a file or have no effect when combined. */
 import { existsSync, realpathSync, statSync } from "node:fs";
 import { resolve } from "node:path";
 import { groupBy } from "../../lib/collections/group-by.ts";
@@ -6,12 +6,12 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { ConfigLayer, TemplateLayer } from "./layer.ts";
 import type { RuntimeConfig, TemplateConfig } from "./types.ts";
 
-/** Usual modes without their leading zero, which HCL and JSON read as decimal numbers. */
+/** Common file modes without their leading zero, which HCL and JSON read as decimal numbers. */
 const decimalModes: ReadonlySet<number> = new Set([
 	400, 440, 444, 500, 550, 555, 600, 640, 644, 660, 664, 666, 700, 750, 755, 770, 775, 777,
 ]);
 
-/** Refuses a template that would overwrite itself. Error: `CONFIG_VALUE_INVALID`. */
+/** Rejects a template that would overwrite itself. Error: `CONFIG_VALUE_INVALID`. */
 export function refuseOverwrittenSource(config: RuntimeConfig): void {
 	for (const { source, destination } of allTemplates(config)) {
 		if (!source || canonicalPath(source) !== canonicalPath(destination)) continue;
@@ -45,7 +45,7 @@ function* sharedDestinations(config: RuntimeConfig): Iterable<string> {
 		if (templates.length === 1 || (existsSync(path) && !statSync(path).isFile())) continue;
 
 		const names = templates.map(({ source }) => source ?? "(dynamic)").join(" and ");
-		yield `${names} have the same destination ${path} and overwrite each other; give each template its own`;
+		yield `${names} have the same destination ${path} and overwrite each other; give each template its own destination`;
 	}
 }
 
@@ -54,7 +54,7 @@ function templateMistakes(template: TemplateLayer): readonly string[] {
 	const mistakes: string[] = [];
 
 	if (decimalModes.has(mode))
-		mistakes.push(`perms = ${mode} is decimal and means mode 0${mode.toString(8)}; write "0${mode}"`);
+		mistakes.push(`perms = ${mode} is decimal and means mode 0${mode.toString(8)}; use "0${mode}"`);
 	if (command && exec?.command) mistakes.push("command has no effect, because exec.command replaces it");
 	if (user && uid !== undefined) mistakes.push("uid has no effect, because user replaces it");
 	if (group && gid !== undefined) mistakes.push("gid has no effect, because group replaces it");
@@ -68,12 +68,14 @@ function* unusedSettings({ exec, logFile }: ConfigLayer, config: RuntimeConfig):
 	if (exec !== undefined && exec.command === undefined && exec.enabled !== false) {
 		yield "the exec block and the -exec-* options have no effect without -exec or exec.command";
 	}
+
 	if (config.exec?.mode === "supervise" && exec?.timeoutMs && !config.once) {
-		yield 'exec.timeout has no effect on a supervised program; for a command that ends, set exec.mode = "command"';
+		yield 'exec.timeout has no effect on a supervised program; for a command that exits, set exec.mode = "command"';
 	}
 	if (config.exec?.mode === "command" && (exec?.killSignal ?? exec?.killTimeoutMs) !== undefined) {
-		yield "exec.kill_signal and exec.kill_timeout have no effect on a command; exec.timeout limits it";
+		yield "exec.kill_signal and exec.kill_timeout have no effect on a command; use exec.timeout to limit it";
 	}
+
 	if (logFile !== undefined && logFile.path === undefined) {
 		yield "the settings for log rotation have no effect without -log-file or log_file.path";
 	}

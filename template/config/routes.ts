@@ -9,7 +9,7 @@ import { acmeOf } from "./acme.ts";
 import { dnsRecordsOf } from "./dns-records.ts";
 import { block, to } from "./rows.ts";
 
-/** The paths of sockets in the data folder may have 107 bytes. */
+/** The data directory contains sockets, and a socket path can be at most 107 bytes long. */
 const dataDirLengthMax = 75;
 const tcpPortsMax = 1_000;
 
@@ -18,55 +18,70 @@ const setting =
 	(placeholder: string, usage: string) => ({ kind, placeholder, usage });
 const [text, int, list, bool] = [setting("string"), setting("int"), setting("list"), setting("bool")];
 
-/** The options of `disco-template balancer`. With `_` for `-`, they are the keys of the `routes` block. */
+/**
+ * The options of `disco-template balancer`. With each `-` replaced by `_`, they are also the keys of the `routes`
+ * block.
+ */
 export const routeSettings = {
-	"acme-email": text("address", "Order certificates, with this contact and the CA's terms of service"),
+	"acme-email": text("address", "Order certificates with this contact address, and accept the CA's terms of service"),
 	"acme-directory": text("url", "ACME directory URL of the CA, or staging (default: Let's Encrypt)"),
 	"acme-ca-file": text("path", "CA certificate that verifies the ACME server"),
-	"acme-dns-command": text("command", "Hook for the DNS-01 challenge; gets present or cleanup, name and value"),
+	"acme-dns-command": text(
+		"command",
+		"Hook for the DNS-01 challenge; called with present or cleanup, the name and the value",
+	),
 	"acme-wildcards": list("domains", "Serve these domains and the hosts directly below each with one certificate"),
 	"acme-profile": text("name", "Kind of certificate to order, such as shortlived"),
 	"dns-provider": text("name", "Use the DNS-01 challenge, with cloudflare, rfc2136, route53 or command"),
-	"dns-records": list("domains", "Keep the A and AAAA records of the routes in these domains at the healthy balancers"),
+	"dns-records": list(
+		"domains",
+		"Point the A and AAAA records of the routes in these domains at the healthy balancers",
+	),
 	"public-address": list(
 		"addresses",
-		"Addresses of this machine for these records, or none (default: its public ones)",
+		"Addresses of this machine for these records, or none (default: its public addresses)",
 	),
-	"dns-wait": int("seconds", "Wait this long for a new DNS record, instead of asking the name servers"),
+	"dns-wait": int("seconds", "Wait this long for a new DNS record, instead of querying the name servers"),
 	certificates: text("dir", "Directory with your own certificates and keys (PEM)"),
 	"key-file": text("path", "Secret that encrypts private keys (default: routes.key in the data directory)"),
 	"data-dir": text("dir", "Directory for certificates and the rendered file"),
-	kind: text("haproxy|nginx", "The balancer (default: haproxy)"),
+	kind: text("haproxy|nginx", "Which balancer to run (default: haproxy)"),
 	bind: list("addresses", "IP addresses to listen on (default: all)"),
 	"http-port": int("port", "Port for HTTP (default: 80)"),
 	"https-port": int("port", "Port for HTTPS (default: 443)"),
-	http3: bool("", "Also serve HTTP/3, at the UDP port with the number of the HTTPS port"),
+	http3: bool("", "Also serve HTTP/3, on the same port number as HTTPS (UDP)"),
 	"tls-ciphers": list(
 		"names",
 		"Accept only these ciphers with TLS 1.2: OpenSSL's names, or ecdhe (default: OpenSSL's list)",
 	),
-	"wait-for-ports": bool("", "Wait while another program has one of the ports, instead of exiting"),
+	"wait-for-ports": bool("", "Wait while another program is using one of the ports, instead of exiting"),
 	"tcp-ports": list("ports", "Ports that tcp:// routes may use, such as 5432,7000-7010"),
 	"link-port": int(
 		"port",
-		"Port of the mTLS link between the machines of disco-edge (default there: 8303); 0 switches it off",
+		"Port of the mTLS link between the machines of disco-edge (default there: 8303); 0 disables it",
 	),
 	"trusted-proxies": list("networks", "Clients whose X-Forwarded headers are kept; also lan, cloudflare, tailscale"),
-	user: text("name", "User to change to after opening the ports (default for root: the balancer's own, or nobody)"),
+	user: text(
+		"name",
+		"User to switch to after opening the ports (default for root: the balancer's own user, or nobody)",
+	),
 	"access-log": {
-		...text("format", "Print a line for each request; the formats json and haproxy are for programs"),
+		...text("format", "Print a line for each request; the json and haproxy formats are machine-readable"),
 		alone: "true",
 	},
 	partials: text("dir", "Directory with global.tpl, frontend.tpl, backend.tpl, 503.html and partials for ROUTE_USE"),
 	tags: text("fabio", "Also read fabio's urlprefix- tags"),
 	"by-name": bool("", "Also serve each service without a route at http://NAME.localhost"),
 	"names-only": bool("", "Serve only these names, without routes, HTTPS or access to keys"),
-	program: text("program", "The balancer's program (default: haproxy or nginx)"),
+	program: text("program", "The balancer's executable (default: haproxy or nginx)"),
 };
 
 export type RoutesLayer = ParsedFlags<typeof routeSettings>["values"] & { readonly config?: string };
 
-/** A balancer that puts services on the addresses in their labels (docs/reference/balancer.md). */
+/**
+ * The settings of a balancer that routes the addresses in services' labels to those services
+ * (docs/reference/balancer.md).
+ */
 export type RoutesConfig = Readonly<ReturnType<typeof routesConfig>>;
 
 const fields = { string: field.text, int: field.int, list: field.texts, bool: field.bool };
@@ -84,28 +99,32 @@ export const routesBlock = block<RoutesLayer>({
 export function routesConfig(layer: RoutesLayer) {
 	const { kind = "haproxy", config: file, tags = "" } = layer;
 	if (kind !== "haproxy" && kind !== "nginx") throw invalid("kind", `"${kind}" is not haproxy or nginx`);
-	if (file === undefined) throw invalid("config", "is missing; give the destination of the balancer's template");
-	if (tags !== "" && tags !== "fabio") throw invalid("tags", `"${tags}" is not fabio`);
+	if (file === undefined) throw invalid("config", "is missing; specify the destination of the balancer's template");
+	if (tags !== "" && tags !== "fabio")
+		throw invalid("tags", `"${tags}" is not supported; the only valid value is fabio`);
 	if (layer.user !== undefined && !/^\w[\w.-]*$/.test(layer.user))
-		throw invalid("user", `"${layer.user}" is not a user's name`);
+		throw invalid("user", `"${layer.user}" is not a valid user name`);
+
 	const namesOnly = layer["names-only"] ?? false;
 	const byName = namesOnly || (layer["by-name"] ?? false);
-	if (layer.http3 && kind === "nginx") throw invalid("http3", "it needs HAProxy, and the balancer is nginx");
+	if (layer.http3 && kind === "nginx") throw invalid("http3", "needs HAProxy, but the balancer is nginx");
 	if (byName && kind === "nginx") throw invalid("kind", "only HAProxy serves services by name");
+
 	const dataDir = dataDirOf(layer["data-dir"]);
 	const httpPort = portOf(layer["http-port"] ?? 80, "http_port");
 	const httpsPort = portOf(layer["https-port"] ?? 443, "https_port");
 	const tcpPorts = tcpPortsOf(layer["tcp-ports"] ?? []);
 	if (!namesOnly && new Set([httpPort, httpsPort, ...tcpPorts]).size < tcpPorts.length + 2) {
-		throw invalid("http_port", "it, https_port and tcp_ports must all differ");
+		throw invalid("http_port", "http_port, https_port and tcp_ports must all differ");
 	}
+
 	return {
 		kind,
 		byName,
 		namesOnly,
 		program: layer.program ?? kind,
 		waitsForPorts: layer["wait-for-ports"] ?? false,
-		/** The balancer's file, which one of the templates must write. */
+		/** The balancer's configuration file, which one of the templates must write. */
 		file,
 		dataDir,
 		bind: (layer.bind ?? ["0.0.0.0"]).map((address) => {
@@ -131,7 +150,7 @@ export function routesConfig(layer: RoutesLayer) {
 			if (network === undefined)
 				throw invalid(
 					"trusted_proxies",
-					`"${given}" is not an IP address or a network, nor lan, cloudflare or tailscale`,
+					`"${given}" is not an IP address, a network, or one of lan, cloudflare and tailscale`,
 				);
 			return network;
 		}),
@@ -150,19 +169,23 @@ export function routesConfig(layer: RoutesLayer) {
 function accessLogOf(given: string, kind: string): "" | "short" | "json" | "haproxy" {
 	const isOn = parseBool(given);
 	if (isOn !== undefined) return isOn ? "short" : "";
+
 	const format = given.toLowerCase();
 	if (format !== "json" && format !== "haproxy")
 		throw invalid("access_log", `"${given}" is not true, false, json or haproxy`);
-	if (kind === "nginx") throw invalid("access_log", `the format ${format} needs HAProxy, and the balancer is nginx`);
+	if (kind === "nginx") throw invalid("access_log", `the format ${format} needs HAProxy, but the balancer is nginx`);
 	return format;
 }
 
 function dataDirOf(given: string | undefined): string {
 	if (given === undefined) throw invalid("data_dir", "is missing");
 	const dir = resolve(given);
-	// HAProxy's lists of certificates and its arguments have no quotes.
+	// HAProxy's certificate lists and arguments do not support quoting.
 	if (!/^[\w./@+-]+$/.test(dir) || dir.length > dataDirLengthMax) {
-		throw invalid("data_dir", `"${dir}" must have at most ${dataDirLengthMax} letters, digits and / . _ - @ +`);
+		throw invalid(
+			"data_dir",
+			`"${dir}" must have at most ${dataDirLengthMax} characters, and may only contain letters, digits and / . _ - @ +`,
+		);
 	}
 	return dir;
 }
@@ -172,7 +195,7 @@ function tcpPortsOf(ranges: readonly string[]): readonly number[] {
 	for (const range of ranges) {
 		const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(range) ?? [];
 		if (first === undefined || Number(last) < Number(first))
-			throw invalid("tcp_ports", `"${range}" is not a port or FIRST-LAST`);
+			throw invalid("tcp_ports", `"${range}" is not a port or a range (FIRST-LAST)`);
 		for (let port = Number(first); port <= Number(last); port++) {
 			if (ports.add(portOf(port, "tcp_ports")).size > tcpPortsMax)
 				throw invalid("tcp_ports", `the limit is ${tcpPortsMax} ports`);

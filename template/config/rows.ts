@@ -1,11 +1,11 @@
 import { type Decoded, type Field, type Fields, field } from "../../lib/hcl/index.ts";
 
-/** A table of a block's keys. It contains how each value is read and under which name it is in the layer. */
+/** Maps each key of a block to the way its value is read and to its name in the layer. */
 export type Rows<Layer> = Readonly<Record<string, Row<Layer>>>;
 
 type Row<Layer> = { [Name in keyof Layer]-?: { readonly name: Name; readonly field: Field<unknown> } }[keyof Layer];
 
-/** Returns a row: the key's value is stored under `name` in the layer. */
+/** Returns a row that reads a key's value with `as`, and stores it under `name` in the layer. */
 export function to<Layer, Name extends keyof Layer>(name: Name, as: Field<NonNullable<Layer[Name]>>): Row<Layer> {
 	return { name, field: as } as Row<Layer>;
 }
@@ -16,7 +16,7 @@ export function block<Layer>(rows: Rows<Layer>): Field<Layer> {
 	return { decode: (entries, path) => layerOf(rows, whole.decode(entries, path)) };
 }
 
-/** Returns the fields of the table, by the key in the file. */
+/** Returns the fields of the table, indexed by their keys in the file. */
 export function fieldsOf<Layer>(rows: Rows<Layer>): Fields {
 	return Object.fromEntries(Object.entries(rows).map(([key, row]) => [key, row.field]));
 }

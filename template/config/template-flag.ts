@@ -2,14 +2,15 @@ import { DiscoError } from "../../lib/errors.ts";
 import type { TemplateLayer } from "./layer.ts";
 
 /**
- * Reads `SRC[:DST[:CMD]]` of `-template`. Everything after the second colon is the command, including further colons. A letter
- * before `:\` is a drive, and on Windows also one before `:/`. (consul-template treats every single letter as a drive, so that
- * `t:out` is one path.) Error: `TEMPLATE_FLAG_EMPTY`.
+ * Parses the `SRC[:DST[:CMD]]` value of `-template`. Everything after the second colon is the command, including any
+ * more colons. A letter before `:\` is a drive letter, and on Windows so is a letter before `:/`. (consul-template
+ * treats every single letter as a drive, so it reads `t:out` as one path.) Error: `TEMPLATE_FLAG_EMPTY`.
  */
 export function parseTemplateFlag(text: string): TemplateLayer {
 	if (text.trim() === "") {
-		throw new DiscoError("TEMPLATE_FLAG_EMPTY", "option -template is empty; write SOURCE:DESTINATION[:COMMAND]");
+		throw new DiscoError("TEMPLATE_FLAG_EMPTY", "option -template is empty; expected SOURCE:DESTINATION[:COMMAND]");
 	}
+
 	const [source, rest] = takePath(text);
 	const [destination, command] = rest === undefined ? [undefined, undefined] : takePath(rest);
 	return {

@@ -7,14 +7,17 @@ import type { NomadLayer } from "../../lib/secrets/blocks.ts";
 import type { VaultConfig } from "../../lib/secrets/settings.ts";
 import type { RoutesConfig } from "./routes.ts";
 
-/** How long to wait until no more changes come before a template is rendered again. */
+/** How long to wait for changes to settle before a template is rendered again. */
 export interface WaitConfig {
 	readonly minMs: number;
 	readonly maxMs: number;
 }
 
 export interface TemplateConfig {
-	/** Path of the template. Exactly one of `source` and `contents` must be set; otherwise the template fails when it is loaded. */
+	/**
+	 * Path of the template. Exactly one of `source` and `contents` must be set; otherwise the template fails when it is
+	 * loaded.
+	 */
 	readonly source?: string;
 	readonly contents?: string;
 	/** Path of the file to write; empty if none was given, which only `-dry` allows. */
@@ -23,24 +26,27 @@ export interface TemplateConfig {
 	readonly command?: Command;
 	readonly commandTimeoutMs: number;
 	readonly commandEnvironment: EnvironmentFilter;
-	/** Permission bits; if undefined, an existing file keeps its own, and a new one gets 0644. */
+	/** Permission bits; if undefined, an existing file keeps its permissions, and a new one gets 0644. */
 	readonly mode?: number;
 	/** Name or ID of the file's owner. */
 	readonly user?: string;
 	readonly group?: string;
 	readonly backup: boolean;
-	/** As in consul-template, a symbolic link is replaced, and a different mode alone causes no write. */
+	/**
+	 * If set, behave like consul-template: a symbolic link is replaced, and a different mode alone does not cause a
+	 * write.
+	 */
 	readonly compat?: boolean;
 	readonly createDirs: boolean;
 	readonly errorOnMissingKey: boolean;
-	/** Whether a failed rendering ends the program; if undefined, the mode decides (`-once`, `-compat`). */
+	/** Whether a failed render makes the program exit; if undefined, the mode decides (`-once`, `-compat`). */
 	readonly errorFatal?: boolean;
 	readonly leftDelimiter: string;
 	readonly rightDelimiter: string;
-	/** Overrides the global setting; undefined: the global one applies. */
+	/** Overrides the global setting, which applies if this is undefined. */
 	readonly wait?: WaitConfig;
 	readonly sandboxPath?: string;
-	/** Globs of functions that fail when they are called. */
+	/** Glob patterns for the functions that are disabled, and fail when called. */
 	readonly functionDenylist: readonly string[];
 	/** Paths and globs of files whose definitions the template can call. */
 	readonly partials: readonly string[];
@@ -49,12 +55,15 @@ export interface TemplateConfig {
 	/** A command that runs after `command` and fails if the new file does not work. */
 	readonly verify?: Command;
 	readonly verifyTimeoutMs: number;
-	/** The reaction to a failure of the command or of `verify`. */
+	/** What to do if `command` or `verify` fails. */
 	readonly onFail: OnFail;
-	/** How long the data can be unconfirmed before `onStale` takes effect; undefined: without limit. */
+	/** How long the data may go unconfirmed before `onStale` takes effect; undefined means no limit. */
 	readonly maxAgeMs?: number;
 	readonly onStale: OnStale;
-	/** A pipeline in the Go template language. The template is executed once for each of its elements, with the element as dot. */
+	/**
+	 * A pipeline in the Go template language. The template is executed once for each of its elements, with the element as
+	 * dot.
+	 */
 	readonly forEach?: string;
 	/** Whether to remove the files of elements that no longer exist. */
 	readonly prune: boolean;
@@ -64,8 +73,8 @@ export interface TemplateConfig {
 export type OnFail = "keep" | "rollback";
 
 /**
- * The reaction to data that is too old: `keep` the file and log it, replace the file with an `empty` one, or `fail`, which ends
- * the program.
+ * What to do when the data is too old: `keep` the file and log the problem, replace the file with an `empty` one, or
+ * `fail`, which makes the program exit.
  */
 export type OnStale = "keep" | "empty" | "fail";
 
@@ -74,11 +83,11 @@ export interface LimitsConfig {
 	readonly check?: Command;
 	readonly checkTimeoutMs: number;
 	readonly minBytes: number;
-	/** RE2 expressions (`^` and `$` match at lines) and how often each must match at least. */
+	/** RE2 expressions (`^` and `$` match at line boundaries), and the minimum number of matches for each. */
 	readonly minMatches: readonly { readonly pattern: string; readonly count: number }[];
 }
 
-/** Templates that are written together or not at all, with one command after that. */
+/** Templates that are written together or not at all, followed by a single command. */
 export interface GroupConfig {
 	readonly name: string;
 	/** The templates. They have no actions and no `wait` of their own. */
@@ -87,7 +96,7 @@ export interface GroupConfig {
 	readonly wait?: WaitConfig;
 }
 
-/** The actions after files have been replaced. */
+/** The actions to take after files have been replaced. */
 export type ActionsConfig = Pick<
 	TemplateConfig,
 	| "command"
@@ -111,13 +120,13 @@ export interface RetryConfig {
 export interface ConsulConfig {
 	/** `host:port`, with or without a scheme, or `unix://PATH`. */
 	readonly address: string;
-	/** Set if `address` is not just the default, which the user's profile may replace. */
+	/** Set if `address` was configured explicitly. Otherwise it is the default, which the user's profile may override. */
 	readonly isAddressGiven?: true;
 	readonly token?: string;
 	readonly tokenFile?: string;
 	/** `user` or `user:password`. */
 	readonly auth?: string;
-	/** Retries; if undefined, the first error ends the program. */
+	/** The retry settings; if undefined, the program exits on the first error. */
 	readonly retry?: RetryConfig | undefined;
 	readonly tls: TlsConfig;
 }
@@ -134,16 +143,16 @@ export interface TlsConfig {
 }
 
 /**
- * How the command of `-exec` is run. `supervise`: it is a program, and disco-template ends with it. `command`: it ends, and runs again
- * after each change. The other two start as a program and become a command if they end: `reload-word` (`nginx -s reload`) with any
- * status, `reload-option` (`--reload`) only with 0.
+ * How the `-exec` command is run. `supervise`: it is a long-running program, and disco-template exits when it does.
+ * `command`: it runs to completion after each change. The other two modes start it as a program and switch to `command`
+ * if it exits: `reload-word` (`nginx -s reload`) with any status, `reload-option` (`--reload`) only with status 0.
  */
 export type ExecMode = "supervise" | "command" | "reload-word" | "reload-option";
 
 export interface ExecConfig {
 	readonly command: Command;
 	readonly mode: ExecMode;
-	/** Time limit of a command that ends; 0 means no limit. */
+	/** The time limit when it runs as a command; 0 means no limit. */
 	readonly timeoutMs: number;
 	readonly environment: EnvironmentFilter;
 	readonly scope: StopScope;
@@ -151,13 +160,13 @@ export interface ExecConfig {
 	readonly killTimeoutMs: number;
 	/** Signal that is sent after a change instead of a restart. With `none`, the program notices changes itself. */
 	readonly reloadSignal?: NodeJS.Signals | "none" | undefined;
-	/** Maximum of the random wait before a reload or a restart. */
+	/** The maximum random delay before a reload or a restart. */
 	readonly splayMs: number;
 }
 
 export interface LogFileConfig {
 	readonly path: string;
-	/** Size at which a new file is started; 0: no limit. */
+	/** Size at which a new file is started; 0 means no limit. */
 	readonly rotateBytes: number;
 	readonly rotateMs: number;
 	/** Number of old files that are kept; 0 keeps all, -1 none. */
@@ -172,11 +181,16 @@ export interface DedupConfig {
 /** Address at which HAProxy accepts commands. */
 export type { SocketAddress };
 
-/** HAProxy processes with the same configuration, whose servers are kept equal to the catalog (docs/reference/load-balancing.md). */
+/**
+ * HAProxy processes with the same configuration, whose servers are kept in sync with the catalog
+ * (docs/reference/load-balancing.md).
+ */
 export interface HaproxyConfig {
 	/** At least one socket; all get the same servers. */
 	readonly sockets: readonly SocketAddress[];
-	/** The file that HAProxy reads, which one of the templates must write; undefined if disco-template does not write it. */
+	/**
+	 * The file that HAProxy reads, which one of the templates must write; undefined if disco-template does not write it.
+	 */
 	readonly file?: string | undefined;
 	/** Command that makes HAProxy read the file again. */
 	readonly reload?: Command | undefined;
@@ -187,7 +201,7 @@ export interface HaproxyConfig {
 	readonly declared: HaproxyBackendConfig;
 	/** How often to check whether HAProxy was restarted. */
 	readonly pollMs: number;
-	/** Time-out of each command to HAProxy. */
+	/** Timeout for each command sent to HAProxy. */
 	readonly timeoutMs: number;
 }
 
@@ -205,22 +219,22 @@ export interface HaproxyBackendConfig {
 	readonly slots: number;
 	/** The options that follow the weight on each server's line. */
 	readonly serverLine: string;
-	/** How long an empty answer must last before it is accepted after the agent has lost its data. */
+	/** How long an empty list of instances must persist before it is accepted, if the agent has lost its data. */
 	readonly emptyHoldMs: number;
 }
 
 /** The complete configuration, parsed once. The rest of the program never reads flags, files or variables. */
 export interface RuntimeConfig {
-	/** Messages about settings that have no effect, or probably not the intended one. */
+	/** Warnings about settings that have no effect, or probably not the intended one. */
 	readonly warnings?: readonly string[];
 	readonly consul: ConsulConfig;
 	readonly secrets: VaultConfig;
 	readonly nomad: NomadLayer;
 	readonly nomadRetry: RetryConfig | undefined;
-	/** Diffs and recordings may contain secrets. */
+	/** Whether diffs and recordings may contain secrets. */
 	readonly showSecrets: boolean;
 	readonly syslog: SyslogConfig | undefined;
-	/** Address of an etcd from which keys are read instead of the agent. */
+	/** The address of the etcd server to read keys from, instead of the agent. */
 	readonly etcdAddress?: string;
 	readonly templates: readonly TemplateConfig[];
 	readonly groups: readonly GroupConfig[];
@@ -235,7 +249,7 @@ export interface RuntimeConfig {
 	readonly noCommands: boolean;
 	/** Listen address for health, metrics and the status of the templates. */
 	readonly http?: { readonly host: string; readonly port: number };
-	/** The state that disco's web UI shows: none, everything except values, or also the last changes of the files. */
+	/** What disco's web UI shows: nothing, everything except values, or also the latest changes to the files. */
 	readonly announce: "off" | "state" | "changes";
 	/** Reload a template when its source changes. */
 	readonly watchTemplates: boolean;
@@ -250,12 +264,15 @@ export interface RuntimeConfig {
 	readonly logFormat: "text" | "json" | "ecs";
 	readonly logFile?: LogFileConfig | undefined;
 	readonly pidFile?: string;
-	/** Default quiescence timer of all templates; undefined: none. */
+	/** The default quiescence timer for all templates, if there is one. */
 	readonly wait?: WaitConfig | undefined;
-	/** Maximum age of stale answers; 0 turns stale queries off. */
+	/** Maximum age of stale responses; 0 disables stale queries. */
 	readonly maxStaleMs: number;
 	readonly blockQueryWaitMs: number;
-	/** With `-once`, a key that does not exist is an error after one wait; otherwise the program would wait for it forever. */
+	/**
+	 * With `-once`, a key that does not exist is an error after one wait; otherwise the program would wait for it
+	 * forever.
+	 */
 	readonly errOnFailedLookup: boolean;
 	readonly dedup?: DedupConfig | undefined;
 	readonly haproxy: readonly HaproxyConfig[];

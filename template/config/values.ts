@@ -9,26 +9,30 @@ import type { WaitConfig } from "./types.ts";
 export function parseListenAddress(text: string): { readonly host: string; readonly port: number } {
 	const address = tryParseListenAddress(text);
 	if (address !== undefined) return address;
-	throw new DiscoError("ADDRESS_INVALID", `http: "${text}" is not a listen address; write PORT or HOST:PORT`);
+	throw new DiscoError("ADDRESS_INVALID", `http: "${text}" is not a listen address; expected PORT or HOST:PORT`);
 }
 
-/** Returns a signal by its name; undefined for an empty text, which turns it off. Error: `SIGNAL_UNKNOWN`. */
+/**
+ * Returns the signal with this name, or undefined for an empty string, which disables the signal. Error:
+ * `SIGNAL_UNKNOWN`.
+ */
 export function parseSignal(text: string, what: string): NodeJS.Signals | undefined {
 	if (isNoSignal(text)) return undefined;
 	const signal = tryParseSignal(text);
 	if (signal !== undefined) return signal;
-	throw new DiscoError("SIGNAL_UNKNOWN", `${what}: "${text}" is not a signal; write a name such as SIGHUP`);
+	throw new DiscoError("SIGNAL_UNKNOWN", `${what}: "${text}" is not a signal; use a name such as SIGHUP`);
 }
 
-/** Reads `MIN` or `MIN:MAX` of `-wait`; an empty text turns waiting off. Error: `WAIT_INVALID`. */
+/** Parses the `MIN` or `MIN:MAX` value of `-wait`; an empty string disables waiting. Error: `WAIT_INVALID`. */
 export function parseWait(text: string, what: string): WaitLayer {
 	if (text.trim() === "") return { enabled: false };
 	const range = tryParseWait(text);
-	if (range === undefined) throw invalid(what, text, "write MIN or MIN:MAX, such as 5s:20s, where MAX is at least MIN");
+	if (range === undefined)
+		throw invalid(what, text, "expected MIN or MIN:MAX, such as 5s:20s, where MAX is at least MIN");
 	return { enabled: true, ...range };
 }
 
-/** Returns the wait of a layer; undefined if it is turned off. The default of MAX is 4 x MIN. */
+/** Returns a layer's wait settings, or undefined if waiting is disabled. MAX defaults to four times MIN. */
 export function waitConfig(layer: WaitLayer | undefined): WaitConfig | undefined {
 	const minMs = layer?.minMs ?? 0;
 	if (layer === undefined || layer.enabled === false || minMs <= 0) return undefined;

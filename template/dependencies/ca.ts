@@ -1,6 +1,6 @@
 import { answered, type Dependency } from "./dependency.ts";
 
-/** Reads the certificates of the datacenter's authority. */
+/** Reads the root certificates of the datacenter's CA. */
 export const rootsDependency: Dependency = {
 	id: "connect.caroots",
 	local: true,
@@ -18,7 +18,7 @@ export function leafDependency(service: string): Dependency {
 		local: true,
 		secret: ["PrivateKeyPEM"],
 		async fetch({ client }, options) {
-			// The agent itself has the certificate, so the consistency of servers does not apply.
+			// The agent holds the certificate itself, so the consistency mode for servers does not apply.
 			const response = await client.authority.serviceCertificate(service, { ...options, consistency: "default" });
 			return answered(response, response.value);
 		},

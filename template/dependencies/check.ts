@@ -2,7 +2,7 @@ import type { HealthCheck } from "../../lib/api/index.ts";
 import { tryParseDurationMs } from "../../lib/duration.ts";
 import type { CheckDefinitionRecord, HealthCheckRecord } from "./records.ts";
 
-/** Converts a check of the health API to the record that templates see. */
+/** Converts a check from the health API to the record that templates see. */
 export function checkRecord(check: HealthCheck): HealthCheckRecord {
 	return {
 		Node: check.Node,
@@ -25,12 +25,13 @@ export function checkRecord(check: HealthCheck): HealthCheckRecord {
 	};
 }
 
-/** Converts a check's definition, in which the agent leaves out empty fields. */
+/** Converts a check's definition, and fills in the empty fields that the agent omits. */
 function definitionRecord(definition: Readonly<Record<string, unknown>>): CheckDefinitionRecord {
 	const text = (name: string) => String(definition[name] ?? "");
 	const flag = (name: string) => definition[name] === true;
 	const nanoseconds = (name: string) => (tryParseDurationMs(text(name)) ?? 0) * 1e6;
 	const [interval, timeout, deregister] = ["Interval", "Timeout", "DeregisterCriticalServiceAfter"].map(nanoseconds);
+
 	return {
 		HTTP: text("HTTP"),
 		Header: (definition["Header"] as CheckDefinitionRecord["Header"] | null) ?? undefined,

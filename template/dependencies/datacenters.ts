@@ -6,7 +6,7 @@ import { pollingFetch } from "./poll.ts";
 /** This endpoint does not support blocking queries, so it is polled. */
 const pollMs = 15_000;
 
-/** Reads the names of all datacenters, sorted; with `ignoreFailing`, only of those that answer. */
+/** Reads the sorted names of all datacenters or, with `ignoreFailing`, only of those that respond. */
 export function datacentersDependency(ignoreFailing: boolean): Dependency {
 	const previous = {};
 	return {
@@ -19,6 +19,7 @@ export function datacentersDependency(ignoreFailing: boolean): Dependency {
 async function names(client: Client, ignoreFailing: boolean, signal: AbortSignal): Promise<readonly string[]> {
 	const all = sortedTexts(await client.catalog.datacenters({ signal }));
 	if (!ignoreFailing) return all;
+
 	const responses = await Promise.all(
 		all.map((datacenter) =>
 			client.catalog.services({ datacenter, signal, consistency: "stale" }).then(
@@ -27,5 +28,6 @@ async function names(client: Client, ignoreFailing: boolean, signal: AbortSignal
 			),
 		),
 	);
+
 	return all.filter((_, position) => responses[position] === true);
 }

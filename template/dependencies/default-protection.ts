@@ -4,17 +4,19 @@ import { routeKeys } from "../../lib/routes/keys.ts";
 import { isProtectiveSet } from "../../lib/routes/protection.ts";
 import { answered, type Dependency } from "./dependency.ts";
 
-/** `unknown` means that the token may not read the set. */
+/**
+ * Whether the default option set protects all routes. `unknown` means that the token is not allowed to read the set.
+ */
 export type DefaultProtection = "protects" | "open" | "unknown";
 
 export const defaultSetKey = `${routeKeys.options}default`;
 
-/** A new permission does not end a blocking query, so a refused read is repeated after this time. */
+/** Granting a permission does not wake a blocking query, so a denied read is retried after this long. */
 const refusedPauseMs = 60_000;
 
 /**
- * Reads whether the default set of options protects all routes. A refusal is a value and not a failure, because it must
- * not hold back the services without routes.
+ * Reads whether the default option set protects all routes. A denied read yields a value rather than an error, because
+ * it must not hold up the services that have no routes.
  */
 export const defaultProtectionDependency: Dependency = {
 	id: "routes.default-protection",

@@ -9,7 +9,7 @@ export type NomadRead = (
 	options: FetchOptions,
 ) => Promise<Fetched>;
 
-/** The environment of a read. */
+/** The clients and the clock that a dependency reads with. */
 export interface FetchContext {
 	readonly client: Client;
 	readonly clock: Clock;
@@ -18,7 +18,7 @@ export interface FetchContext {
 
 /** Options for one read of a dependency, which the watch sets. */
 export interface FetchOptions {
-	/** 0 requests the current value; with another index the read blocks until there is a newer one. */
+	/** 0 requests the current value. With any other index, the read blocks until there is a newer value. */
 	readonly index: number;
 	readonly waitMs: number;
 	readonly consistency: "default" | "stale";
@@ -27,36 +27,45 @@ export interface FetchOptions {
 
 /** The result of a read. */
 export interface Fetched {
-	/** The value; undefined if it does not exist (yet): the template waits, and the watch continues. */
+	/** The value. If it is undefined, it does not exist (yet), so the template waits and the watch continues. */
 	readonly value: unknown;
 	/** Index for the next read. */
 	readonly index: number;
-	/** How long ago the server that answered had contact with the leader; 0 if the data does not come from a server. */
+	/** How long ago the responding server last had contact with the leader; 0 if the data does not come from a server. */
 	readonly lastContactMs: number;
 	/** Set if entries are missing because of the token. */
 	readonly filteredByAcls?: true;
 }
 
 /**
- * Data from outside a template that the template uses. Dependencies with the same `id` are equal and share one watch, even across
+ * External data that a template uses. Dependencies with the same `id` are equal and share one watch, even across
  * templates and template languages.
  */
 export interface Dependency {
 	/** Name in logs, which is the same as in consul-template: `health.service(api|passing)`, `kv.block(app/name)`. */
 	readonly id: string;
-	/** Set if a failed read is not repeated, for example because a missing file does not come back by itself (RUNNER.md "Retries"). */
+	/**
+	 * Set if a failed read is not retried, for example because a missing file does not come back by itself (RUNNER.md
+	 * "Retries").
+	 */
 	readonly noRetry?: true;
-	/** Set if the data must not be shared, because it is secret or belongs to this machine. Each program reads it itself. */
+	/**
+	 * Set if the data must not be shared, because it is secret or specific to this machine. Each process reads its own
+	 * copy.
+	 */
 	readonly local?: true;
-	/** Set if this is a single key in the agent's own datacenter, which can be read together with others in one transaction. */
+	/**
+	 * Set if this is a single key in the agent's own datacenter, which can be read together with others in one
+	 * transaction.
+	 */
 	readonly key?: string;
 	/** Set if the value lists the instances of this service in the agent's own datacenter. */
 	readonly service?: string;
 	/** The members of the value that must never be shown, such as `Auth.ClientToken`. */
 	readonly secret?: readonly string[];
-	/** Set if the data comes from Vault. The process then follows it, and `fetch` is not called. */
+	/** Set if the data comes from Vault. The secret is then tracked for the whole process, and `fetch` is not called. */
 	readonly vault?: SecretRequest;
-	/** Set if the data comes from Nomad, which has its own settings for retries. */
+	/** Set if the data comes from Nomad, which has its own retry settings. */
 	readonly server?: "nomad";
 	fetch(context: FetchContext, options: FetchOptions): Promise<Fetched>;
 }
@@ -66,7 +75,7 @@ export function withDatacenter(options: FetchOptions, datacenter: string | undef
 	return datacenter === undefined ? options : { ...options, datacenter };
 }
 
-/** Returns the same answer with another value. */
+/** Returns a `Fetched` with the given value and the metadata of the response. */
 export function answered(response: Omit<Fetched, "value">, value: unknown): Fetched {
 	const { index, lastContactMs, filteredByAcls } = response;
 	return { value, index, lastContactMs, ...(filteredByAcls === undefined ? {} : { filteredByAcls }) };

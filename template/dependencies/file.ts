@@ -11,17 +11,19 @@ import { insideSandbox } from "./sandbox.ts";
 const pollMs = 2_000;
 
 /**
- * Reads a file of at most 64 MiB, and reads it again when it has changed. With a sandbox, each check follows all links again and
- * fails if they lead outside. Errors of its reads: `FILE_UNREADABLE`.
+ * Reads a file of at most 64 MiB, and reads it again whenever it changes. With a sandbox, each poll resolves all
+ * symbolic links again, and fails if they lead outside the sandbox. A failed read throws `FILE_UNREADABLE`.
  */
 export function fileDependency(text: string, sandbox?: string): Dependency {
 	const path = normalize(text.trim());
 	const previous = {};
 	let seen: { readonly stamp: string; readonly content: string } | undefined;
+
 	const read = async () => {
 		const place = sandbox === undefined ? path : placeInside(sandbox, path);
 		const info = await stat(place).catch((error: unknown) => fail("stat", path, error));
 		if (info.isDirectory()) throw new DiscoError("FILE_UNREADABLE", `read ${path}: is a directory`);
+
 		const stamp = `${place} ${info.mtimeMs} ${info.size} ${info.ino}`;
 		if (seen?.stamp !== stamp) {
 			const content = await readBytes(place)
@@ -31,6 +33,7 @@ export function fileDependency(text: string, sandbox?: string): Dependency {
 		}
 		return seen.content;
 	};
+
 	return {
 		// The sandbox is part of the id, because another template may read the same file without it.
 		id: sandbox === undefined ? `file(${path})` : `file(${path}|${sandbox})`,

@@ -7,17 +7,17 @@ import { pollingFetch } from "./poll.ts";
 const pollMs = 10_000;
 
 /**
- * Maximum number of simultaneous lookups. Node uses four threads for lookups and for reading files, so slow name servers must not
- * block all of them.
+ * Maximum number of concurrent lookups. Node shares four threads between lookups and file reads, so slow name servers
+ * must not be able to block all of them.
  */
 const lookupsMax = 2;
 const waiting: (() => void)[] = [];
 let running = 0;
 
 /**
- * Reads the address of a host, as this machine resolves it; empty if it has none. If the host has several addresses, the previous
- * one is kept as long as it exists, so that files do not change with the order of a name server's answers. While no name server
- * answers, the last result is kept, too.
+ * Reads the address that a host resolves to on this machine, or an empty string if there is none. If the host has
+ * several addresses, the previous one is kept for as long as it is listed, so that files do not change with the order
+ * of a name server's answers. The last result is also kept while no name server responds.
  */
 export function hostAddressDependency(host: string): Dependency {
 	const previous = {};
@@ -29,7 +29,7 @@ export function hostAddressDependency(host: string): Dependency {
 	};
 }
 
-/** Returns a function that looks the host up in this way, and never fails. */
+/** Returns a function that looks up the host as described for `hostAddressDependency`, and never throws. */
 export function hostAddressReader(host: string): () => Promise<string> {
 	let latest = "";
 	return async () => {

@@ -8,14 +8,17 @@ import type { KeyPairRecord } from "./records.ts";
 const grammar = grammarOf(pieces.key, pieces.query, pieces.datacenter);
 
 /**
- * Reads all pairs whose key starts with a prefix, for `ls` and `tree`. The prefix is plain text, not a folder. Error:
- * `DEPENDENCY_FORMAT`.
+ * Reads all pairs whose key starts with a prefix, for `ls` and `tree`. The prefix is matched as a plain string, not as
+ * a directory. Error: `DEPENDENCY_FORMAT`.
  */
 export function keyListDependency(text: string): Dependency {
 	return keyList("kv.list", text, (pairs) => pairs);
 }
 
-/** Reads the same for `safeLs` and `safeTree`, but has no value while their result would be empty. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Like `keyListDependency`, but for `safeLs` and `safeTree`: it has no value while their result would be empty. Error:
+ * `DEPENDENCY_FORMAT`.
+ */
 export function safeKeyListDependency(text: string, part: "children" | "descendants"): Dependency {
 	const shown = part === "children" ? directChildren : descendants;
 	return keyList(`kv.list.${part}`, text, (pairs) => (shown(pairs).length === 0 ? undefined : pairs));
@@ -52,12 +55,12 @@ function keyPairRecord(pair: KvPair, prefix: string): KeyPairRecord {
 /** Returns only direct children: keys that are not empty and have no slash. */
 export const directChildren = once((pairs) => pairs.filter(({ Key }) => Key !== "" && !Key.includes("/")));
 
-/** Returns all keys below the prefix, without folder keys and the prefix itself. */
+/** Returns all keys below the prefix, except for directory keys and the prefix itself. */
 export const descendants = once((pairs) => pairs.filter(({ Key }) => Key !== "" && !Key.endsWith("/")));
 
 type Pairs = readonly KeyPairRecord[];
 
-/** Returns a function that returns the same object for the same list, so that results that were computed from it can be reused. */
+/** Memoizes a function by the identity of its list, so that results derived from its return value can be reused. */
 function once(part: (pairs: Pairs) => Pairs): (pairs: Pairs) => Pairs {
 	const parts = new WeakMap<Pairs, Pairs>();
 	return (pairs) => {

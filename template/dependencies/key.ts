@@ -5,14 +5,17 @@ import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-
 
 const grammar = grammarOf(pieces.key, pieces.query, pieces.datacenter);
 
-/** Reads the value of a key as text. It has no value while the key is missing, so that `key` waits. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Reads the value of a key as text. It has no value while the key is missing, so that `key` waits. Error:
+ * `DEPENDENCY_FORMAT`.
+ */
 export function keyDependency(text: string): Dependency {
 	return keyValue("kv.block", text, undefined);
 }
 
 /**
- * Reads the same for `keyExists` and `keyOrDefault`, but returns null for a missing key, so that they do not wait. Error:
- * `DEPENDENCY_FORMAT`.
+ * Like `keyDependency`, but for `keyExists` and `keyOrDefault`: it returns null for a missing key, so that they do not
+ * wait. Error: `DEPENDENCY_FORMAT`.
  */
 export function optionalKeyDependency(text: string): Dependency {
 	return keyValue("kv.get", text, null);

@@ -8,8 +8,8 @@ import type { NodeDetailRecord } from "./records.ts";
 const grammar = grammarOf("(?:", pieces.nodeName, pieces.query, pieces.datacenter, ")?");
 
 /**
- * Reads a node with its services; without a name, the agent's own node. For an unknown node it returns a record without `Node`.
- * Error: `DEPENDENCY_FORMAT`.
+ * Reads a node and its services, by default the agent's own node. For an unknown node, it returns a record without
+ * `Node`. Error: `DEPENDENCY_FORMAT`.
  */
 export function nodeDependency(text: string): Dependency {
 	const { name, datacenter } = matchArgument(grammar, text, "catalog.node");
@@ -25,6 +25,7 @@ export function nodeDependency(text: string): Dependency {
 
 function nodeDetail(node: CatalogNode | undefined): NodeDetailRecord {
 	if (node === undefined) return { Node: undefined, Services: [] };
+
 	const services = Object.values(node.Services).map((service) => ({
 		ID: service.ID,
 		Service: service.Service,
@@ -34,11 +35,13 @@ function nodeDetail(node: CatalogNode | undefined): NodeDetailRecord {
 		Address: service.Address,
 		EnableTagOverride: service.EnableTagOverride,
 	}));
+
 	services.sort(
 		byFields(
 			({ Service }) => Service,
 			({ ID }) => ID,
 		),
 	);
+
 	return { Node: nodeRecord(node.Node), Services: services };
 }

@@ -16,6 +16,7 @@ export function nodesDependency(text: string): Dependency {
 				...withDatacenter(options, datacenter),
 				...(near === undefined ? {} : { near }),
 			});
+
 			const records = response.value.map(nodeRecord);
 			if (near === undefined) {
 				records.sort(
@@ -25,6 +26,7 @@ export function nodesDependency(text: string): Dependency {
 					),
 				);
 			}
+
 			return answered(response, records);
 		},
 	};

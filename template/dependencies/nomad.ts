@@ -6,11 +6,11 @@ import { dependencyId, grammarOf, marked, matchArgument, pieces } from "./query-
 const place = String.raw`(?:@(?<namespace>[\w-]+|\*)(?:\.(?<region>[\w-]+))?)?`;
 const variableGrammar = grammarOf("/?(?<path>[^@]+)", place);
 const listGrammar = grammarOf("/?(?<path>[^@]*)", place);
-/** A region is written like a datacenter. */
+/** A region has the same syntax as a datacenter. */
 const servicesGrammar = grammarOf(pieces.datacenter);
 const serviceGrammar = grammarOf(pieces.tag, pieces.serviceName, pieces.datacenter);
 
-/** The members that a variable has in lists, too. Times are nanoseconds. */
+/** The fields of a variable that lists also include. Times are in nanoseconds. */
 export interface VariableMeta {
 	readonly Namespace: string;
 	readonly Path: string;
@@ -36,7 +36,7 @@ interface Registration {
 	readonly AllocID: string;
 }
 
-/** Returns a dependency on a blocking query. `convert` gets undefined if Nomad has nothing at the path. */
+/** Returns a dependency on a blocking query. `convert` receives undefined if Nomad has nothing at the path. */
 function query<Body>(
 	id: string,
 	path: string,
@@ -70,7 +70,10 @@ export function variableExistsDependency(text: string): Dependency {
 	return variableQuery("nomad.var.get", text, (variable) => variable !== undefined);
 }
 
-/** Lists the variables with a prefix. If it `waits`, it has no value while the list is empty. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Lists the variables with a prefix. If `waits` is set, it has no value while the list is empty. Error:
+ * `DEPENDENCY_FORMAT`.
+ */
 export function variableListDependency(text: string, waits: boolean): Dependency {
 	const { path = "", namespace, region } = matchArgument(listGrammar, text, "nomad.var.list");
 	const prefix = /^\/*$/.test(path) ? "" : path;
@@ -80,6 +83,7 @@ export function variableListDependency(text: string, waits: boolean): Dependency
 		marked("@", namespace),
 		marked(".", region),
 	);
+
 	const convert = (list: readonly VariableMeta[] = []) => (waits && list.length === 0 ? undefined : list);
 	return { ...query(id, "vars", { prefix, namespace, region }, convert), local: true };
 }
@@ -95,7 +99,10 @@ export function nomadServicesDependency(text: string): Dependency {
 	);
 }
 
-/** Reads the instances of `[TAG.]NAME[@REGION]`. With `choose` (`COUNT|KEY`), Nomad selects some. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Reads the instances of `[TAG.]NAME[@REGION]`. With `choose` (`COUNT|KEY`), Nomad selects a subset. Error:
+ * `DEPENDENCY_FORMAT`.
+ */
 export function nomadServiceDependency(text: string, choose: string | undefined): Dependency {
 	const { tag, name, datacenter: region } = matchArgument(serviceGrammar, text, "nomad.service");
 	const id = dependencyId("nomad.service", text, marked(":", choose));

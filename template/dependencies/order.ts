@@ -1,9 +1,9 @@
 import { compareUtf8 } from "../../lib/json/index.ts";
 
-/** Returns the texts in order, without changing the list. */
+/** Returns the strings in sorted order, without modifying the list. */
 export function sortedTexts(texts: readonly string[] | null | undefined): readonly string[] {
 	const list = texts ?? [];
-	// Most lists are short and already in order, and `sort` has a high cost for each call.
+	// Most lists are short and already sorted, and each call to `sort` is expensive.
 	for (let at = 1; at < list.length; at++) {
 		if (compareUtf8(list[at - 1] as string, list[at] as string) > 0) return [...list].sort(compareUtf8);
 	}

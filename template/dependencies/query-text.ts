@@ -14,7 +14,7 @@ export const pieces = {
 
 const queryKeys = ["ns", "peer", "partition", "sameness-group"];
 
-/** Returns an expression that matches a whole argument. */
+/** Combines syntax pieces into a regular expression that matches a whole argument. */
 export function grammarOf(...parts: readonly string[]): RegExp {
 	return new RegExp(`^${parts.join("")}$`, "s");
 }
@@ -22,8 +22,9 @@ export function grammarOf(...parts: readonly string[]): RegExp {
 /**
  * Returns the named groups of `text`.
  *
- * Errors: `DEPENDENCY_FORMAT`, with consul-template's wording (`health.service: invalid format: "..."`), because people search
- * for it; `DEPENDENCY_UNSUPPORTED` for namespaces, partitions and peers, which Consul's community edition does not have.
+ * Errors: `DEPENDENCY_FORMAT`, with consul-template's wording (`health.service: invalid format: "..."`), because people
+ * search for it; `DEPENDENCY_UNSUPPORTED` for namespaces, partitions and peers, which Consul's community edition does
+ * not have.
  */
 export function matchArgument(
 	grammar: RegExp,
@@ -46,9 +47,11 @@ function refuseParameters(query: string, kind: string): never {
 			`${kind}: invalid query parameter key "${unknown}" in query "${query}": supported keys: ${queryKeys.join(",")}`,
 		);
 	}
+
 	if (kind === "health.service" && keys.includes("peer") && keys.includes("sameness-group")) {
 		throw new DiscoError("DEPENDENCY_FORMAT", `${kind}: cannot specify both peer and sameness-group`);
 	}
+
 	throw new DiscoError(
 		"DEPENDENCY_UNSUPPORTED",
 		`${kind}: "?${query}": namespaces, partitions and peers are not supported; remove the part after ?`,
@@ -61,7 +64,7 @@ export function dependencyId(kind: string, ...parts: readonly (string | undefine
 	return inside === "" ? kind : `${kind}(${inside})`;
 }
 
-/** Returns `mark + value`; an empty text if there is no value. */
+/** Returns `prefix + value`, or an empty string if there is no value. */
 export function marked(mark: string, value: string | undefined): string {
 	return value === undefined || value === "" ? "" : mark + value;
 }

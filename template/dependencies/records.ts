@@ -94,8 +94,8 @@ export interface HealthCheckRecord {
 }
 
 /**
- * The definition of a check, as far as the agent returns it. Durations are in nanoseconds. Each has two names, as in Consul's Go
- * client.
+ * The definition of a check, to the extent that the agent returns it. Durations are in nanoseconds, and each has two
+ * names, as in Consul's Go client.
  */
 export interface CheckDefinitionRecord {
 	readonly HTTP: string;

@@ -2,8 +2,9 @@ import { realpathSync } from "node:fs";
 import { basename, dirname, join, resolve, sep } from "node:path";
 
 /**
- * Returns the path of a file with all links followed, if it is below `sandbox`. For a file that does not exist yet, the links of
- * its folder are followed. Otherwise it throws an error with the given path: `... is outside of sandbox`.
+ * Resolves all symbolic links in a path, and returns the result if it is inside `sandbox`. Otherwise throws
+ * `... is outside of sandbox` with the original path. For a file that does not exist yet, the links in its directory's
+ * path are resolved.
  */
 export function insideSandbox(sandbox: string, path: string): string {
 	const base = realPlace(resolve(sandbox));

@@ -12,19 +12,25 @@ const grammar = grammarOf(pieces.tag, pieces.serviceName, pieces.query, pieces.d
 const statuses: readonly string[] = ["any", "passing", "warning", "critical", "maintenance"];
 
 /**
- * Reads the instances of a service in the wanted states (passing, unless the filter says otherwise), sorted by node and id, or by
- * round-trip time with `~NEAR`. Error: `DEPENDENCY_FORMAT`.
+ * Reads the instances of a service in the requested states (passing, unless the filter says otherwise), sorted by node
+ * and ID, or by round-trip time with `~NEAR`. Error: `DEPENDENCY_FORMAT`.
  */
 export function serviceDependency(text: string): Dependency {
 	return healthDependency("service", text);
 }
 
-/** Reads the same for the proxies of a service in a service mesh; empty if there is no mesh. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Like `serviceDependency`, but reads the service's proxies in a service mesh; the list is empty if there is no mesh.
+ * Error: `DEPENDENCY_FORMAT`.
+ */
 export function connectDependency(text: string): Dependency {
 	return healthDependency("connect", text);
 }
 
-/** Reads the instances of the service with exactly this name, which can contain any characters: `passing,warning|shop.api`. */
+/**
+ * Reads the instances of the service with exactly this name, which can contain any characters:
+ * `passing,warning|shop.api`.
+ */
 export function namedServiceDependency(text: string): Dependency {
 	const bar = text.indexOf("|");
 	return queryDependency("service", { name: text.slice(bar + 1), wanted: parseFilter(text.slice(0, bar), text) });
@@ -36,9 +42,9 @@ export function isServiceText(text: string): boolean {
 }
 
 /**
- * Reads `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]` with the datacenter's list of services, so that a name can contain any
- * characters. If several names match, the longest is used. Returns undefined if the list has no such service. Error:
- * `DEPENDENCY_FORMAT`.
+ * Parses `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]` by matching it against the datacenter's list of services, so that a
+ * name can contain any characters. If several names match, the longest is used. Returns undefined if the list has no
+ * such service. Error: `DEPENDENCY_FORMAT`.
  */
 export function namedInList(
 	text: string,
@@ -47,9 +53,11 @@ export function namedInList(
 	const has = (datacenter: string | undefined, name: string) =>
 		listOf(datacenter)?.some(({ Name }) => Name === name) === true;
 	if (has(undefined, text)) return queryDependency("service", { name: text, wanted: ["passing"] });
+
 	const parts = /^(.*?)(?:@([\w.-]+))?(?:~([\w.-]+))?(?:\|([\w,]+))?$/s.exec(text);
 	if (parts === null) return undefined;
 	const [, whole = "", datacenter, near, filter] = parts;
+
 	for (let start = 0; ; ) {
 		const name = whole.slice(start);
 		if (has(datacenter, name)) {
@@ -72,16 +80,17 @@ function queryDependency(kind: "service" | "connect", query: ServiceQuery): Depe
 		...(query.datacenter === undefined ? { service: query.name } : {}),
 		async fetch({ client }, options) {
 			const how = {
-				// The API can apply only this filter, because it treats maintenance as critical.
+				// This is the only filter that the API can apply, because it treats maintenance as critical.
 				passing: query.wanted.length === 1 && query.wanted[0] === "passing",
 				...withDatacenter(options, query.datacenter),
 				...(query.tag === undefined ? {} : { tags: [query.tag] }),
 				...(query.near === undefined ? {} : { near: query.near }),
 			};
+
+			// An agent without a service mesh does not have the connect endpoint, so there are no proxies.
 			const response = await (kind === "service"
 				? client.health.service(query.name, how)
-				: // An agent without a service mesh does not have this endpoint, so there are no proxies.
-					client.health.connect(query.name, how));
+				: client.health.connect(query.name, how));
 			return answered(response, instancesOf(response.value ?? [], query));
 		},
 	};
@@ -92,7 +101,7 @@ interface ServiceQuery {
 	readonly name: string;
 	readonly datacenter?: string | undefined;
 	readonly near?: string | undefined;
-	/** The wanted states, sorted and without duplicates. */
+	/** The requested states, sorted and without duplicates. */
 	readonly wanted: readonly string[];
 }
 
@@ -103,6 +112,7 @@ function parseServiceQuery(text: string): ServiceQuery {
 
 function parseFilter(filter: string | undefined, text: string): readonly string[] {
 	if (filter === undefined) return ["passing"];
+
 	const wanted = filter.split(",").filter((status) => status !== "");
 	for (const status of wanted) {
 		if (!statuses.includes(status)) {
@@ -119,7 +129,7 @@ function queryText({ tag, name, datacenter, near, wanted }: ServiceQuery): strin
 	return `${before}${shown}${marked("@", datacenter)}${marked("~", near)}|${wanted.join(",")}`;
 }
 
-/** Converts the API's entries to records, filtered and sorted. Pure. */
+/** Converts the API's entries to filtered and sorted records. */
 function instancesOf(entries: readonly ServiceEntry[], query: Pick<ServiceQuery, "near" | "wanted">) {
 	const all = entries.map(instanceRecord);
 	const records = query.wanted.includes("any") ? all : all.filter(({ Status }) => query.wanted.includes(Status));
@@ -150,7 +160,9 @@ function instanceRecord({ Node: node, Service: service, Checks: checks }: Servic
 	};
 }
 
-/** Returns the worst status, in the order maintenance, critical, warning, passing. A service without checks is passing. */
+/**
+ * Returns the worst status, in the order maintenance, critical, warning, passing. A service without checks is passing.
+ */
 export function worstStatus(checks: readonly { readonly CheckID: string; readonly Status: string }[]): ServiceStatus {
 	let worst: ServiceStatus = "passing";
 	for (const { CheckID, Status } of checks) {

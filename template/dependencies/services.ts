@@ -9,8 +9,8 @@ const grammar = grammarOf(pieces.query, pieces.datacenter);
 export function servicesDependency(text: string): Dependency {
 	const { datacenter } = matchArgument(grammar, text, "catalog.services");
 	/**
-	 * The agent answers after any change of any service, mostly with the same names. So equal records are kept as the same
-	 * objects.
+	 * The agent responds after every change to any service, usually with the same names, so unchanged records are kept as
+	 * the same objects.
 	 */
 	let previous: readonly ServiceNameRecord[] = [];
 	return {
@@ -23,7 +23,10 @@ export function servicesDependency(text: string): Dependency {
 	};
 }
 
-/** Returns the sorted records of an answer. It reuses the records of `before` that are still right, or `before` itself if nothing has changed. */
+/**
+ * Returns the sorted records for a response. It reuses the records in `before` that are still up to date, or returns
+ * `before` itself if nothing has changed.
+ */
 export function serviceRecords(
 	services: Readonly<Record<string, readonly string[]>>,
 	before: readonly ServiceNameRecord[],
@@ -33,6 +36,7 @@ export function serviceRecords(
 	);
 	const names = Object.keys(services);
 	if (kept.length === before.length && kept.length === names.length) return before;
+
 	const keptNames = new Set(kept.map(({ Name }) => Name));
 	const added = names
 		.filter((name) => !keptNames.has(name))

@@ -15,7 +15,7 @@ function dependencyOf(request: SecretRequest, secret?: readonly string[]): Depen
 		local: true,
 		vault: request,
 		...(secret === undefined ? {} : { secret }),
-		fetch: async () => assert(false, "the process follows secrets, not a watch") as never,
+		fetch: async () => assert(false, "secrets are tracked for the whole process, not fetched by a watch") as never,
 	};
 }
 
@@ -24,7 +24,7 @@ export function secretDependency(text: string, optional: boolean): Dependency {
 	return dependencyOf(readRequest(text, optional), secretMembers);
 }
 
-/** Lists the names in a folder. Error: `DEPENDENCY_FORMAT`. */
+/** Lists the names in a Vault directory. Error: `DEPENDENCY_FORMAT`. */
 export function secretListDependency(text: string): Dependency {
 	const path = secretPath(text, "vault.list");
 	return dependencyOf({ id: `vault.list(${path})`, kind: "list", path });
@@ -35,7 +35,10 @@ export function secretWriteDependency(text: string, args: readonly string[]): De
 	return dependencyOf({ ...writeOf("vault.write", text, args), kind: "write" }, secretMembers);
 }
 
-/** Issues a certificate, unless `file` or another file of the same call has a fresh one. Error: `DEPENDENCY_FORMAT`. */
+/**
+ * Issues a certificate, unless `file` or another file that uses the same call already holds a fresh one. Error:
+ * `DEPENDENCY_FORMAT`.
+ */
 export function certificateDependency(text: string, args: readonly string[], file: CertificateFile): Dependency {
 	const request = writeOf("vault.pki", text.split("?")[0] ?? "", args);
 	return dependencyOf({ ...request, kind: "certificate", files: [file] }, ["Key"]);
@@ -46,10 +49,11 @@ function writeOf(kind: string, text: string, args: readonly string[]): Pick<Secr
 	const pairs = args.flatMap((argument, position) => {
 		if (argument === "") return [];
 		const equals = argument.indexOf("=");
-		// The argument is not quoted, because it may be a password.
+		// The message omits the argument itself, because it may be a password.
 		if (equals < 0) throw new Error(`not k=v pair: argument ${position + 2} has no equals sign`);
 		return [[argument.slice(0, equals).trim(), argument.slice(equals + 1).trim()] as const];
 	});
+
 	const sorted = [...new Map(pairs)].sort(([a], [b]) => (a < b ? -1 : 1));
 	const hash = createHash("sha256").update(JSON.stringify(sorted)).digest("hex").slice(0, 16);
 	return { id: `${kind}(${path} -> ${hash})`, path, data: Object.fromEntries(sorted) };

@@ -30,8 +30,8 @@ import { catalogNodeType, recordTypes } from "./record-types.ts";
 const cacheSizeMax = 20_000;
 
 /**
- * Returns a function that parses each argument only once, because a template with a thousand services passes the same thousand
- * texts in each pass.
+ * Returns a function that parses each argument only once, because a template with a thousand services passes the same
+ * thousand strings in every pass.
  */
 function withCache(make: (text: string) => Dependency): (text: string) => Dependency {
 	const cache = new BoundedMap<string, Dependency>({ entriesMax: cacheSizeMax });
@@ -59,8 +59,8 @@ const byText = {
 };
 
 /**
- * The functions that read data. `file` is not one of them, because it checks its path in each call, in case a link has changed
- * (`sandbox_path`).
+ * The functions that read data. `file` is not one of them, because it must check its path against `sandbox_path` on
+ * every call, in case a symbolic link has changed.
  */
 const reads: ReadonlySet<string> = new Set([
 	...["key", "keyExists", "keyOrDefault", "ls", "safeLs", "tree", "safeTree"],
@@ -72,16 +72,17 @@ export function isRead(name: string): boolean {
 	return reads.has(name) || name === "haproxyServers";
 }
 
-/** Matches texts with only one meaning in consul-template's syntax: names without dots. */
+/** Matches arguments that are unambiguous in consul-template's syntax, because the name has no dots. */
 const plainService = /^[\w-]+(?:@[\w.-]+)?(?:~[\w.-]+)?(?:\|[\w,]+)?$/;
 
 /**
- * Returns the dependency for `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]`. If the text is a name from `services`, it is read as that
- * name, including its dots and all other characters. If the author wrote the text in the template, `service "blue.web"` still
- * means the service `web` with the tag `blue`.
+ * Returns the dependency for `[TAG.]NAME[@DATACENTER][~NEAR][|FILTER]`. A name that came from `services` is taken
+ * literally, including its dots and all other characters. A string literal in the template keeps its usual meaning, so
+ * `service "blue.web"` is still the service `web` with the tag `blue`.
  */
 function anyService(text: string, context: FunctionContext): Dependency {
 	if (plainService.test(text)) return byText.service(text);
+
 	const named = namedInList(text, (datacenter) => {
 		const list = context.dataInUse(byText.services(datacenter === undefined ? "" : `@${datacenter}`));
 		return list as readonly { readonly Name: string }[] | undefined;
@@ -90,29 +91,38 @@ function anyService(text: string, context: FunctionContext): Dependency {
 	return byText.service(text);
 }
 
-/** Matches texts for which Go's `unicode.IsPrint` is true. Agents refuse requests whose path contains other characters. */
+/**
+ * Matches strings for which Go's `unicode.IsPrint` is true. Agents reject requests whose path contains other
+ * characters.
+ */
 const printable = /^[\p{L}\p{M}\p{N}\p{P}\p{S} ]*$/u;
 
 /**
- * Returns the functions whose values come from the agent or a file. Until the data has arrived, they return the neutral value in
- * FUNCTIONS.md.
+ * Returns the functions whose values come from the agent or a file. Until the data has arrived, they return the neutral
+ * values listed in FUNCTIONS.md.
  */
 export function apiFunctions(context: FunctionContext): FunctionFamily {
 	/** Returns the data of a dependency, or `neutral` if it has not arrived. An empty argument requests nothing. */
 	const read = <T>(argument: string, dependency: (text: string) => Dependency, neutral: T): T =>
 		argument === "" ? neutral : ((context.data(dependency(argument)) as T | undefined) ?? neutral);
-	/** Does the same for functions that can be called without an argument. */
+
+	/** Like `read`, but for functions that can be called without an argument. */
 	const readAny = <T>(parts: readonly string[], dependency: (text: string) => Dependency, neutral: T): T =>
 		(context.data(dependency(parts.join(""))) as T | undefined) ?? neutral;
+
 	const fn = (signature: string, call: (...raw: never[]) => unknown) => goFunc(signature, call, recordTypes);
 	const noPairs: readonly KeyPairRecord[] = [];
 	const serviceByText = (text: string) => (context.compat ? byText.service(text) : anyService(text, context));
 	const noRecords: readonly unknown[] = [];
-	/** Warns about a service that can be registered but not read, and leaves it out, so that the others are still rendered. */
+
+	/**
+	 * Returns whether a service can be looked up. If it cannot, this logs a warning, so that the service can be skipped
+	 * and the others are still rendered.
+	 */
 	const isReadable = (text: string) => {
 		if (context.compat || printable.test(text)) return true;
 		context.warnOnce(
-			`service ${quoteText(text)} is left out: its name has invisible characters, and agents refuse to look such names up; register it under another name`,
+			`service ${quoteText(text)} is left out: its name has invisible characters, and agents refuse to look up such names; register it under another name`,
 		);
 		return false;
 	};

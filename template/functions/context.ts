@@ -1,52 +1,61 @@
 import type { Dependency } from "../dependencies/index.ts";
 import type { GoFunction, GoValue } from "../gotmpl/index.ts";
 
-/** The environment of a template's functions. `data`, `scratch` and `execute` belong to the current pass. */
+/** The context in which a template's functions run. `data`, `scratch` and `execute` belong to the current pass. */
 export interface FunctionContext {
 	/**
-	 * Returns the data of a dependency and records it as used. If the data has not arrived, records it as missing and returns
-	 * undefined.
+	 * Returns the data of a dependency and records it as used. If the data has not arrived, records it as missing and
+	 * returns undefined.
 	 */
 	readonly data: (dependency: Dependency) => unknown;
-	/** The program's environment variables and those with the agent's address (FUNCTIONS.md `env`). */
+	/** The program's environment variables, plus those that hold the agent's address (FUNCTIONS.md `env`). */
 	readonly environment: Readonly<Record<string, string | undefined>>;
 	/**
-	 * Returns the dependency for the server lines of a HAProxy backend; absent if the configuration has no `haproxy` blocks.
-	 * Error: `HAPROXY_BACKEND_UNKNOWN`.
+	 * Returns the dependency for the server lines of a HAProxy backend; absent if the configuration has no `haproxy`
+	 * blocks. Error: `HAPROXY_BACKEND_UNKNOWN`.
 	 */
 	readonly haproxyServers?: ((backend: string) => Dependency) | undefined;
 	/** Returns the balancer's functions; absent if the configuration has no `routes` block. */
 	readonly routes?: ((data: FunctionContext["data"]) => FunctionFamily) | undefined;
-	/** The text of the template with its partials, and the file that it fills. */
+	/** The text of the template and its partials, and the file that it is rendered to. */
 	readonly template?: { readonly text: string; readonly destination: string } | undefined;
 	/** Returns the wall-clock time. */
 	readonly nowMs: () => number;
-	/** Returns the store of `scratch`, which is empty at the start of a pass. */
+	/** Returns the store behind `scratch`, which is empty at the start of each pass. */
 	readonly scratch: () => Map<string, GoValue>;
-	/** Executes a template that the text defines. */
+	/** Executes a named template that is defined in the text. */
 	readonly execute: (name: string, data: GoValue) => string;
-	/** Runs a part whose errors and missing data must not stop the pass. Absent unless a balancer replaces such parts. */
+	/**
+	 * Runs a part of the template whose errors and missing data must not stop the pass. Only present if a balancer
+	 * replaces the parts that fail.
+	 */
 	readonly isolated?: ((run: () => string) => { readonly text: string } | { readonly reason: string }) | undefined;
-	/** The folder below which `file` can read; undefined: everywhere. */
+	/** The directory that `file` is confined to; if undefined, it can read anywhere. */
 	readonly sandboxPath: string | undefined;
-	/** Logs a warning, but the same text only once. */
+	/** Logs a warning, unless the same text has been logged before. */
 	readonly warnOnce: (text: string) => void;
 	/** Returns the data of a dependency that this pass has already used; undefined for others. */
 	readonly dataInUse: (dependency: Dependency) => unknown;
-	/** Returns whether this pass has read data that has not arrived, so that arguments made from it are incomplete. */
+	/**
+	 * Returns whether this pass has requested data that has not arrived, in which case arguments built from that data are
+	 * incomplete.
+	 */
 	readonly lacksReads?: () => boolean;
-	/** Returns whether the template contains this text in quotes, so that it comes from the author and not from data. */
+	/**
+	 * Returns whether this text appears as a string literal in the template, which means that it comes from the author
+	 * and not from data.
+	 */
 	readonly isWritten: (text: string) => boolean;
-	/** Functions must not write files. */
+	/** If set, functions must not write files. */
 	readonly dry?: boolean;
-	/** Make functions behave like consul-template's where our default is better. */
+	/** Makes functions behave like consul-template's, even where our default is better. */
 	readonly compat: boolean;
 	/**
-	 * Apply the sandbox to functions with side effects: `writeToFile` can write only below it, and `plugin` cannot run anything.
-	 * consul-template does not have these limits.
+	 * Applies the sandbox to functions with side effects: `writeToFile` can only write inside it, and `plugin` cannot run
+	 * anything. consul-template does not have these limits.
 	 */
 	readonly sandboxesEffects: boolean;
 }
 
-/** A group of functions by name. */
+/** A group of functions, keyed by name. */
 export type FunctionFamily = Readonly<Record<string, GoFunction>>;

@@ -2,7 +2,7 @@ import { createHash, createHmac } from "node:crypto";
 import { bytesOfText, goFunc, textOfBytes } from "../gotmpl/index.ts";
 import type { FunctionFamily } from "./context.ts";
 
-/** Base64 and checksums of a text's bytes. */
+/** Functions that compute the base64 encoding or a checksum of a string's bytes. */
 export const encodingFunctions: FunctionFamily = {
 	base64Encode: goFunc("func(string) (string, error)", (text: string) => base64(text)),
 	base64Decode: goFunc("func(string) (string, error)", (text: string) => decode("base64Decode", standard, text)),
@@ -20,24 +20,25 @@ export const encodingFunctions: FunctionFamily = {
 const standard = /[A-Za-z0-9+/]/;
 const urlSafe = /[A-Za-z0-9_-]/;
 
-/** Returns a text's bytes in standard base64 with padding. */
+/** Encodes a string's bytes as standard base64 with padding. */
 export function base64(text: string): string {
 	return Buffer.from(bytesOfText(text)).toString("base64");
 }
 
-/** Returns the checksum of a text's bytes in lower-case hexadecimal. */
+/** Returns the checksum of a string's bytes in lowercase hexadecimal. */
 export function hashHex(algorithm: "md5" | "sha1" | "sha256" | "sha512", text: string): string {
 	return createHash(algorithm).update(bytesOfText(text)).digest("hex");
 }
 
 /**
- * Decodes base64 as Go's `encoding/base64` does with padding: newlines are skipped, and errors contain the position of the
- * invalid byte.
+ * Decodes base64 as Go's `encoding/base64` does with padding: newlines are skipped, and errors contain the position of
+ * the invalid byte.
  */
 export function decodeBase64(text: string, alphabet: RegExp = standard): string {
 	const characters = [...text]
 		.map((character, at) => ({ character, at }))
 		.filter(({ character }) => !/[\r\n]/.test(character));
+
 	let padding = 0;
 	for (const { character, at } of characters) {
 		if (character === "=") padding++;
@@ -45,6 +46,7 @@ export function decodeBase64(text: string, alphabet: RegExp = standard): string 
 	}
 	if (characters.length % 4 !== 0) throw corrupt(Math.floor(characters.length / 4) * 4);
 	if (padding > 2) throw corrupt(text.indexOf("="));
+
 	const plain = characters.map(({ character }) => character).join("");
 	return textOfBytes(Buffer.from(plain.replaceAll("-", "+").replaceAll("_", "/"), "base64"));
 }

@@ -50,15 +50,18 @@ function writeToFile(file: {
 	const mode = Number.parseInt(file.mode, 8);
 	const uid = file.user === "" ? undefined : userId(file.user);
 	const gid = file.group === "" ? undefined : groupId(file.group);
+
 	for (const place of [path, dirname(path)]) {
 		if (lstatSync(place, { throwIfNoEntry: false })?.isSymbolicLink() === true) {
 			throw new Error(`writeToFile: ${place} is a symbolic link`);
 		}
 	}
+
 	makeDirs(dirname(path), 0o755);
 	const write = file.append ? appendFileSync : writeFileSync;
 	write(path, bytesOfText(file.content), { mode });
 	chmodSync(path, mode);
+
 	if (uid === undefined && gid === undefined) return;
 	const info = statSync(path);
 	chownSync(path, uid ?? info.uid, gid ?? info.gid);

@@ -14,7 +14,7 @@ const months = [
 ];
 const days = ["Sunday", "Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday"];
 
-/** Matches the parts of Go's reference time, the longest first. */
+/** Matches the elements of Go's reference time, longest first. */
 const pieces =
 	/January|Jan|Monday|Mon|MST|2006|Z07:00:00|Z070000|Z07:00|Z0700|Z07|-07:00:00|-070000|-07:00|-0700|-07|[.,](?:0+|9+)(?!\d)|002|__2|_2006|_2|01|02|03|04|05|06|15|PM|pm|1|2|3|4|5/g;
 
@@ -26,6 +26,7 @@ export function formatTime(timeMs: number, layout: string): string {
 	const month = months[time.getUTCMonth()] ?? "";
 	const day = days[time.getUTCDay()] ?? "";
 	const yearDay = Math.floor((timeMs - Date.UTC(time.getUTCFullYear(), 0, 1)) / 86_400_000) + 1;
+
 	const values: Readonly<Record<string, string>> = {
 		January: month,
 		Jan: month.slice(0, 3),
@@ -57,6 +58,7 @@ export function formatTime(timeMs: number, layout: string): string {
 		"-0700": "+0000",
 		"-07": "+00",
 	};
+
 	return layout.replace(pieces, (piece) => {
 		if (piece.startsWith("Z")) return "Z";
 		if (/^[.,]/.test(piece)) return fraction(piece, time.getUTCMilliseconds());
@@ -75,7 +77,7 @@ function fraction(piece: string, milliseconds: number): string {
 	return trimmed === "" ? "" : piece[0] + trimmed;
 }
 
-/** Expressions for the text that each part of a layout can match. */
+/** The regular expression for the text that each element of a layout can match. */
 const readers: Readonly<Record<string, string>> = {
 	January: `(?<monthName>${months.join("|")})`,
 	Jan: `(?<monthShort>${months.map((month) => month.slice(0, 3)).join("|")})`,
@@ -105,8 +107,8 @@ const readers: Readonly<Record<string, string>> = {
 };
 
 /**
- * Reads a time with a layout. Returns milliseconds since the epoch, in UTC unless the text contains an offset; undefined if it
- * does not match.
+ * Parses a time according to a layout. Returns milliseconds since the epoch, or undefined if the text does not match.
+ * The time is in UTC unless the text contains an offset.
  */
 export function parseTime(layout: string, text: string): number | undefined {
 	let pattern = "";
@@ -116,6 +118,7 @@ export function parseTime(layout: string, text: string): number | undefined {
 		pattern += escaped(layout.slice(at, match.index)) + (reader ?? escaped(match[0]));
 		at = match.index + match[0].length;
 	}
+
 	const match = new RegExp(`^${pattern}${escaped(layout.slice(at))}$`).exec(text);
 	return match === null ? undefined : epochMs(match.groups ?? {});
 }
@@ -129,13 +132,16 @@ function epochMs(read: Readonly<Record<string, string | undefined>>): number | u
 	const shortYear = read["shortYear"];
 	const year =
 		shortYear === undefined ? number("year", 0) : Number(shortYear) + (Number(shortYear) >= 69 ? 1900 : 2000);
+
 	const named =
 		read["monthName"] === undefined
 			? months.findIndex((month) => month.slice(0, 3) === read["monthShort"])
 			: months.indexOf(read["monthName"]);
 	const month = named >= 0 ? named : number("month", 1) - 1;
+
 	const half = read["half"]?.toLowerCase();
 	const hour = half === undefined ? number("hour", 0) : (number("hour", 0) % 12) + (half === "pm" ? 12 : 0);
+
 	const time = new Date(0);
 	time.setUTCFullYear(year, month, number("day", 1));
 	if (time.getUTCMonth() !== month) return undefined;

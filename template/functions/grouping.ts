@@ -9,7 +9,10 @@ const byMetaType = goSignature(
 	recordTypes,
 );
 
-/** Functions that turn lists into maps by a part of each item. Go visits maps in sorted order, so the groups are sorted. */
+/**
+ * Functions that group the items of a list into a map. Go iterates over maps in key order in templates, so the groups
+ * come out sorted.
+ */
 export const groupingFunctions: FunctionFamily = {
 	byKey: goFunc(
 		"func([]*dependency.KeyPair) (map[string]map[string]*dependency.KeyPair, error)",
@@ -72,10 +75,11 @@ function groupOf<Key, Group>(groups: Map<Key, Group>, key: Key, make: () => Grou
 	return group;
 }
 
-/** Returns the value of `KEY` or `KEY|int` of one instance. Numbers are padded, so that they are sorted by size. */
+/** Returns an instance's metadata value for `KEY` or `KEY|int`. Numbers are padded, so that they sort numerically. */
 function metaPart(key: string, meta: ReadonlyMap<string, string>): string {
 	const [name = "", kind] = key.split("|");
 	const value = meta.get(name) ?? "";
+
 	if (kind === "int") {
 		const digits = value === "" ? "0" : value;
 		if (!/^[+-]?\d+$/.test(digits)) {
@@ -85,6 +89,7 @@ function metaPart(key: string, meta: ReadonlyMap<string, string>): string {
 		}
 		return padded(Number(digits));
 	}
+
 	const text = meta.has(name) ? value : `_no_${name}_`;
 	return text.replace(/[^A-Za-z0-9_-]/g, "_");
 }

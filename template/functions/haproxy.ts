@@ -3,8 +3,8 @@ import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { fieldOf, textOf } from "./values.ts";
 
 /**
- * Returns `haproxyServers`, which returns the server lines of a backend or route. Its block keeps them equal to the running
- * state.
+ * Returns the `haproxyServers` function, which renders the server lines of a backend or route. The backend's `haproxy`
+ * block keeps those lines in sync with the running state.
  */
 export function haproxyFunctions({ data, haproxyServers }: FunctionContext): FunctionFamily {
 	return {
@@ -12,9 +12,10 @@ export function haproxyFunctions({ data, haproxyServers }: FunctionContext): Fun
 			const backend = textOf(given);
 			if (backend === undefined) {
 				const lines = textOf(fieldOf(given, "HaproxyServers"));
-				if (lines === undefined) throw new Error("haproxyServers: the argument must be a backend's name or a route");
+				if (lines === undefined) throw new Error("haproxyServers: the argument must be a backend name or a route");
 				return lines;
 			}
+
 			if (haproxyServers === undefined) {
 				throw new Error(`haproxyServers: the configuration has no haproxy block with the backend "${backend}"`);
 			}

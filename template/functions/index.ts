@@ -1,4 +1,7 @@
-/** consul-template's functions (FUNCTIONS.md), one file for each group. Each function is either pure or works with a context. */
+/**
+ * Implements consul-template's functions (FUNCTIONS.md), with one file per group. Each function is either pure or uses
+ * a context.
+ */
 
 export { isRead } from "./api.ts";
 export type { FunctionContext } from "./context.ts";

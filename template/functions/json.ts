@@ -38,7 +38,7 @@ function named(name: string, convert: () => string): string {
 	}
 }
 
-/** Reads a JSON document as template values; every number becomes a float64. Throws an error that says what is wrong. */
+/** Parses a JSON document into template values; every number becomes a float64. Throws if the document is invalid. */
 export function parseJson(text: string): GoValue {
 	return fromPlain(JSON.parse(text));
 }
@@ -62,19 +62,22 @@ interface JsonStyle {
 }
 
 /**
- * Returns a value as JSON with sorted map keys. Throws for values that JSON cannot express: functions, channels, infinite
- * numbers, and maps whose keys are not strings or integers.
+ * Returns a value as JSON with sorted map keys. Throws for values that JSON cannot express: functions, channels,
+ * infinite numbers, and maps whose keys are not strings or integers.
  */
 export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string {
 	if (value === undefined || value === null) return "null";
 	if (value instanceof Typed && value.type.kind === "pointer" && value.raw === undefined) return "null";
+
 	const own = value instanceof Typed ? value.type.methods.get("MarshalJSON") : undefined;
 	if (own !== undefined) return String((own.call as (raw: unknown) => unknown)(rawOf(value)));
+
 	const text = textOf(value);
 	if (text !== undefined) return jsonString(text, style.html !== false);
 	if (kindOf(value) === "bool") return String(value instanceof Typed ? value.raw : value);
 	const number = numberOf(value);
 	if (number !== undefined) return kindOf(value) === "float64" ? jsonFloat(Number(number)) : String(number);
+
 	const slice = sliceTypeOf(value);
 	if (slice?.elem === uint8Type) return `"${Buffer.from(rawBytes(value)).toString("base64")}"`;
 	const elements = elementsOf(value);
@@ -88,6 +91,7 @@ export function toJson(value: GoValue, style: JsonStyle = {}, level = 0): string
 			level,
 		);
 	}
+
 	if (value instanceof Typed && value.type.kind === "map" && value.raw === undefined) return "null";
 	return laidOut("{", "}", members(value, style, level), style, level);
 }
@@ -101,19 +105,23 @@ function members(value: GoValue, style: JsonStyle, level: number): string[] {
 	const separator = style.indent === undefined ? ":" : ": ";
 	const member = (name: string, item: GoValue) =>
 		`${jsonString(name, style.html !== false)}${separator}${toJson(item, style, level + 1)}`;
+
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
 		return (jsonMembers.get(struct) ?? [...struct.fields.keys()]).flatMap((listed) => {
 			const name = listed.replace("?", "");
+			const omitIfEmpty = listed !== name;
 			const item = fieldOf(value, name);
-			return listed !== name && item === "" ? [] : [member(name, item)];
+			return omitIfEmpty && item === "" ? [] : [member(name, item)];
 		});
 	}
+
 	const type = typeOf(value);
 	const entries = entriesOf(value);
 	if (entries === undefined || type?.kind !== "map" || type.key.kind === "interface") {
 		throw new Error(`json: unsupported type: ${typeName(value)}`);
 	}
+
 	return entries
 		.map(([key, item]): [string, GoValue] => [String(numberOf(key) ?? textOf(key)), item])
 		.sort(([a], [b]) => compareUtf8(a, b))
@@ -136,7 +144,7 @@ const jsonEscapes: Readonly<Record<string, string>> = {
 	"\f": "\\f",
 };
 
-/** Returns a text in quotes, with the same escapes as in Go 1.22 and later. */
+/** Quotes a string for JSON, with the same escapes as Go 1.22 and later. */
 export function jsonString(text: string, html = true): string {
 	const escaped = text.replace(/["\\\u2028\u2029<>&]|\p{Cc}|\p{Surrogate}/gu, (character) => {
 		const short = jsonEscapes[character];
@@ -150,7 +158,7 @@ export function jsonString(text: string, html = true): string {
 	return `"${escaped}"`;
 }
 
-/** Returns a float in JSON. Go writes them like JavaScript, except for -0. */
+/** Formats a float for JSON. Go writes floats like JavaScript does, except for -0. */
 function jsonFloat(value: number): string {
 	if (!Number.isFinite(value)) throw new Error(`json: unsupported value: ${value}`);
 	return Object.is(value, -0) ? "-0" : String(value);

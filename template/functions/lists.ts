@@ -23,8 +23,8 @@ export const listFunctions: FunctionFamily = {
 };
 
 /**
- * Returns whether a list contains an element, or a string a substring. As in Go, integers are equal only to integers, and floats
- * to floats.
+ * Returns whether a list contains an element, or a string contains a substring. As in Go, an integer never equals a
+ * float.
  */
 function isIn(list: GoValue, wanted: GoValue): boolean {
 	const text = textOf(list);
@@ -35,21 +35,24 @@ function isIn(list: GoValue, wanted: GoValue): boolean {
 		const part = textOf(wanted);
 		return part !== undefined && text.includes(part);
 	}
+
 	return (elementsOf(list) ?? []).some((element) => sameValue(element, wanted));
 }
 
 /**
- * Compares two values like `in` in consul-template: integers, floats, strings and booleans are only equal to values of the same
- * kind.
+ * Compares two values like `in` in consul-template: integers, floats, strings and booleans are only equal to values of
+ * the same kind.
  */
 function sameValue(a: GoValue, b: GoValue): boolean {
 	const texts = [textOf(a), textOf(b)] as const;
 	if (texts[0] !== undefined && texts[1] !== undefined) return texts[0] === texts[1];
+
 	const numbers = [numberOf(a), numberOf(b)] as const;
 	if (numbers[0] !== undefined && numbers[1] !== undefined) {
 		// biome-ignore lint/suspicious/noDoubleEquals: 1n == 1
 		return numberClass(a) === numberClass(b) && numbers[0] == numbers[1];
 	}
+
 	return a === b || (typeof a === "boolean" && a === b) || (typeName(a) === "<nil>" && typeName(b) === "<nil>");
 }
 

@@ -3,7 +3,7 @@ import type { FunctionFamily } from "./context.ts";
 import { parseInteger } from "./parse.ts";
 import { numberOf, textOf, typeName } from "./values.ts";
 
-/** The function `loop`, which counts. */
+/** The `loop` function, which yields a range of integers. */
 export const loopFunctions: FunctionFamily = {
 	loop: goFunc("func(...any) (<-chan int64, error)", (...bounds: GoValue[]) => {
 		if (bounds.length < 1 || bounds.length > 2) {

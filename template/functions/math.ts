@@ -13,7 +13,10 @@ import {
 import type { FunctionFamily } from "./context.ts";
 import { numberOf, typeName } from "./values.ts";
 
-/** Arithmetic functions. They receive `b a` and compute `a op b`, so that `10 | subtract 3` is 7 (FUNCTIONS.md "Math"). */
+/**
+ * Arithmetic functions. They take their arguments as `b a` and compute `a op b`, so that `10 | subtract 3` is 7
+ * (FUNCTIONS.md "Math").
+ */
 export const mathFunctions: FunctionFamily = {
 	add: arithmetic("add", { integer: (a, b) => a + b, float: (a, b) => a + b }),
 	subtract: arithmetic("subtract", { integer: (a, b) => a - b, float: (a, b) => a - b }),
@@ -26,13 +29,13 @@ export const mathFunctions: FunctionFamily = {
 
 interface Operation {
 	readonly integer: (a: bigint, b: bigint) => bigint;
-	/** Computes with floats; undefined: floats are refused. */
+	/** The operation on floats. If it is undefined, floats are rejected. */
 	readonly float?: (a: number, b: number) => number;
 }
 
 /**
- * Returns an arithmetic function. Two unsigned integers result in a uint64, other integers in an int64 that wraps around, and a
- * float with any number in a float64.
+ * Returns an arithmetic function. The result is a uint64 if both operands are unsigned, a float64 if either is a float,
+ * and otherwise an int64 that wraps around on overflow.
  */
 function arithmetic(name: string, operation: Operation) {
 	return goFunc("func(any, any) (any, error)", (b: GoValue, a: GoValue) => {
@@ -40,6 +43,7 @@ function arithmetic(name: string, operation: Operation) {
 		if (kinds.includes("float")) {
 			return goFloat((operation.float as NonNullable<Operation["float"]>)(Number(numberOf(a)), Number(numberOf(b))));
 		}
+
 		const result = operation.integer(BigInt(numberOf(a) ?? 0), BigInt(numberOf(b) ?? 0));
 		return kinds.every((kind) => kind === "unsigned")
 			? goInteger(uint64Type, BigInt.asUintN(64, result))
@@ -48,14 +52,15 @@ function arithmetic(name: string, operation: Operation) {
 }
 
 /**
- * Returns a function that chooses one of two numbers and returns it as an int64, uint64 or float64, whatever the type of the
- * other one is.
+ * Returns a function that picks one of two numbers. The result is an int64, uint64 or float64, depending only on the
+ * type of the number that was picked.
  */
 function choice(name: string, takesFirst: (a: number | bigint, b: number | bigint) => boolean) {
 	return goFunc("func(any, any) (any, error)", (b: GoValue, a: GoValue) => {
 		const either = { integer: () => 0n, float: () => 0 };
 		const kindA = operandKind(name, a, either);
 		const kindB = operandKind(name, b, either);
+
 		const [numberA, numberB] = [numberOf(a) ?? 0, numberOf(b) ?? 0];
 		const [kind, chosen] = takesFirst(numberA, numberB) ? [kindA, numberA] : [kindB, numberB];
 		if (kind === "float") return goFloat(Number(chosen));

@@ -1,12 +1,18 @@
 import { type GoValue, goFunc } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 
-/** Begins the line that `tryTemplate` returns for a partial that fails. No balancer accepts it. */
+/**
+ * The first word of the line that `tryTemplate` returns for a failed partial. No balancer accepts this word in its
+ * configuration.
+ */
 export const failedPartialWord = "failed-partial";
 
 const signature = "func(string, ...any) (string, error)";
 
-/** Returns `executeTemplate`, and `tryTemplate`, which in a running balancer returns a line with the reason instead of failing. */
+/**
+ * Returns `executeTemplate` and `tryTemplate`. In a running balancer, `tryTemplate` does not fail, but returns a line
+ * that gives the reason.
+ */
 export function nestedTemplateFunctions(context: FunctionContext): FunctionFamily {
 	const execute = (caller: string, name: string, data: readonly GoValue[]) => {
 		if (data.length > 1) {
@@ -14,6 +20,7 @@ export function nestedTemplateFunctions(context: FunctionContext): FunctionFamil
 		}
 		return context.execute(name, data[0]);
 	};
+
 	return {
 		executeTemplate: goFunc(signature, (name: string, ...data: GoValue[]) => execute("executeTemplate", name, data)),
 		tryTemplate: goFunc(signature, (name: string, ...data: GoValue[]) => {

@@ -43,6 +43,7 @@ function nested(name: string, pairs: readonly (readonly [string, GoValue])[]): M
 		const parts = path.split("/").filter((part) => part !== "");
 		const last = parts.pop();
 		if (last === undefined) continue;
+
 		let level = root;
 		for (const part of parts) {
 			const next = level.get(part) ?? new Map<string, GoValue>();
@@ -64,7 +65,9 @@ function quoted(value: GoValue): string {
 	return `%!q(${typeName(value)}=${numberOf(value) ?? String(value)})`;
 }
 
-/** Merges two maps, including the maps inside them. For other values that both contain, `choose` returns the one to keep. */
+/**
+ * Merges two maps recursively. If both have a key whose values are not both maps, `choose` returns the value to keep.
+ */
 export function mergedMaps(
 	destination: ReadonlyMap<string, GoValue>,
 	source: ReadonlyMap<string, GoValue>,
@@ -76,6 +79,7 @@ export function mergedMaps(
 			merged.set(key, value);
 			continue;
 		}
+
 		const kept = merged.get(key);
 		const inner = [textMap(kept), textMap(value)] as const;
 		merged.set(

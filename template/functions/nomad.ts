@@ -52,7 +52,7 @@ interface Item {
 }
 type Items = ReadonlyMap<string, Item>;
 
-/** Returns the methods that lead from a value to its variable. */
+/** Returns the `Metadata` and `Parent` methods, which give access to the variable that a value belongs to. */
 function parentMethods<T>(parentOf: (value: T) => Variable | undefined) {
 	return {
 		Metadata: goMethod("func() *Meta", parentOf, { Meta: metaType }),
@@ -122,6 +122,7 @@ export function nomadFunctions(context: FunctionContext): FunctionFamily {
 			if (more.length > 0) throw new Error("nomadVarList takes either a single prefix or none");
 			return context.data(variableListDependency(prefix, waits)) ?? [];
 		});
+
 	return {
 		nomadVar: fn("func(string) (Items, error)", (path: string) => {
 			const variable = path === "" ? undefined : (context.data(variableDependency(path)) as Variable | undefined);

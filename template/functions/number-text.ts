@@ -1,13 +1,14 @@
 import { type GoValue, goFloat, goMethod, integer, namedType, stringType, Typed } from "../gotmpl/index.ts";
 
 /**
- * Formats a float like Go's `strconv.FormatFloat(value, 'g', -1, 64)`, with an exponent below 1e-4 and from 10 to the power of
- * `exponentFrom` on (21 in Go).
+ * Formats a float like Go's `strconv.FormatFloat(value, 'g', -1, 64)`. Exponent notation is used if the decimal
+ * exponent is below -4 or at least `exponentFrom` (21 in Go).
  */
 export function floatText(value: number, exponentFrom: number): string {
 	if (Number.isNaN(value)) return "NaN";
 	if (!Number.isFinite(value)) return value > 0 ? "+Inf" : "-Inf";
 	if (value === 0) return Object.is(value, -0) ? "-0" : "0";
+
 	const [mantissa = "", exponentText = "0"] = value.toExponential().split("e");
 	const exponent = Number(exponentText);
 	if (exponent < -4 || exponent >= exponentFrom) {
@@ -21,10 +22,12 @@ export function plainDecimal(value: number): string {
 	const text = String(value);
 	const match = /^(-?)(\d+)(?:\.(\d+))?e([+-]\d+)$/.exec(text);
 	if (match === null) return text;
+
 	const [, sign = "", whole = "", fraction = "", exponentText = "0"] = match;
 	const exponent = Number(exponentText);
 	const digits = whole + fraction;
 	const point = whole.length + exponent;
+
 	if (point <= 0) return `${sign}0.${"0".repeat(-point)}${digits}`;
 	return point >= digits.length
 		? sign + digits.padEnd(point, "0")
@@ -35,7 +38,7 @@ function wholeNumber(text: string): number | bigint | undefined {
 	return /^-?\d+$/.test(text) && BigInt.asIntN(64, BigInt(text)) === BigInt(text) ? integer(BigInt(text)) : undefined;
 }
 
-/** The type of numbers in secrets, which keep their text. */
+/** The type of numbers in secrets. They keep their original text. */
 export const jsonNumberType = namedType("json.Number", stringType, {
 	String: goMethod("func() string", (text: string) => text),
 	MarshalJSON: goMethod("func() string", (text: string) => text),
@@ -47,7 +50,7 @@ export const jsonNumberType = namedType("json.Number", stringType, {
 	}),
 });
 
-/** Returns a `json.Number` as an int or a float64, as YAML and TOML write it. Other values stay as they are. */
+/** Converts a `json.Number` to an int or a float64, for output as YAML or TOML. Other values are returned unchanged. */
 export function withoutJsonNumber(value: GoValue): GoValue {
 	if (!(value instanceof Typed) || value.type !== jsonNumberType) return value;
 	return wholeNumber(value.raw as string) ?? goFloat(Number(value.raw));

@@ -6,7 +6,9 @@ import type { FunctionContext, FunctionFamily } from "./context.ts";
 const timeLimitMs = 30_000;
 const outputBytesMax = 16 * 1024 * 1024;
 
-/** Returns `plugin`, which returns the output of a program. The program runs in every pass, and the pass waits for it. */
+/**
+ * Returns `plugin`, which returns the output of a program. The program runs in every pass, and the pass waits for it.
+ */
 export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: FunctionContext): FunctionFamily {
 	return {
 		plugin: goFunc("func(string, ...string) (string, error)", (program: string, ...args: string[]) => {
@@ -16,6 +18,7 @@ export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: 
 					"plugin is not allowed with sandbox_path, because programs could read other files; remove one of them",
 				);
 			}
+
 			const given = args.map((arg) => arg.trim()).filter((arg) => arg !== "");
 			const result = spawnSync(program, given, {
 				env: environment as NodeJS.ProcessEnv,
@@ -25,6 +28,7 @@ export function pluginFunctions({ environment, sandboxPath, sandboxesEffects }: 
 				maxBuffer: outputBytesMax,
 				stdio: ["ignore", "pipe", "pipe"],
 			});
+
 			if (result.error === undefined && result.status === 0) return result.stdout.trim();
 			throw new Error(`exec ${JSON.stringify(program)}: ${reason(program, result)}${outputs(result)}`);
 		}),

@@ -1,6 +1,6 @@
 /**
- * Go types of the records in `dependencies/records.ts`. Their fields have the same order as in consul-template, because they are
- * printed in this order.
+ * The Go types of the records in `dependencies/records.ts`. Their fields are in the same order as in consul-template,
+ * because they are printed in that order.
  */
 import { formatDuration } from "../../lib/duration.ts";
 import { type HealthCheckRecord, worstStatus } from "../dependencies/index.ts";
@@ -117,7 +117,9 @@ const healthCheckType = structType("api.HealthCheck", {
 	ModifyIndex: uint64Type,
 });
 
-/** The JSON members of structs whose JSON differs from their fields. Members with `?` are left out if they are empty. */
+/**
+ * The JSON members of structs whose JSON differs from their fields. Members with `?` are left out if they are empty.
+ */
 export const jsonMembers: ReadonlyMap<GoType, readonly string[]> = new Map([
 	[
 		healthCheckType,
@@ -155,7 +157,7 @@ const healthServiceType = structType("dependency.HealthService", {
 	Weights: structType("api.AgentWeights", { Passing: intType, Warning: intType }),
 });
 
-/** The types that signatures of functions refer to, by name. */
+/** The types that function signatures refer to, keyed by name. */
 export const recordTypes = {
 	"dependency.KeyPair": keyPairType,
 	"dependency.CatalogSnippet": catalogSnippetType,

@@ -29,10 +29,12 @@ const compiled = new BoundedMap<string, RE2JS>({ entriesMax: cacheSizeMax });
 export function compileRegex(expression: string): RE2JS {
 	const cached = compiled.peek(expression);
 	if (cached !== undefined) return cached;
+
 	if (engine === undefined) throw new Error("the regular expression engine was not loaded");
 	if (wellFormed(expression) !== expression) {
 		throw new Error(`error parsing regexp: invalid UTF-8: \`${wellFormed(expression)}\``);
 	}
+
 	let made: RE2JS;
 	try {
 		made = engine.compile(expression);
@@ -40,6 +42,7 @@ export function compileRegex(expression: string): RE2JS {
 		const text = (error as Error).message.replace(/^error parsing regexp: /, "");
 		throw new Error(`error parsing regexp: ${text}`);
 	}
+
 	compiled.set(expression, made);
 	return made;
 }
@@ -52,13 +55,14 @@ interface RegexMatch {
 }
 
 /**
- * Returns all matches as Go's `FindAll` does: an empty match directly after another one is left out. A `limit` below 0 means no
- * limit.
+ * Returns all matches as Go's `FindAll` does: an empty match directly after another one is left out. A `limit` below 0
+ * means no limit.
  */
 export function regexMatches(expression: string, text: string, limit = -1): readonly RegexMatch[] {
 	const matcher = compileRegex(expression).matcher(text);
 	const matches: RegexMatch[] = [];
 	let previousEnd = -1;
+
 	while ((limit < 0 || matches.length < limit) && matcher.find()) {
 		const start = matcher.start();
 		const end = matcher.end();
@@ -71,12 +75,12 @@ export function regexMatches(expression: string, text: string, limit = -1): read
 	return matches;
 }
 
-/** Number of matches that are counted before `rest` is called. */
+/** The number of matches to count between two calls to `yieldToOthers`. */
 const countedInRow = 500;
 
 /**
- * Returns how often the expression matches, up to `limit`; `^` and `$` match at lines. `rest` is called from time to time, so
- * that other work can run.
+ * Counts the matches of the expression, up to `limit`; `^` and `$` match at line boundaries. `yieldToOthers` is called
+ * periodically, so that other work can run.
  */
 export async function countMatches(
 	expression: string,
@@ -86,6 +90,7 @@ export async function countMatches(
 ): Promise<number> {
 	const regex = compileRegex(`(?m)${expression}`);
 	let count = 0;
+
 	for (const part of mayCrossLines.test(expression) ? [text] : lineParts(text)) {
 		const matcher = regex.matcher(part);
 		let previousEnd = -1;
@@ -98,17 +103,19 @@ export async function countMatches(
 		if (count >= limit) break;
 		await rest();
 	}
+
 	return count;
 }
 
 /**
- * Matches expressions that might match a line end or depend on the start or end of the text: escapes other than of single
- * characters and simple classes, `[^`, `[:`, and flags other than `i`. Such a text is not divided into parts.
+ * Matches expressions that might match a newline or depend on the start or end of the text: escapes (except for single
+ * characters and simple classes), `[^`, `[:`, and flags other than `i`. For such an expression, the text is not split
+ * into parts.
  */
 const mayCrossLines = /\\[^.*+?()|{}[\]^$\-/dwb]|\[\^|\[:|\(\?(?!:|P?<|i\))|[^ -\uffff]/;
 const partLength = 65_536;
 
-/** Yields a text in parts of several whole lines, without the line end between two parts. */
+/** Splits a text into parts that consist of whole lines. The newline between two parts is dropped. */
 function* lineParts(text: string): Generator<string> {
 	for (let at = 0; at <= text.length; ) {
 		const lineEnd = text.indexOf("\n", at + partLength);

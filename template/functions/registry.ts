@@ -26,7 +26,7 @@ import { timeFunctions } from "./time.ts";
 import { tomlFunctions } from "./toml.ts";
 import { loadYaml, yamlFunctions } from "./yaml.ts";
 
-/** Groups of functions that need no context; they exist only once. */
+/** The groups of functions that need no context, and are shared by all templates. */
 const pure: readonly FunctionFamily[] = [
 	encodingFunctions,
 	groupingFunctions,
@@ -45,6 +45,7 @@ const pure: readonly FunctionFamily[] = [
 	yamlFunctions,
 ];
 
+/** The groups of functions that are created for each template from its context. */
 const bound: readonly ((context: FunctionContext) => FunctionFamily)[] = [
 	apiFunctions,
 	entryFunctions,
@@ -58,7 +59,10 @@ const bound: readonly ((context: FunctionContext) => FunctionFamily)[] = [
 	timeFunctions,
 ];
 
-/** The functions for Vault, Nomad and certificates of services. Their code is loaded only for templates that name one. */
+/**
+ * The functions for Vault, Nomad and service certificates. Their code is only loaded if a template mentions one of
+ * them.
+ */
 const secretNames = [
 	...["secret", "secretExists", "secrets", "pkiCert", "caLeaf", "caRoots"],
 	...["nomadService", "nomadServices", "nomadVar", "nomadVarExists", "nomadVarList", "nomadVarListSafe"],
@@ -69,7 +73,7 @@ async function loadSecretFunctions(): Promise<void> {
 	({ secretFunctions } = await import("./secrets.ts"));
 }
 
-/** The functions with the prefix `sprig_`. Their code is also loaded only for templates that name one. */
+/** The functions with the prefix `sprig_`. Their code is also only loaded if a template mentions one of them. */
 let sprigFunctions: ((context: FunctionContext) => FunctionFamily) | undefined;
 
 async function loadSprig() {
@@ -78,11 +82,13 @@ async function loadSprig() {
 	return { functions, loadBcrypt };
 }
 
-/** Packages that some functions need, with an expression that matches templates that may use these functions. */
+/**
+ * The packages that some functions need, each with a pattern that matches the templates that may use those functions.
+ */
 const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise<unknown> }[] = [
 	{ usedBy: /regex/i, load: loadRegex },
 	{ usedBy: new RegExp(`\\b(?:${secretNames.join("|")})\\b`), load: loadSecretFunctions },
-	// The client is loaded now, because V8 refuses the stored functions of parts that are loaded after the templates.
+	// The Vault client is loaded now, because V8 rejects the cached code of modules that are loaded after the templates.
 	{
 		usedBy: /\b(?:secrets?|secretExists|pkiCert)\b/,
 		load: () => import("../../lib/secrets/index.ts"),
@@ -93,8 +99,8 @@ const packages: readonly { readonly usedBy: RegExp; readonly load: () => Promise
 ];
 
 /**
- * Groups with a context whose functions are not pure. In sprig and in the group for the environment, most functions depend only on their
- * arguments.
+ * The context-dependent groups whose functions are not pure. Sprig and the environment group are not included, because
+ * most of their functions depend only on their arguments.
  */
 const impureFamilies = bound.filter((make) => make !== environmentFunctions);
 
@@ -107,7 +113,9 @@ const impureNames = [
 
 let impure: ReadonlySet<string> | undefined;
 
-/** Returns whether a function (including Go's own) returns equal results for equal arguments and has no side effects. */
+/**
+ * Returns whether a function (including Go's own) returns equal results for equal arguments and has no side effects.
+ */
 export function isPure(name: string): boolean {
 	impure ??= new Set([
 		...impureNames,
@@ -125,13 +133,17 @@ export async function functionNames(): Promise<readonly string[]> {
 	return [...pure, ...makers.map((make) => make({} as FunctionContext))].flatMap(Object.keys).concat(secretNames);
 }
 
-/** Returns the functions for one template; call `preloadFunctions` first. Functions that match a glob in `denylist` fail when they are called. */
+/**
+ * Returns the functions for one template; call `preloadFunctions` first. Functions that match a glob in `denylist` fail
+ * when they are called.
+ */
 export function createFunctions(context: FunctionContext, denylist: readonly string[]): Map<string, GoFunction> {
 	const functions = new Map<string, GoFunction>();
 	const loaded = [...bound, sprigFunctions, secretFunctions].map((make) => make?.(context) ?? {});
 	for (const family of [...pure, ...loaded]) {
 		for (const [name, call] of Object.entries(family)) functions.set(name, call);
 	}
+
 	const patterns = denylist.map((glob) => globExpression(glob, "shell"));
 	for (const name of functions.keys()) {
 		if (patterns.some((pattern) => pattern.test(name))) functions.set(name, disabled);
@@ -139,7 +151,10 @@ export function createFunctions(context: FunctionContext, denylist: readonly str
 	return functions;
 }
 
-/** Loads the packages that the functions in a template's text need, because the functions themselves are synchronous. */
+/**
+ * Loads the packages that the functions in a template need. This must happen in advance, because the functions
+ * themselves are synchronous.
+ */
 export async function preloadFunctions(text: string): Promise<void> {
 	await Promise.all(packages.filter(({ usedBy }) => usedBy.test(text)).map(({ load }) => load()));
 }

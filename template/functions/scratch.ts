@@ -2,7 +2,10 @@ import { type GoValue, goFunc, goMethod, structType } from "../gotmpl/index.ts";
 import type { FunctionContext, FunctionFamily } from "./context.ts";
 import { compareKeys } from "./values.ts";
 
-/** The store of one pass. Templates use it through methods; the raw value of its type is the store itself. */
+/**
+ * The store for one pass. Templates access it through the methods of `scratchType`, whose raw value is the store
+ * itself.
+ */
 type Store = Map<string, GoValue>;
 
 const scratchType = structType(
@@ -29,14 +32,17 @@ const scratchType = structType(
 	},
 );
 
-/** Returns `scratch`. */
+/** Returns the `scratch` function, which gives templates access to the store. */
 export function scratchFunctions(context: FunctionContext): FunctionFamily {
 	return {
 		scratch: goFunc("func() *scratch.Scratch", () => context.scratch(), { "scratch.Scratch": scratchType }),
 	};
 }
 
-/** Sets a key in the map that is stored under `key`, and creates the map if it is missing. Throws if the stored value is not a map. */
+/**
+ * Sets a key in the map that is stored under `key`, and creates the map if it is missing. Throws if the stored value is
+ * not a map.
+ */
 export function mapSet(store: Store, key: string, mapKey: string, value: GoValue): string {
 	const map = innerMap(store, key);
 	store.set(key, new Map([...(map ?? []), [mapKey, value]]));

@@ -38,7 +38,7 @@ it.each([
 it("names the right expression if a template forgets .Data.data", async () => {
 	const { text, lines } = await render('{{ with secret "kv/a" }}{{ .Data.password }}{{ .Data.other }}{{ end }}');
 	expect(text).toBe("<no value><no value>");
-	expect(lines).toEqual([expect.stringContaining("write .Data.data.password")]);
+	expect(lines).toEqual([expect.stringContaining("use .Data.data.password")]);
 });
 
 it.each([

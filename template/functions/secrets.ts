@@ -85,10 +85,11 @@ const leafType = structType("api.LeafCert", {
 	...indexes,
 });
 
-/** Returns the functions for Vault, for Nomad, and for the certificates of services. */
+/** Returns the functions for Vault, Nomad and service certificates. */
 export function secretFunctions(context: FunctionContext): FunctionFamily {
-	/** A write waits for the reads before it, because it would otherwise send their empty placeholders. */
+	/** A write must wait for the reads before it, because it would otherwise send their empty placeholder values. */
 	const isEarly = () => !context.compat && context.lacksReads?.() === true;
+
 	return {
 		...nomadFunctions(context),
 		secret: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
@@ -103,7 +104,7 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
 		),
 		secrets: goFunc("func(string) ([]string, error)", (path: string) => {
 			const names = path === "" ? undefined : (context.data(secretListDependency(path)) as string[] | undefined);
-			// consul-template's empty list is nil, which `toJSON` shows.
+			// consul-template returns nil for an empty list, and the difference is visible in `toJSON`.
 			return names?.length === 0 ? undefined : names;
 		}),
 		pkiCert: goFunc("func(...string) (any, error)", (path?: string, ...args: string[]) => {
@@ -123,28 +124,34 @@ export function secretFunctions(context: FunctionContext): FunctionFamily {
 	};
 }
 
-/** Returns the destination, and the parts that a stored certificate must have. Parts for `writeToFile` are in other files. */
+/**
+ * Returns the destination, and which parts a stored certificate must contain. Parts that the template passes to
+ * `writeToFile` are stored in other files.
+ */
 function fileOf({ template }: FunctionContext) {
 	const { text = "", destination = "" } = template ?? {};
 	const needs = (member: RegExp) => member.test(text) && !text.includes("writeToFile");
 	return { path: destination, needsKey: needs(/[.{ ]Key\b/), needsAuthority: needs(/[.{ ]CA(?:Chain)?\b/) };
 }
 
-/** Returns the `Data` of a secret. That of a versioned secret warns about templates that forget its second `data`. */
+/**
+ * Returns the `Data` of a secret. For a versioned secret, the map logs a warning if a template forgets the second
+ * `data` in `.Data.data`.
+ */
 function dataOf(secret: Secret, id: string, context: FunctionContext): GoValue {
 	const data = templateValue(secret.Data);
 	const inner = versionedData(secret)?.data;
 	if (!(data instanceof Map) || inner === undefined || context.compat) return data;
+
 	const has = data.has.bind(data);
 	const warning = (name: string) => {
 		if (!has(name) && Object.hasOwn(inner, name)) {
 			const right = /^\w+$/.test(name) ? `.Data.data.${name}` : `index .Data.data ${JSON.stringify(name)}`;
-			context.warnOnce(
-				`${id}: .Data has no ${name}, because the secret is in a KV engine of version 2; write ${right}`,
-			);
+			context.warnOnce(`${id}: .Data has no ${name}, because the secret is in a version 2 KV engine; use ${right}`);
 		}
 		return has(name);
 	};
+
 	return Object.assign(data, { has: warning });
 }
 

@@ -39,7 +39,9 @@ const addressType = structType(
 );
 const addressListType = sliceOf(addressType);
 
-/** The function `sockaddr`, which evaluates an expression about the machine's addresses in the language of go-sockaddr. */
+/**
+ * The function `sockaddr`, which evaluates an expression about the machine's addresses in the language of go-sockaddr.
+ */
 export const sockaddrFunctions: FunctionFamily = {
 	sockaddr: goFunc("func(...string) (string, error)", (...words: string[]) => {
 		const text = `{{ ${words.join(" ")} }}`;
@@ -64,7 +66,7 @@ function addressesOf(name: string, value: GoValue): readonly InterfaceAddress[] 
 	const type = typeOf(value);
 	if (type === addressListType) return (rawOf(value) ?? []) as readonly InterfaceAddress[];
 	if (type === addressType) return [rawOf(value) as InterfaceAddress];
-	throw new Error(`${name} needs addresses, for instance: GetAllInterfaces | ${name} ...`);
+	throw new Error(`${name} needs addresses, for example: GetAllInterfaces | ${name} ...`);
 }
 
 function recordsOf(value: PipeValue): GoValue {

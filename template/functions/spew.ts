@@ -3,8 +3,8 @@ import type { FunctionFamily } from "./context.ts";
 import { elementsOf, entriesOf, fieldOf, numberOf, structTypeOf, textOf, typeName } from "./values.ts";
 
 /**
- * Functions that print values with their types in the format of the go-spew library, but without addresses, because our values
- * have none.
+ * Functions that print values with their types, in the format of the go-spew library. Pointer addresses are omitted,
+ * because our values have none.
  */
 export const spewFunctions: FunctionFamily = {
 	spew_dump: goFunc("func(...any) string", (...values: GoValue[]) => print(dumpAll(values))),
@@ -22,7 +22,9 @@ function print(text: string): string {
 	return "";
 }
 
-/** Formats like Go's `printf`. go-spew's `%v` and `%+v` differ from it only for pointers, of which they show the addresses. */
+/**
+ * Formats like Go's `printf`. go-spew's `%v` and `%+v` only differ from it for pointers, whose addresses they print.
+ */
 function format_(format: string, values: readonly GoValue[]): string {
 	const printf = builtins.get("printf")?.raw as (format: string, ...values: GoValue[]) => string;
 	return printf(format, ...values);
@@ -34,21 +36,25 @@ function dumpAll(values: readonly GoValue[]): string {
 
 function dump(value: GoValue, indent: string): string {
 	if (value === null || value === undefined) return `${indent}(interface {}) <nil>`;
+
 	const type = typeName(value);
 	const inner = `${indent} `;
 	const text = textOf(value);
 	if (text !== undefined) return `${indent}(${type}) (len=${bytesOfText(text).length}) ${JSON.stringify(text)}`;
+
 	const elements = elementsOf(value);
 	if (elements !== undefined) {
 		const size = elements.length;
 		const lines = elements.map((element) => dump(element, inner));
 		return `${indent}(${type}) (len=${size} cap=${size}) ${braced(lines, indent)}`;
 	}
+
 	const entries = entriesOf(value);
 	if (entries !== undefined) {
 		const lines = entries.map(([key, item]) => `${dump(key, inner)}: ${dump(item, inner).trimStart()}`);
 		return `${indent}(${type}) (len=${entries.length}) ${braced(lines, indent)}`;
 	}
+
 	const struct = structTypeOf(value);
 	if (struct !== undefined) {
 		if (kindOf(value) === "pointer" && (value as Typed).raw === undefined) return `${indent}(${type})(<nil>)`;
@@ -57,6 +63,7 @@ function dump(value: GoValue, indent: string): string {
 		);
 		return `${indent}(${type}) ${braced(lines, indent)}`;
 	}
+
 	const number = numberOf(value);
 	return `${indent}(${type}) ${number ?? String(value instanceof Typed ? value.raw : value)}`;
 }

@@ -28,6 +28,7 @@ export const textFunctions: FunctionFamily = {
 			const map = new Map<string, string>();
 			const trimmed = trimSpace(text);
 			if (trimmed === "") return map;
+
 			for (const part of splitText(trimmed, pairSeparator)) {
 				const at = part.indexOf(keySeparator);
 				if (at >= 0) map.set(part.slice(0, at), part.slice(at + keySeparator.length));
@@ -72,11 +73,13 @@ export function splitText(text: string, separator: string): string[] {
 	return separator === "" ? [...text] : text.split(separator);
 }
 
-/** Maps each character to a single one, as Go does, so that the text does not become longer: `ß` stays. */
+/**
+ * Maps each character to exactly one character, as Go does, so that the text never grows. For example, `ß` stays `ß`.
+ */
 export function mapRunes(text: string, map: (rune: string) => string): string {
 	let mapped = "";
 	for (const rune of text) {
-		// For this letter, JavaScript returns the dot as a separate character.
+		// JavaScript lowercases the dotted capital I to an `i` followed by a combining dot, which Go omits.
 		const other = map(wellFormed(rune)).replace("i\u0307", "i");
 		mapped += [...other].length === 1 ? other : wellFormed(rune);
 	}
@@ -84,8 +87,8 @@ export function mapRunes(text: string, map: (rune: string) => string): string {
 }
 
 /**
- * Capitalizes the first letter of each word and leaves the rest unchanged. Word boundaries are those of Unicode (UAX 29), so
- * there is none at an apostrophe inside a word.
+ * Capitalizes the first letter of each word and leaves the rest unchanged. Word boundaries follow Unicode (UAX 29), so
+ * an apostrophe inside a word is not a boundary.
  */
 function wordTitle(text: string): string {
 	return text.replace(/(?=\p{L})(?<![\p{L}\p{M}_]\p{Nd}*|[\p{L}\p{M}]['’.:·])\p{L}/gu, (letter) =>
@@ -105,8 +108,8 @@ export function titleCase(text: string): string {
 }
 
 /**
- * Implements `isSeparator` of Go's strings package: in ASCII, everything except letters, digits and underscores is a separator;
- * beyond ASCII, only whitespace.
+ * Implements `isSeparator` of Go's strings package: in ASCII, everything except letters, digits and underscores is a
+ * separator; beyond ASCII, only whitespace.
  */
 function isSeparator(rune: string): boolean {
 	const code = rune.codePointAt(0) ?? 0;

@@ -18,13 +18,14 @@ export const tomlFunctions: FunctionFamily = {
 type Members = readonly (readonly [string, GoValue])[];
 
 /**
- * Writes a table: first the plain keys, then the tables inside it. Each level is indented by two spaces, and nil values are left
- * out.
+ * Writes a table: first the plain keys, then the tables inside it. Each level is indented by two spaces, and nil values
+ * are left out.
  */
 function table(members: Members, path: readonly string[], level: number): string {
 	const indent = "  ".repeat(level);
 	const plain = members.filter(([, value]) => !isTable(value) && !isTableList(value));
 	let text = plain.map(([key, value]) => `${indent}${keyText(key)} = ${inline(value)}\n`).join("");
+
 	for (const [key, value] of members) {
 		const name = [...path, keyText(key)];
 		// An empty line precedes tables at the top level and each table in a list.
@@ -35,12 +36,14 @@ function table(members: Members, path: readonly string[], level: number): string
 			text += `\n${indent}[[${name.join(".")}]]\n${table(membersOf(item) ?? [], name, level + 1)}`;
 		}
 	}
+
 	return text;
 }
 
 function membersOf(value: GoValue): Members | undefined {
 	const struct = structTypeOf(value);
 	if (struct !== undefined) return present([...struct.fields.keys()].map((name) => [name, fieldOf(value, name)]));
+
 	const entries = entriesOf(value);
 	if (entries === undefined) return undefined;
 	return present(
@@ -65,14 +68,17 @@ function isTableList(value: GoValue): boolean {
 
 function inline(given: GoValue): string {
 	const value = withoutJsonNumber(given);
+
 	const text = textOf(value);
 	if (text !== undefined) return quoted(text);
 	const number = numberOf(value);
 	if (number !== undefined) return kindOf(value) === "float64" ? floatText(Number(number)) : String(number);
+
 	const elements = elementsOf(value);
 	if (elements !== undefined) return `[${elements.map(inline).join(", ")}]`;
 	const members = membersOf(value);
 	if (members !== undefined) return `{${members.map(([key, item]) => `${keyText(key)} = ${inline(item)}`).join(", ")}}`;
+
 	if (value === null || value === undefined) throw new Error("toml: cannot encode a nil value");
 	return String(value instanceof Typed ? value.raw : value);
 }
@@ -100,7 +106,7 @@ const letters: Readonly<Record<string, string>> = {
 
 function quoted(text: string): string {
 	const escaped = text.replace(
-		// biome-ignore lint/suspicious/noControlCharactersInRegex: TOML refuses exactly these
+		// biome-ignore lint/suspicious/noControlCharactersInRegex: TOML forbids exactly these
 		/["\\\u0000-\u001f\u007f]/g,
 		(character) => letters[character] ?? `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`,
 	);

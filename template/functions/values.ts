@@ -1,4 +1,4 @@
-/** Reads template values of any Go type, for functions that accept all of them. */
+/** Helpers that read template values of any Go type, for functions that accept arbitrary values. */
 import { compareUtf8 } from "../../lib/json/index.ts";
 import {
 	type GoType,
@@ -28,7 +28,10 @@ function rawArray(value: GoValue): readonly unknown[] | undefined {
 	return (value instanceof Typed ? value.raw : value) as readonly unknown[] | undefined;
 }
 
-/** Returns the keys and values of a map in the order in which Go visits them (sorted); undefined for anything else. */
+/**
+ * Returns the entries of a map in the sorted order in which Go templates iterate over them; undefined for anything
+ * else.
+ */
 export function entriesOf(value: GoValue): Entry[] | undefined {
 	const type = typeOf(value);
 	if (type?.kind !== "map") return undefined;
@@ -50,7 +53,7 @@ function compareEntries(a: Entry, b: Entry): number {
 	return compareKeys(a[0], b[0]);
 }
 
-/** Compares keys in Go's order: numbers by size, strings by bytes. */
+/** Compares keys in Go's order: numbers by value, strings by bytes. */
 export function compareKeys(a: GoValue, b: GoValue): number {
 	const numbers = [numberOf(a), numberOf(b)] as const;
 	if (numbers[0] !== undefined && numbers[1] !== undefined) return Number(numbers[0]) - Number(numbers[1]);
@@ -84,8 +87,8 @@ export function textOf(value: GoValue): string | undefined {
 }
 
 /**
- * Returns the field of a struct (or of the struct that a pointer points to), or the value of a key in a map; undefined if it does
- * not exist.
+ * Returns the field of a struct (or of the struct that a pointer points to), or the value of a key in a map; undefined
+ * if it does not exist.
  */
 export function fieldOf(value: GoValue, name: string): GoValue {
 	const type = structTypeOf(value);
@@ -103,7 +106,7 @@ export function structTypeOf(value: GoValue) {
 	return target?.kind === "struct" ? target : undefined;
 }
 
-/** Returns an element as it is in a list of `any`, where an absent value is nil. */
+/** Converts a value for use in a list of `any`, where a missing value is nil. */
 export function asAny(value: GoValue): GoValue {
 	return value === undefined ? null : value;
 }

@@ -93,6 +93,6 @@ test("accepts the loose forms of consul-template's files, and names what has no 
 
 	const result = await shell("A=a B=b C=c $T -once -config c.hcl -exec-splay 1s");
 	expect(result).toMatchObject({ exitCode: 0, stdout: "c\n" });
-	expect(result.stderr).toMatch(/once has no effect.*5 nanoseconds.*line 5 replaces it.*write "0600".*without -exec/s);
+	expect(result.stderr).toMatch(/once has no effect.*5 nanoseconds.*line 5 replaces it.*use "0600".*without -exec/s);
 	expect(content("out")).toBe("1");
 });

@@ -8,9 +8,10 @@ import type { BalancerDependencies } from "../dependencies.ts";
 const settleMs = 2_000;
 
 /**
- * Decides when the addresses of containers on other machines are trusted. If all machines have restarted, their agents can
- * correct the catalog only once it has a leader, so trust begins a moment after its first response. In disco-edge, a file
- * passes the trust on to the next balancer, unless HAProxy stops in between.
+ * Decides when to trust the addresses of containers on other machines. After all machines have restarted, their agents
+ * can only correct the catalog once the cluster has a leader, so trust begins shortly after the catalog's first
+ * response. In disco-edge, a marker file passes that trust on to the next balancer process, unless HAProxy stops in
+ * between.
  */
 export class RemoteTrust {
 	isSettled = false;

@@ -6,7 +6,9 @@ import type { RouteInstance } from "../routes/instance.ts";
 import type { RouteRecords } from "../routes/types.ts";
 import type { ProjectGates } from "./gates.ts";
 
-/** What a balancer keeps on disk, so that it starts without an agent, and its backends keep their numbers. */
+/**
+ * The state that a balancer keeps on disk, so that it can start without an agent and its backends keep their numbers.
+ */
 export interface SavedRoutes {
 	readonly instances: readonly RouteInstance[];
 	readonly records: RouteRecords;
@@ -29,6 +31,7 @@ export async function saveRoutes(
 		owners: [...owners],
 		numbers: [...numbers],
 	};
+
 	await writeFileAtomic(path, JSON.stringify({ format, hasMarks: true, backendCount, instances, gates, ...lists }), {
 		mode: 0o600,
 	});
@@ -41,8 +44,10 @@ export async function readSavedRoutes(path: string): Promise<SavedRoutes | undef
 		throw error;
 	});
 	if (text === undefined) return undefined;
+
 	const saved = JSON.parse(text);
-	if (saved?.format !== format) throw new Error("its format is unknown");
+	if (saved?.format !== format) throw new Error("unknown file format");
+
 	return {
 		instances: saved.hasMarks === true ? saved.instances : saved.instances.map(withGuessedMark),
 		records: {
@@ -57,7 +62,10 @@ export async function readSavedRoutes(path: string): Promise<SavedRoutes | undef
 	};
 }
 
-/** Files of 0.3.0 do not say which instances are containers, so this assumes it for all with a registrator's ID. */
+/**
+ * Adds the container marker to an instance that has a registrator-style ID. Files written by 0.3.0 do not record which
+ * instances are containers.
+ */
 function withGuessedMark(instance: RouteInstance): RouteInstance {
 	const mark = /^(.+:[^:]+):\d+$/.exec(instance.ID)?.[1];
 	return mark === undefined ? instance : { ...instance, Meta: { [containerKey]: mark, ...instance.Meta } };

@@ -17,24 +17,30 @@ import { readSavedRoutes, type SavedRoutes } from "./saved.ts";
 import { trusted } from "./trust.ts";
 import { Majority, withLocalContainers } from "./without-majority.ts";
 
-/** An agent that hangs, or has no leader, fails only after a long time. */
+/**
+ * How long to wait for the agent before using the saved routes. Requests to an agent that hangs or has no leader take
+ * much longer to fail.
+ */
 const patienceMs = 3_000;
-/** disco-edge starts its agent together with the balancer, so its absence is only logged as a warning after this time. */
+/**
+ * disco-edge starts the agent together with the balancer, so a missing agent is only logged as a warning after this
+ * long.
+ */
 const agentStartMs = 15_000;
 
 const noRecords = { users: new Map(), sets: new Map(), reserved: new Map(), owners: new Map() };
 const noRoutes: SavedRoutes = { instances: [], records: noRecords, numbers: new Map(), backendCount: 0 };
 
-/** The data from which a table is built. */
+/** The data from which a route table is built. */
 export interface RouteInput {
-	/** Whether it comes from the agent, and not from disk. */
+	/** Whether the data comes from the agent rather than from disk. */
 	readonly isLive: boolean;
 	readonly claims: readonly Claim[];
 	readonly records: RouteRecords;
 	readonly instancesOf: (service: string) => readonly RouteInstance[];
 	/** Returns the instances to save. */
 	readonly instances: () => readonly RouteInstance[];
-	/** The saved numbers of the backends, for the first table. */
+	/** The saved backend numbers, which the first table reuses. */
 	readonly numbers: ReadonlyMap<string, number>;
 	readonly backendCount: number;
 }
@@ -44,7 +50,10 @@ type Dependencies = PartDependencies & {
 	readonly wayTo?: (instance: RouteInstance) => InstanceLink | undefined;
 };
 
-/** The agent's services and keys, or the saved ones while the agent cannot be read after a start. */
+/**
+ * Provides the services and keys that routes are built from. After a start, it falls back on the saved copy until the
+ * agent can be read.
+ */
 export class RouteSources {
 	readonly #deps: Dependencies;
 	readonly #savedPath: string;
@@ -64,9 +73,11 @@ export class RouteSources {
 	constructor(config: RoutesConfig, savedPath: string, deps: Dependencies) {
 		const { readsFabioTags, dataDir } = config;
 		const following = { ...deps, onError: (what: string, message: string | undefined) => this.#failed(what, message) };
+
 		this.#deps = deps;
 		this.#savedPath = savedPath;
 		this.#config = config;
+
 		this.#remote = new RemoteTrust(dataDir, deps);
 		this.#services = new RoutedServices(following, readsFabioTags, (instance) =>
 			this.#trusted(instance, this.local !== undefined && !this.#remote.isSettled),
@@ -105,6 +116,7 @@ export class RouteSources {
 				onError: (what, message) => this.#failed(what, message),
 			}),
 		]);
+
 		patience.cancel();
 		this.#remote.close();
 	}
@@ -118,6 +130,7 @@ export class RouteSources {
 		}
 	}
 
+	/** Returns whether a local container is missing from a service that the catalog already lists. */
 	#isBehind(): boolean {
 		const { local } = this;
 		const known = this.#services.answered().filter(({ Node }) => Node === local?.node);
@@ -130,7 +143,7 @@ export class RouteSources {
 		return this.#majority.isLost && this.#majority.checks !== undefined;
 	}
 
-	/** Returns the gates to save. Holds are left out, because only the agent can say when they end. */
+	/** Returns the gates to save. Holds are omitted, because only the agent knows when they end. */
 	gates(): ProjectGates {
 		return this.#gates.projects.map(([project, gates]) => [project, { ...gates, Held: [] }]);
 	}
@@ -139,7 +152,7 @@ export class RouteSources {
 		return this.#local;
 	}
 
-	/** Called when the address of an instance, or the way to it, may have changed. */
+	/** Called when an instance's address, or the network path to it, may have changed. */
 	waysChanged(): void {
 		this.#services.trustChanged();
 		this.#deps.onChange();
@@ -151,16 +164,18 @@ export class RouteSources {
 		);
 	}
 
-	/** Returns undefined while nothing is known. */
+	/** Returns the data for the next table, or undefined if none is available yet. */
 	input(): RouteInput | undefined {
 		const saved = this.#saved ?? noRoutes;
 		const numbers = { numbers: saved.numbers, backendCount: saved.backendCount };
 		const { records } = this.#records;
 		const services = this.#services;
+
 		if (records !== undefined && services.isComplete && this.#gates.isRead) {
 			this.#isLive = true;
 			this.#saved = undefined;
 			this.#remote.catalogResponded(() => this.waysChanged());
+
 			const followed = { claims: services.claims(), instancesOf: (name: string) => services.instancesOf(name) };
 			return {
 				isLive: true,
@@ -172,7 +187,8 @@ export class RouteSources {
 				...numbers,
 			};
 		}
-		// Names need no keys, so they do not wait for routes that cannot be read.
+
+		// Serving by name needs no keys, so it starts even if the routes cannot be read and none were saved.
 		if ((saved === noRoutes && !this.#config.byName) || !this.#hasWaited) return undefined;
 		return {
 			isLive: false,
@@ -183,21 +199,26 @@ export class RouteSources {
 		};
 	}
 
-	/** Returns what is served while the catalog does not follow the containers. */
+	/** Returns the last known claims and instances, for use while the catalog cannot keep up with the containers. */
 	#lastKnown(known: readonly RouteInstance[], mayBeOld: boolean): Pick<RouteInput, "claims" | "instancesOf"> {
-		const [{ local }, { checks }] = [this, this.#majority];
+		const { local } = this;
+		const { checks } = this.#majority;
 		const found = local && checks ? withLocalContainers(known, local, checks) : { instances: known, waiting: [] };
 		const instances = found.instances.map((instance) => this.#trusted(instance, mayBeOld));
+
 		const claims = (instance: RouteInstance) => claimsOf(instance, this.#config.readsFabioTags);
-		const problem = "its new or changed route waits until the cluster has a leader";
+		const problem = "its route is new or has changed, so it waits until the cluster has a leader";
 		const waiting = found.waiting.flatMap((each) => claims(each).slice(0, 1));
+
 		return {
 			claims: [...instances.flatMap(claims), ...waiting.map((claim) => ({ ...claim, address: undefined, problem }))],
 			instancesOf: (name) => instances.filter(({ Name }) => Name === name),
 		};
 	}
 
-	/** Follows the services that a table needs, and records its owners. */
+	/**
+	 * Called with each new table. Follows the forward auth services that it needs, and records the owners of its routes.
+	 */
 	decided({ authServices, owners }: RouteTable, mayWrite: boolean): void {
 		this.#services.alsoFollow(authServices.keys());
 		if (this.#isLive && mayWrite) this.#records.recordOwners(owners);
@@ -208,8 +229,9 @@ export class RouteSources {
 			return [
 				"the cluster has no leader, so this is the machine's local view: its own containers, with the last known routes",
 			];
+
 		const [first] = this.#errors;
-		if (first === undefined) return this.#isLive ? [] : ["the agent has not answered yet"];
+		if (first === undefined) return this.#isLive ? [] : ["the agent has not responded yet"];
 		const more = this.#errors.size > 1 ? ` (and ${this.#errors.size - 1} more)` : "";
 		return [`${first[0]}: ${first[1]}${more}`];
 	}
@@ -219,7 +241,8 @@ export class RouteSources {
 			this.#errors.delete(what);
 			return;
 		}
-		// When the agent is away, all reads fail for the same reason.
+
+		// Only the first error is logged, because all reads fail for the same reason when the agent is unavailable.
 		if (this.#errors.size === 0) this.#warn(`routes: ${what}: ${message}`);
 		if (!this.#errors.has(what)) this.#deps.activity.notify();
 		this.#errors.set(what, message);
@@ -235,7 +258,7 @@ export class RouteSources {
 	#stopWaiting(): void {
 		if (this.#hasWaited || this.#isLive) return;
 		this.#hasWaited = true;
-		if (this.#saved !== undefined) this.#warn("routes: serving the saved routes until the agent answers");
+		if (this.#saved !== undefined) this.#warn("routes: serving the saved routes until the agent responds");
 		this.#deps.onChange();
 	}
 }

@@ -7,33 +7,37 @@ import {
 import type { InstanceLink, RouteInstance } from "../routes/instance.ts";
 import type { LocalView } from "./local-containers.ts";
 
-/** The balancer's knowledge of the owners of addresses. */
+/** The information that the balancer has about which container owns an address. */
 export interface Evidence {
 	/** The containers of this machine; undefined if no registrator reports them. */
 	readonly local: LocalView | undefined;
-	/** Whether the instances may be older than the last start of their containers. */
+	/** Whether the instances may predate the last start of their containers. */
 	readonly mayBeOld: boolean;
 	readonly link?: InstanceLink | undefined;
 }
 
 /**
- * Returns an instance as routes may use it. Docker gives an address to another container after a restart, so a container whose address is in
- * doubt counts as critical, and its requests wait. For this machine's containers, Docker decides. Other instances are returned unchanged.
+ * Returns the instance with the address and status that routes should use. Docker may give an address to another
+ * container after a restart, so a container with an unconfirmed address counts as critical, and its requests wait.
+ * Containers on this machine are checked against Docker. Other instances are returned unchanged.
  */
 export function trusted(given: RouteInstance, { local, mayBeOld, link }: Evidence): RouteInstance {
 	const instance = link === undefined ? given : { ...given, Link: link };
-	// A failed agent says nothing about a container that Docker or a working link vouches for.
+	// The failure of an agent is ignored for a container that Docker or a working mTLS link confirms.
 	const vouched = instance.WithoutAgent === undefined ? instance : { ...instance, ...instance.WithoutAgent };
-	// The balancer at the other end compares it with its own Docker.
+
+	// The balancer at the other end of the mTLS link checks the instance against its own Docker.
 	if (link?.way === "linked") return vouched;
+
 	const { Node, ID, Meta } = instance;
 	if (local?.node === Node && isContainerOf(Node, ID, Meta)) return compared(vouched, local.services.get(ID));
 	return instance.IsUnconfirmed || (mayBeOld && Meta[containerKey] !== undefined) ? doubted(instance) : instance;
 }
 
 function compared(instance: RouteInstance, running: ContainerService | undefined): RouteInstance {
-	// A successor with the same name and other labels must not be served with the former rules.
+	// A replacement container with the same name but different labels must not be served with the previous rules.
 	if (running === undefined || !hasSameLabels(instance, running)) return doubted(instance);
+
 	const placed = { ...instance, Address: running.address || instance.Address, Port: running.port };
 	const isHealthy = running.status === "passing" || (running.isStarting && instance.HasStarted);
 	if (isHealthy || instance.Status === "critical") return placed;
@@ -41,7 +45,7 @@ function compared(instance: RouteInstance, running: ContainerService | undefined
 }
 
 function doubted(instance: RouteInstance): RouteInstance {
-	// An instance that drains would still get the requests of sticky clients.
+	// The status must be critical, because a draining instance would still receive requests from sticky sessions.
 	return { ...instance, Status: "critical", Failing: unconfirmedCheck.name };
 }
 

@@ -16,20 +16,23 @@ import type { Increase } from "./server-meter.ts";
 import { type Window, Windows, windowMsMax, withoutPinnedVisitors } from "./windows.ts";
 
 const firstEjectionMs = 15_000;
-/** The time doubles up to this limit, and starts again after the instance has worked for as long. */
+/** The ejection time doubles up to this limit, and is reset once the instance has worked for this long. */
 const ejectionMsMax = 300_000;
-/** Requests must pile up for this long, so that a burst or a short pause ejects no instance. */
+/** Requests must pile up for this long, so that a burst or a short pause does not eject an instance. */
 const backlogMsMin = 400;
-/** An instance is watched closely for this long after its readmission, and after its requests began to pile up. */
+/** An instance is watched closely for this long after it is readmitted, and after its requests begin to pile up. */
 const closeWatchMs = 3_000;
 const closeReadingMs = 100;
-/** The siblings of an ejected instance are read this often. */
+/** How often the counters are read while one of the route's instances is ejected. */
 const siblingsReadingMs = 500;
-/** No instance is ejected for this long after the failures have moved to the siblings. */
+/** If the failures move to the siblings after an ejection, no instance is ejected for this long. */
 const restMs = 120_000;
-/** Fewer clients can aim their failures at one instance, by alternating with a working page in step with the round robin. */
+/**
+ * Failures from fewer clients than this only lead to a trial ejection. A few clients could aim all their failures at
+ * one instance by alternating between a failing and a working page in step with the round robin.
+ */
 const severalClients = 3;
-/** Shares of served requests that differ by more than this are clearly different. */
+/** Two shares of served requests count as clearly different if they differ by more than this. */
 const servedMargin = 0.25;
 
 /** An instance that would get requests if it were not ejected. */
@@ -37,7 +40,7 @@ export interface Candidate {
 	/** Changes when the instance is replaced. */
 	readonly id: string;
 	readonly total: Increase;
-	/** Returns how many clients have had a failure at this instance since a time. */
+	/** Returns how many clients have had a failed request at this instance since `sinceMs`. */
 	readonly failedClients: (sinceMs: number) => number;
 	readonly isSticky: boolean;
 	readonly inRotation: boolean;
@@ -48,11 +51,11 @@ export interface Candidate {
 interface Ejection {
 	readonly text: string;
 	readonly untilMs: number;
-	/** The share of the route's requests that failed before it; undefined if it had another reason. */
+	/** The share of the route's requests that failed before the ejection; undefined if it was not caused by errors. */
 	readonly failedShare: number | undefined;
-	/** The share of the instance's requests that it served before it. */
+	/** The share of its requests that the instance served before the ejection. */
 	readonly servedShare: number;
-	/** Set until the siblings have shown that the same clients do not fail there, too. A trial is not reported. */
+	/** Set until it is clear that the same clients do not also fail on the siblings. A trial ejection is not reported. */
 	readonly isTrial: boolean;
 }
 
@@ -78,7 +81,7 @@ export class Ejector {
 	#windows = new Windows();
 	#restsUntilMs = -Infinity;
 
-	/** Takes a reading. Returns the ejected instances by ID, each with its evidence, which is empty during a trial. */
+	/** Processes a reading. Returns the reason for each ejection by instance ID; the reason is empty during a trial. */
 	update(candidates: readonly Candidate[], nowMs: number): ReadonlyMap<string, string> {
 		const known = new Map(this.#standings.map((standing) => [standing.candidate.id, standing]));
 		this.#standings = candidates.map((candidate) => updateStanding(known.get(candidate.id), candidate, nowMs));
@@ -100,7 +103,7 @@ export class Ejector {
 		);
 	}
 
-	/** Returns when the next reading is needed; infinity while nothing is suspicious. */
+	/** Returns when the next reading is needed, or infinity if nothing looks suspicious. */
 	nextReadingMs(nowMs: number): number {
 		const isRecent = (timeMs: number) => Math.abs(nowMs - timeMs) < closeWatchMs;
 		if (this.#active.some((each) => isRecent(each.readmittedMs) || isRecent(each.backlogSinceMs)))
@@ -108,7 +111,10 @@ export class Ejector {
 		return this.#active.length < this.#standings.length ? nowMs + siblingsReadingMs : Infinity;
 	}
 
-	/** Instances can be compared only while the same ones share the traffic. Returns whether they have changed. */
+	/**
+	 * Restarts the windows if the set of active instances has changed, and returns whether it has. Instances can only be
+	 * compared while the same ones share the traffic.
+	 */
 	#restartWindows(nowMs: number): boolean {
 		const active = this.#standings.filter(({ ejection }) => ejection === undefined);
 		if (active.length === this.#active.length && active.every((each, at) => each === this.#active[at])) return false;
@@ -200,7 +206,8 @@ export class Ejector {
 			const comparison = probes?.hasFailedTwice ? compareProbes(probes, this.#activeProbes(standing)) : undefined;
 			if (comparison === undefined) continue;
 
-			// A sibling that only responds may return 404 for every page, so the visitors' requests must not favour this one.
+			// A sibling that merely responds may be returning 404 for every page. In that case, keep this instance if it
+			// serves real requests clearly better than the others.
 			const totals = this.#active.map(({ candidate }) => candidate.total);
 			const periods = [totals, ...windows.map(({ traffic }) => traffic)];
 			if (!comparison.siblingWorks && periods.some((traffic) => servesMost(traffic, at))) continue;
@@ -238,7 +245,7 @@ export class Ejector {
 		standing.ejection = { ...ejection, untilMs: nowMs + lengthMs };
 	}
 
-	/** Returns by how many the usable instances outnumber the ejected ones. */
+	/** Returns the number of usable instances minus the number of ejected ones. */
 	#surplus(): number {
 		const ejected = this.#standings.filter(({ ejection }) => ejection !== undefined);
 		const usable = this.#standings.filter(({ ejection, candidate }) => ejection === undefined && candidate.inRotation);
@@ -257,7 +264,7 @@ function updateStanding(known: Standing | undefined, candidate: Candidate, nowMs
 	return known;
 }
 
-/** Returns whether each instance fails, refuses or ignores most of its requests. */
+/** Returns whether every instance fails, refuses or ignores most of its requests. */
 function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
 	const lost = ({ counts, failedConnections }: Increase) =>
 		failedRequests(counts) + unansweredRequests(counts) + failedConnections;
@@ -267,7 +274,7 @@ function allFail({ startMs, traffic }: Window, nowMs: number): boolean {
 	return nowMs - startMs >= siblingsReadingMs && lostInAll >= 5 && traffic.every(losesMost);
 }
 
-/** Returns whether one instance serves clearly more of its requests than the others. */
+/** Returns whether the instance at index `at` serves a clearly larger share of its requests than the others do. */
 function servesMost(traffic: readonly Increase[], at: number): boolean {
 	const counts = traffic.map((each) => each.counts);
 	const [own = 0, others = 1] = [counts[at] ?? noCounts, sum(counts.toSpliced(at, 1))].map(servedShare);
@@ -275,12 +282,15 @@ function servesMost(traffic: readonly Increase[], at: number): boolean {
 	return own > others + servedMargin;
 }
 
-/** Returns whether the remaining instances serve clearly fewer visitors than the ejected one did. */
+/** Returns whether the remaining instances serve a clearly smaller share of their requests than the ejected one did. */
 function serveFewer(ejection: Ejection, since: TrafficCounts = noCounts): boolean {
 	return since.Responses >= 20 && (servedShare(since) ?? 1) < ejection.servedShare - servedMargin;
 }
 
-/** Returns whether the route fails as often as before the ejection, so that the instance was not the cause. */
+/**
+ * Returns whether the route fails about as often as before the ejection, which means that the instance was not the
+ * cause.
+ */
 function haveFailuresMoved({ failedShare, isTrial }: Ejection, since: TrafficCounts = noCounts): boolean {
 	if (failedShare === undefined) return false;
 
@@ -288,7 +298,10 @@ function haveFailuresMoved({ failedShare, isTrial }: Ejection, since: TrafficCou
 	return failedRequests(since) >= failuresMin && failedRequests(since) / since.Requests >= shareMin;
 }
 
-/** Returns whether the siblings have had enough requests that five would have failed as before. */
+/**
+ * Returns whether the siblings have handled enough requests to expect five failures at the previous rate, and have had
+ * less than half of the expected number.
+ */
 function hasPassedTrial({ failedShare = 1 }: Ejection, since: TrafficCounts = noCounts): boolean {
 	const expected = failedShare * since.Responses;
 	return expected >= 5 && failedRequests(since) < expected / 2;

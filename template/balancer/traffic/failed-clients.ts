@@ -6,13 +6,16 @@ export const clientMemoryMs = 300_000;
 
 export interface ClientFailure {
 	readonly client: string;
-	/** The `serverSuffix` of the instance; empty if the request has reached none. */
+	/** The `serverSuffix` of the instance; empty if the request did not reach an instance. */
 	readonly suffix: string;
 	readonly isFrontPage: boolean;
 	readonly atMs: number;
 }
 
-/** The clients whose requests to one route have recently failed. They tell an outage from one visitor's odd requests. */
+/**
+ * Tracks the clients whose requests to a route have recently failed, to distinguish an outage from one visitor's
+ * unusual requests.
+ */
 export class FailedClients {
 	#failures: BoundedMap<string, ClientFailure> | undefined;
 

@@ -1,23 +1,26 @@
 import type { Visits } from "./visits.ts";
 
-/** Requests must keep failing for this long, which a restart does not. */
+/** Requests must keep failing for this long, so that a restart is not mistaken for an outage. */
 const lastsMs = 15_000;
 const periodsMin = 3;
 const failuresMin = 5;
-/** This many requests end a streak immediately, if two in three succeed. */
+/** This many requests end a streak immediately if more than two thirds of them succeed. */
 const recoveryRequests = 5;
-/** Responses that the broken site may also give show a recovery only if this many arrive while failures stay away. */
+/**
+ * Responses that a broken site could also send only prove a recovery if at least this many arrive after the failures
+ * have stopped.
+ */
 export const doubtfulResponsesMin = 10;
 
-/** The responses that a broken site may also give. */
+/** Which responses do not prove a recovery, because the broken site could also send them. */
 export type Doubtful = "none" | "4xx" | "all";
 
 const noRequests = { failed: 0, succeeded: 0, clientErrors: 0 };
 
-/** A time in which most of a route's requests fail. It begins with the first such period. */
+/** A stretch of time in which most of a route's requests fail. It begins with the first period in which they do. */
 export class FailureStreak {
 	readonly startMs: number;
-	/** The last failure in a period in which most requests failed. */
+	/** The time of the last failure in a period in which most requests failed. */
 	lastMs: number;
 	failed = 0;
 	succeeded = 0;
@@ -27,7 +30,7 @@ export class FailureStreak {
 	/** The requests since `lastMs`. */
 	#later = noRequests;
 
-	/** Returns undefined unless most requests have failed. */
+	/** Starts a streak if most requests have failed; otherwise returns undefined. */
 	static begin(visits: Visits): FailureStreak | undefined {
 		return visits.failed > visits.succeeded ? new FailureStreak(visits) : undefined;
 	}
@@ -35,7 +38,7 @@ export class FailureStreak {
 	private constructor(first: Visits) {
 		this.startMs = first.failingSinceMs;
 		this.lastMs = first.failedMs;
-		// The successes of this period probably came before the failures.
+		// The successful requests in this period probably came before the failures.
 		this.add({ ...first, succeeded: 0 });
 	}
 
@@ -62,7 +65,9 @@ export class FailureStreak {
 		return this.lastMs - this.startMs >= lastsMs && this.#periods >= periodsMin && this.failed >= failuresMin;
 	}
 
-	/** Returns whether the visitors' requests succeed again. Silence does not count. */
+	/**
+	 * Returns whether the visitors' requests are succeeding again. An absence of requests does not count as a recovery.
+	 */
 	hasRecovered(nowMs: number, doubtful: Doubtful): boolean {
 		const { failed, succeeded, clientErrors } = this.#later;
 		const hasProof = doubtful === "none" || (doubtful === "4xx" && succeeded > clientErrors);

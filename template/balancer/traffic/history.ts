@@ -3,9 +3,12 @@ import { failedRequests } from "../../../lib/traffic/index.ts";
 
 const hourMs = 3_600_000;
 const [fineStepMs, coarseStepMs] = [10_000, 60_000];
-/** As the history grows past these sizes, new routes get coarse steps, then no series for instances, and then no history. */
+/**
+ * As the history grows past each of these sizes, new routes first get coarse steps, then no per-instance series, and
+ * finally no history at all.
+ */
 const limits = { fineBytes: 2e6, instancesBytes: 7e6, allBytes: 18e6 };
-/** The memory of the objects around the values of a series. */
+/** The memory overhead of the objects that hold the values of a series. */
 const overheadBytes = 400;
 const instancesMax = 12;
 const marksMax = 40;
@@ -20,7 +23,7 @@ export interface Period {
 	readonly endMs: number;
 }
 
-/** A ring with the steps of one hour. */
+/** A ring buffer that holds one hour of counts, in steps of equal length. */
 class Series {
 	readonly stepMs: number;
 	readonly #values: Float32Array;
@@ -39,7 +42,7 @@ class Series {
 		return this.#newest * this.stepMs;
 	}
 
-	/** Spreads the counts evenly over the period, because readings and steps have different rhythms. */
+	/** Spreads the counts evenly over the period, because readings are not aligned with the steps. */
 	add(counts: TrafficCounts, { startMs, endMs }: Period): void {
 		const { stepMs } = this;
 		const sums = [counts.Requests, counts.ClientErrors, failedRequests(counts), counts.Responses, counts.ResponseMs];
@@ -54,7 +57,7 @@ class Series {
 		}
 	}
 
-	/** `stepMs` is a multiple of the own step. */
+	/** Returns the values in steps of `stepMs`, which must be a multiple of this series' own step. */
 	read({ startMs, endMs }: Period, stepMs: number): TrafficSeries {
 		const ownSteps = stepMs / this.stepMs;
 		const isKept = (step: number) => step <= this.#newest && step > this.#newest - hourMs / this.stepMs;
@@ -75,7 +78,7 @@ class Series {
 	}
 
 	#advance(step: number): void {
-		// The clock may also have been set back.
+		// Start over after a gap of an hour, or if the clock has been set back.
 		if (step < this.#newest - 1 || step - this.#newest >= hourMs / this.stepMs) {
 			this.#values.fill(0);
 			this.#newest = step;
@@ -95,14 +98,14 @@ interface RouteSeries {
 	instances: readonly { readonly name: string; readonly series: Series }[];
 }
 
-/** The last hour of the routes that have had traffic, in bounded memory. */
+/** Keeps the last hour of traffic for each route that has had any, in a bounded amount of memory. */
 export class History {
 	readonly #routes = new Map<string, RouteSeries>();
 	readonly #marks: { readonly route: string; readonly mark: TrafficMark }[] = [];
 	#bytes = 0;
 	#endMs = 0;
 
-	/** Frees the series without traffic in the last hour. Called once for each period, before `add`. */
+	/** Frees the series that have had no traffic in the last hour. Called once per period, before `add`. */
 	advance(nowMs: number): void {
 		const isCurrent = ({ usedMs }: Series) => Math.abs(nowMs - usedMs) < hourMs;
 		this.#endMs = nowMs;
@@ -130,7 +133,7 @@ export class History {
 		if (this.#marks.push({ route, mark }) > allMarksMax) this.#marks.shift();
 	}
 
-	/** A summary has coarse steps, and neither instances nor marks. */
+	/** Returns the history of a route. The `summary` view has coarse steps and omits instances and marks. */
 	read(key: string, view: "summary" | "history"): TrafficHistory | undefined {
 		const route = this.#routes.get(key);
 		if (route === undefined) return undefined;

@@ -3,15 +3,16 @@ import { DiscoError } from "../../../lib/errors.ts";
 import { HaproxyMaster, ignoreSilence, nodeHaproxyClient } from "../../../lib/haproxy/index.ts";
 import { type Counters, countersCommand, parseCounters } from "../../haproxy/index.ts";
 
-/** A process that is just exiting never responds. */
+/** The timeout for one HAProxy worker. A worker that is in the middle of exiting never responds. */
 const workerTimeoutMs = 1_000;
-/** This allows another attempt after such a process. */
+/** The overall time limit, which leaves room for one retry after a worker has timed out. */
 const patienceMs = 1_200;
 const retryMs = 25;
 
 /**
- * Returns the counters with open requests in the HAProxy processes from before a reload. Silence does not mean that there
- * are none, because the master is also silent while it reloads. Error: `TRAFFIC_UNKNOWN`.
+ * Returns the counters that show open requests in the HAProxy processes left over from a reload. A missing reply does
+ * not mean that no requests are open, because the master does not reply while it reloads either. Error:
+ * `TRAFFIC_UNKNOWN`.
  */
 export async function openInPreviousProcesses(masterSocket: string, clock: Clock): Promise<readonly Counters[]> {
 	const endMs = clock.monotonicMs() + patienceMs;
@@ -21,7 +22,7 @@ export async function openInPreviousProcesses(masterSocket: string, clock: Clock
 		if (counters !== undefined) return counters.filter(({ open }) => open > 0);
 		await pause(retryMs, clock);
 	}
-	throw new DiscoError("TRAFFIC_UNKNOWN", "HAProxy's previous processes have sent no counters");
+	throw new DiscoError("TRAFFIC_UNKNOWN", "the previous HAProxy processes did not return their counters");
 }
 
 async function readCounters(masterSocket: string): Promise<readonly Counters[]> {

@@ -14,11 +14,14 @@ import { instanceSuffix, isHttp } from "./route-meter.ts";
 import type { RouteWatch } from "./route-watch.ts";
 import type { TrafficWatch } from "./watch.ts";
 
-/** These keep a response below the megabyte that the agent accepts. */
+/** These limits keep a response below the one megabyte that the agent accepts. */
 const routesMax = { summary: 200, history: 4 };
 const instancesMax = 2_000;
 
-/** Returns an empty text for a server that accepts connections, and undefined for one that was not tried. */
+/**
+ * `of` returns why a server is unreachable: an empty string if it accepts connections, or undefined if it has not been
+ * tried.
+ */
 interface Reachability {
 	of(server: Server): string | undefined;
 }
@@ -31,12 +34,13 @@ interface Sources {
 	readonly clock: Clock;
 }
 
-/** Answers `GET /v1/disco/traffic` for this balancer. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
+/** Handles this balancer's part of `GET /v1/disco/traffic`. Errors: `TRAFFIC_UNKNOWN`, `HAPROXY_REFUSED`. */
 export async function answerTraffic(
 	{ Routes, Services, View, Probe: token }: TrafficQuestion,
 	{ traffic, reachability, snapshot, masterSocket, clock }: Sources,
 ): Promise<readonly RouteTrafficDetail[]> {
 	if (snapshot === undefined) throw unknown("the routes have not been read yet");
+
 	const [addresses, services] = [new Set(Routes), new Set(Services.map((name) => name.toLowerCase()))];
 	const routes = [...snapshot.table.routes.values()].filter(
 		({ address, service }) => addresses.has(routeAddressText(address)) || services.has(service.toLowerCase()),
@@ -53,11 +57,11 @@ export async function answerTraffic(
 	if (proxied.flatMap(({ claims }) => claims).length > instancesMax)
 		throw unknown(`the routes have more than ${instancesMax} instances`);
 
-	// The running process comes first, so that a reload in between cannot hide its requests.
+	// The current process is read first, so that a reload between the two reads cannot hide its requests.
 	const watches = await Promise.all(proxied.map((route) => traffic.read(route)));
 	const previous = await openInPreviousProcesses(masterSocket, clock);
 	return watches.map((watch) => {
-		if (watch === undefined) throw unknown("HAProxy has sent no counters");
+		if (watch === undefined) throw unknown("HAProxy did not return its counters");
 
 		const { route } = watch.served;
 		const probeOf = (claim: Claim) =>
@@ -100,13 +104,15 @@ function instanceCounts(
 		const isRedirect = route.options.redirect !== undefined;
 		const problem = isRedirect ? "" : wanted && reachability.of(wanted);
 		const isOnTrial = ejected?.get(suffix) === "";
+		const isSpare = wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix);
 		const Probe = probeOf(claim);
+
 		return {
 			ID: instance.ID,
 			Node: instance.Node,
 			InRotation: inRotation,
 			Ejected: Boolean(ejected?.get(suffix)),
-			StandsBy: isRedirect || isOnTrial || (wanted?.state === "ready" && wanted.weight === 0 && !ejected?.has(suffix)),
+			StandsBy: isRedirect || isOnTrial || isSpare,
 			...(problem !== undefined && { Reachable: problem === "" }),
 			Counts: { ...counts, Open, Waiting: isHttp(route) ? counts.Waiting : 0 },
 			...(Probe && { Probe }),

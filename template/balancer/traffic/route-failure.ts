@@ -4,16 +4,22 @@ import { type Doubtful, FailureStreak } from "./failure-streak.ts";
 import type { FailingProbes, ProbeFindings } from "./probes/findings.ts";
 import { RecentVisits, type Visits } from "./visits.ts";
 
-/** Probes must keep failing for this long, so that a restart is not reported, and the visitors can be observed meanwhile. */
+/**
+ * Probes must keep failing for this long, so that a restart is not reported and there is time to observe the visitors'
+ * requests.
+ */
 const probesFailMs = 10_000;
-/** Fewer clients may be a scanner or a forgotten tab. They count after some time, because an API may have one caller. */
+/**
+ * Failures from fewer clients may come from a scanner or a forgotten browser tab. They still count after
+ * `fewClientsMs`, because an API may have only one caller.
+ */
 const severalClients = 3;
 const fewClientsMs = 300_000;
-/** A streak that is not a problem is forgotten after this time without a failure. */
+/** A streak that has not become a problem is forgotten after this long without a failure. */
 const forgetMs = 120_000;
 
 export interface RouteProblem {
-	/** Otherwise it is a warning. */
+	/** If false, the problem is only a warning. */
 	readonly isDown: boolean;
 	readonly text: string;
 	/** The start of the incident, in RFC 3339. */
@@ -25,7 +31,9 @@ interface Verdict extends Omit<RouteProblem, "since"> {
 	readonly sinceMs: number;
 }
 
-/** Decides from the visitors' requests and from the probes whether a route as a whole fails (docs/operate/traffic.md). */
+/**
+ * Decides from the visitors' requests and the probes whether a route as a whole is failing (docs/operate/traffic.md).
+ */
 export class RouteFailure {
 	readonly #clients: FailedClients;
 	readonly #recent = new RecentVisits();
@@ -37,7 +45,7 @@ export class RouteFailure {
 		this.#clients = clients;
 	}
 
-	/** Undefined while the route works. It stays the same object until it changes. */
+	/** The current problem, or undefined while the route works. The same object is returned until the problem changes. */
 	get problem(): RouteProblem | undefined {
 		return this.#verdict;
 	}
@@ -61,7 +69,10 @@ export class RouteFailure {
 		if (isForgotten || this.#streak?.hasRecovered(nowMs, this.#doubtful)) this.#streak = undefined;
 	}
 
-	/** A site whose probe does not show its problem still gives some responses: 4xx, and those of a working front page. */
+	/**
+	 * If the probes do not reveal the problem, the broken site can still send some responses: 4xx, and those from a
+	 * working front page.
+	 */
 	get #doubtful(): Doubtful {
 		const streak = this.#streak;
 		if (streak === undefined || this.#verdict?.evidence !== "counts" || ownCause(streak) !== undefined) return "none";
@@ -78,13 +89,17 @@ export class RouteFailure {
 		const next = this.#judge(probes, nowMs);
 		if (next?.text === previous?.text && next?.isDown === previous?.isDown) return;
 
-		// An outage keeps its start when its evidence changes, but a warning does not date a later outage.
+		// An outage keeps its start time when its evidence changes, but does not inherit the start time of an earlier
+		// warning.
 		const continues = previous !== undefined && (previous.isDown || !next?.isDown);
 		const since = continues ? previous.since : new Date(clock.nowMs() - nowMs + (next?.sinceMs ?? 0)).toISOString();
 		this.#verdict = next && { ...next, since };
 	}
 
-	/** A probe ends a streak only if something has changed since: the probes had failed, or the instances are new. */
+	/**
+	 * A good probe only ends a streak if something has changed since: either the probes were failing before, or the
+	 * instances are new.
+	 */
 	#hasProbeEndedStreak(probes: ProbeFindings): boolean {
 		const streak = this.#streak;
 		if (streak === undefined || isLoginFailure(streak)) return false;
@@ -111,17 +126,18 @@ export class RouteFailure {
 		return { evidence: "instance", isDown: false, ...failing };
 	}
 
-	/** The route is down unless its visitors show otherwise. */
+	/** Reports the route as down, unless the visitors' requests show that it works. */
 	#judgeFailingProbes({ text, sinceMs }: FailingProbes): Verdict {
 		const { succeeded, lost, lastMs } = this.#recent.since(sinceMs);
 
-		// A change needs clearer figures than the first verdict, so that it does not flap.
+		// Changing a verdict takes clearer numbers than reaching the first one, so that it does not flap.
 		const previous = this.#verdict?.evidence === "probes" ? this.#verdict : undefined;
 		let mostSucceed = succeeded > lost;
 		if (previous?.isDown) mostSucceed = succeeded >= 5 && succeeded > 3 * lost;
 		else if (previous !== undefined) mostSucceed ||= lost < 3;
 
-		// The style sheets and images of an error page can outnumber it, but not by twenty times.
+		// Count the clients for which the front page fails. The stylesheets and images of an error page can make successes
+		// outnumber failures, but not by a factor of twenty.
 		const clients = this.#clients.count(
 			Math.max(sinceMs - probesFailMs, lastMs - clientMemoryMs),
 			(each) => each.isFrontPage,
@@ -132,7 +148,7 @@ export class RouteFailure {
 			return { evidence: "probes", isDown: true, text, sinceMs: downSinceMs };
 		}
 
-		const advice = "but most requests succeed; if that path is not meant to work, name another one in ROUTE_PROBE";
+		const advice = "but most requests succeed; if that path is not meant to work, set ROUTE_PROBE to a different one";
 		return { evidence: "probes", isDown: false, text: `${text}, ${advice}`, sinceMs };
 	}
 
@@ -144,7 +160,8 @@ export class RouteFailure {
 		const cause = ownCause(streak);
 		const isDown = (cause !== undefined || !probeWorks) && (hitsSeveral || hitsAll);
 
-		// The text keeps its first figures, so that it is logged once. Only a success makes it milder.
+		// The text keeps its original numbers, so that it is logged only once. Only a successful request can make the
+		// verdict less severe.
 		const previous = this.#verdict?.evidence === "counts" ? this.#verdict : undefined;
 		if (previous !== undefined && (previous.isDown || !isDown)) return previous;
 		if (!isDown && !hitsSeveral && lastMs - startMs < fewClientsMs) return undefined;
@@ -157,7 +174,7 @@ export class RouteFailure {
 
 const isLoginFailure = ({ failedLogins, failed }: FailureStreak) => failedLogins > failed / 2;
 
-/** Describes failures that the balancer itself produces. A probe of the instances says nothing about them. */
+/** Describes failures that originate in the balancer itself, and that probing the instances cannot reveal. */
 function ownCause(streak: FailureStreak): string | undefined {
 	if (isLoginFailure(streak)) return "because the forward auth service fails or does not respond (ROUTE_FORWARD_AUTH)";
 	return streak.expiredHolds > streak.failed / 2 ? "because no instance accepts connections" : undefined;

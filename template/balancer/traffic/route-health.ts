@@ -46,7 +46,10 @@ const nothingLogged = () => ({
 	lastMs: -Infinity,
 });
 
-/** Turns the symptoms of one route into probes, and gives both to `RouteFailure`. */
+/**
+ * Triggers probes in response to a route's symptoms, and passes both the symptoms and the probe results to
+ * `RouteFailure`.
+ */
 export class RouteHealth {
 	readonly clients = new FailedClients();
 	readonly probes: RouteProbes;
@@ -56,9 +59,9 @@ export class RouteHealth {
 	readonly #currentRoute: CurrentRoute;
 	readonly #suspicions = new WeakMap<MeteredInstance["tally"], CountSuspicions>();
 	#served: ServedRoute;
-	/** The log lines of this period that the counters of the instances do not show. */
+	/** Summarizes this period's logged failures that the instances' counters do not show. */
 	#logged = nothingLogged();
-	/** The open requests that had reached no instance at the last regular reading. */
+	/** The number of open requests that had not reached an instance at the last regular reading. */
 	#atLogin = 0;
 
 	constructor(served: ServedRoute, meter: RouteMeter, { clock, prober, currentRoute, onResult }: Dependencies) {
@@ -135,10 +138,10 @@ export class RouteHealth {
 		const suspicion = suspicions.take(byId.get(id) ?? noCounts, probes.suspectedMs >= startMs);
 		if (suspicion !== undefined) this.probes.suspect(id, suspicion);
 
-		// An ejected instance that only responds may have to wait until it works.
+		// An ejected instance that merely responds is probed again, because it may have to stay ejected until it works.
 		if (this.#served.backend.ejected?.has(suffix) && probes.last?.State === "responds") probes.suspect("known symptom");
 
-		// An open problem needs a result from each instance, and a fresh one when visitors succeed again.
+		// An open problem needs a probe result from each instance, and a fresh one when requests start to succeed again.
 		const mayHaveRecovered = this.problem?.isDown && probes.failures > 0 && visits.succeeded > visits.failed;
 		const isUnknown = this.#failure.isSuspect && probes.last === undefined && !this.#failure.isLoginSuspect;
 		if (mayHaveRecovered || isUnknown) probes.suspect(isUnknown ? "comparison" : "new symptom");
@@ -148,11 +151,11 @@ export class RouteHealth {
 		const instances = [...byId.values()].reduce(addCounts, noCounts);
 		const { abandoned, "hold-expired": expiredHolds, "login-failed": failedLogins, firstMs, lastMs } = this.#logged;
 
-		// Without probes, only the clients that give up tell a hanging site from long polls.
+		// Without probes, clients that give up are the only way to distinguish a hanging site from long polls.
 		const unanswered = this.#served.route.options.probe === false ? abandoned : 0;
 		const failed = failedRequests(instances) + expiredHolds + failedLogins + unanswered;
 
-		// A forward auth service works if it refuses a client or sends it to the login page.
+		// A forward auth service counts as working if it rejects a client or redirects it to the login page.
 		const atLogin = total.Open - instances.Open;
 		const endedAtLogin = total.Requests - instances.Requests - (atLogin - this.#atLogin);
 		const refused = this.#failure.isLoginSuspect || failedLogins > 0 ? endedAtLogin - failed : 0;

@@ -15,10 +15,10 @@ export interface ServedRoute {
 export interface MeteredInstance {
 	/** `NAME@NODE` */
 	readonly name: string;
-	/** Differs for a container that has replaced one with the same name. */
+	/** Changes when the container is replaced by one with the same name. */
 	readonly id: string;
 	readonly tally: Tally;
-	/** Failures from the log that the counters show as successes. The next reading adds them. */
+	/** Logged failures that the counters show as successes. They are added at the next reading. */
 	lateFailures: number;
 	inRotation: boolean;
 }
@@ -26,11 +26,11 @@ export interface MeteredInstance {
 /** Sums HAProxy's counters for one route and its instances. */
 export class RouteMeter {
 	readonly total = new Tally();
-	/** By `serverSuffix`. */
+	/** The instances, keyed by `serverSuffix`. */
 	instances: ReadonlyMap<string, MeteredInstance> = new Map();
 	#route: Route | undefined;
 
-	/** Takes the current instances of the route, and returns the new ones. */
+	/** Updates the instances from the route, and returns the ones that are new. */
 	follow(route: Route): readonly MeteredInstance[] {
 		if (route === this.#route) return [];
 		const previous = this.instances;
@@ -52,6 +52,7 @@ export class RouteMeter {
 				];
 			}),
 		);
+
 		return [...this.instances].flatMap(([suffix, each]) => (previous.get(suffix)?.id === each.id ? [] : each));
 	}
 
@@ -94,14 +95,20 @@ function withFailures(increase: Increase, failures: number): Increase {
 		: { ...increase, counts: { ...counts, ServerErrors: counts.ServerErrors + failures } };
 }
 
-/** A backend also counts the balancer's own responses, such as 502 for a reset. Response times are those of the instances. */
+/**
+ * Returns the counts of a whole route. They come from the backend, which also counts the balancer's own responses, such
+ * as 502 for a reset. The response times come from the instances.
+ */
 function routeCounts(route: Route, backend: TrafficCounts, { Responses, ResponseMs }: TrafficCounts): TrafficCounts {
 	return isHttp(route) ? { ...backend, Broken: 0, Responses, ResponseMs } : backend;
 }
 
 export const isHttp = ({ address }: Route) => address.scheme.startsWith("http");
 
-/** Returns the `serverSuffix` of a server's instance. The additional server for gRPC has only the address in common with it. */
+/**
+ * Returns the `serverSuffix` of the instance behind a server. An instance's additional gRPC server is matched by its
+ * address, which is all that it shares with the main server.
+ */
 export function instanceSuffix(name: string, servers: readonly Server[]): string {
 	const grpc = name.startsWith("grpc.") ? servers.find((server) => server.name === name) : undefined;
 	const main = grpc && servers.find((server) => endpointText(server) === endpointText(grpc));
@@ -113,7 +120,9 @@ export interface MeteredRow {
 	readonly increase: Increase;
 }
 
-/** Remembers the last counters of a backend in one HAProxy process. It outlives a route, because backends are used again. */
+/**
+ * Remembers the last counters of a backend in one HAProxy process. It outlives a route, because backends are reused.
+ */
 export class BackendMeter {
 	#meters = new Map<string | undefined, ServerMeter>();
 

@@ -10,12 +10,15 @@ import { type FailedRequest, RouteHealth } from "./route-health.ts";
 import { isHttp, type MeteredRow, RouteMeter, type ServedRoute } from "./route-meter.ts";
 import type { Symptom } from "./symptom.ts";
 
-/** Log lines lead to a reading at most this often. */
+/** Log lines trigger a reading at most this often. */
 const earlyReadingMs = 100;
-/** Open requests must exceed their usual peak by this many, in two samples that are this far apart. */
+/**
+ * To trigger a reading, open requests must exceed their usual peak by `peakMargin` in two samples that are `peakMsMin`
+ * to `peakMsMax` apart.
+ */
 const peakMargin = 4;
 const [peakMsMin, peakMsMax] = [80, 1_000];
-/** Each regular reading moves the usual peak this far towards the present number. */
+/** Each regular reading moves the usual peak this fraction of the way towards the current number of open requests. */
 const peakDecay = 0.15;
 
 /** The part of a line in HAProxy's log that can trigger a reading or a probe. */
@@ -40,7 +43,7 @@ interface Dependencies {
 export class RouteWatch {
 	readonly meter = new RouteMeter();
 	readonly health: RouteHealth;
-	/** Stays the same object until it changes. */
+	/** The ejected instances. This remains the same object until they change. */
 	ejected: Ejected | undefined;
 	/** The time of the next early reading; infinity while the regular ones suffice. */
 	dueMs = Infinity;
@@ -84,7 +87,10 @@ export class RouteWatch {
 		if (this.#mayEject) this.dueMs = Math.min(this.dueMs, Math.max(nowMs, this.#readMs + earlyReadingMs));
 	}
 
-	/** Takes a sample of the number of open requests. A hanging instance logs nothing, so this is the first sign of it. */
+	/**
+	 * Records a sample of the number of open requests. A hanging instance logs nothing, so a rising number is the first
+	 * sign of a hang.
+	 */
 	openRequestsSeen(open: number, nowMs: number): void {
 		if (open < this.#usualPeak + peakMargin || !this.#mayEject) return;
 
@@ -168,10 +174,10 @@ export class RouteWatch {
 		for (const [suffix, { id, name }] of this.meter.instances) {
 			const [before, now] = [this.ejected?.get(suffix), byId?.get(id)];
 			if (now !== undefined) ejected.set(suffix, now);
-			// A hanging instance has not been probed yet, and must not return while it hangs.
+			// A hanging instance has not been probed yet, and must not be readmitted while it still hangs.
 			if (now !== undefined && before === undefined) this.health.probes.suspect(id, "new symptom");
 
-			// A trial has no evidence, and leaves no mark.
+			// A trial ejection has an empty reason, and is not reported as an event.
 			if (before && !now) onEvent({ Kind: "readmission", Instance: name, Text: "was readmitted" });
 			if (now && !before) onEvent({ Kind: "ejection", Instance: name, Text: `was ejected because it ${now}` });
 		}

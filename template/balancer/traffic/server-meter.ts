@@ -10,7 +10,7 @@ const longPollMs = 500;
 /** The traffic between two readings. */
 export interface Increase {
 	readonly counts: TrafficCounts;
-	/** Requests that a cookie has sent to the server. */
+	/** The number of requests that a sticky cookie sent to the server. */
 	readonly pinned: number;
 	readonly failedConnections: number;
 }
@@ -22,11 +22,14 @@ export class ServerMeter {
 	#last: Counters | undefined;
 	#delivered = 0;
 	#waiting = 0;
-	/** Follows HAProxy's average, but ignores changes by one millisecond, which may be due to rounding. */
+	/** Tracks HAProxy's average, but ignores changes of one millisecond, which may be due to rounding. */
 	#steadyMs = 0;
 	#carriedMs = 0;
 
-	/** Returns whether a reading continues the previous one. It does not if the server was deleted and added again. */
+	/**
+	 * Returns whether a reading continues the previous one, which is not the case if the server was deleted and added
+	 * again.
+	 */
 	continues({ requests, responses }: Counters): boolean {
 		return requests >= (this.#last?.requests ?? 0) && responses >= (this.#last?.responses ?? 0);
 	}
@@ -38,21 +41,24 @@ export class ServerMeter {
 		const Requests = Math.max(0, delivered - this.#delivered);
 		this.#delivered += Requests;
 
-		// Interim responses come in addition to the final one, so 1xx counts only for requests that have no other response.
+		// Interim responses are counted in addition to the final one, so a 1xx only counts for requests that have no other
+		// response.
 		const expected = Math.max(0, this.#waiting + Requests - added("connectErrors"));
 		const answered =
 			now.informational === 0 ? added("responses") : Math.min(added("responses") + added("informational"), expected);
 
-		// The balancer at the other end of the link reports a reset with the status 902.
+		// The balancer at the other end of the mTLS link reports a reset as status 902.
 		const remoteResets = now.server?.includes(".link-") ? added("otherStatuses") : 0;
 		const Responses = Math.max(0, answered - remoteResets);
 		const withoutResponse = this.#waiting + Requests - answered - added("connectErrors");
 
-		// The number of requests that have ended without a response shows whether HAProxy has counted them twice.
+		// HAProxy may count a header error twice. The number of requests that ended without a response shows whether it
+		// did.
 		const headerErrors = clamp(withoutResponse - now.open, Math.ceil(added("headerErrors") / 2), added("headerErrors"));
 		const Broken = added("connectErrors") + headerErrors + remoteResets;
 
-		// HAProxy does not say whether a client left before the headers. With long polls, too high a number is the safe error.
+		// HAProxy does not report whether a client left before the headers. With long polls, it is safer to overestimate
+		// the number of waiting requests.
 		const abandoned = now.averageMs < longPollMs ? added("clientAborts") : 0;
 		this.#waiting = clamp(withoutResponse - headerErrors - abandoned, 0, now.open);
 

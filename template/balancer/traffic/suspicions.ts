@@ -2,17 +2,22 @@ import type { TrafficCounts } from "../../../lib/api/index.ts";
 import { failedRequests, finishedRequests } from "../../../lib/traffic/index.ts";
 import type { Suspicion } from "./probes/instance-probes.ts";
 
-/** Each regular reading without waiting requests lowers their usual number by this share. */
+/** Each regular reading without waiting requests lowers the usual number of waiting requests by this fraction. */
 const waitingDecay = 0.15;
 
-/** Finds the reasons for a probe in the counts of one instance. A hanging instance logs nothing, so only they show it. */
+/**
+ * Looks for reasons to probe an instance in its counts. A hanging instance logs nothing, so only the counts reveal it.
+ */
 export class CountSuspicions {
 	#waiting = 0;
-	/** The most waiting requests that have raised a suspicion. Long polls keep it up. */
+	/** The highest number of waiting requests that has raised a suspicion. Long polls keep it high. */
 	#usualWaiting = 0;
 	#mostFailed = false;
 
-	/** Takes the counts between two regular readings. `wasSuspected` says that log lines have reported their failures. */
+	/**
+	 * Examines the counts between two regular readings. `wasSuspected` is true if log lines have already reported the
+	 * failures.
+	 */
 	take(period: TrafficCounts, wasSuspected: boolean): Suspicion | undefined {
 		const suspicions = [this.#ofWaiting(period), this.#ofFailures(period, wasSuspected)];
 		return suspicions.includes("new symptom") ? "new symptom" : suspicions.find(Boolean);
@@ -37,7 +42,7 @@ export class CountSuspicions {
 		const hadFailed = this.#mostFailed;
 		if (finished > 0) this.#mostFailed = failed > finished / 2;
 
-		// One failure has had its probe already.
+		// A single failure has already triggered its own probe.
 		if (this.#mostFailed && !hadFailed && failed > 1) return "new symptom";
 		return failed > 0 && !wasSuspected ? "known symptom" : undefined;
 	}

@@ -4,7 +4,7 @@ export type Symptom =
 	| "failed"
 	/** The instance has failed, but the counters show a success: a gRPC error, or a truncated response. */
 	| "failed-late"
-	/** The client has given up before the response. */
+	/** The client gave up before the response arrived. */
 	| "abandoned"
 	| "hold-expired"
 	| "login-failed";

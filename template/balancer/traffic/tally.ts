@@ -14,10 +14,13 @@ export function addIncreases(a: Increase, b: Increase): Increase {
 	};
 }
 
-/** The traffic of a route or an instance since the balancer has known it, across reloads of HAProxy. */
+/** Accumulates the traffic of a route or an instance since the balancer first saw it, across HAProxy reloads. */
 export class Tally {
 	total = noIncrease;
-	/** The figures for `disco routes` and the metrics, as of the end of the last period. It stays the same object until they change. */
+	/**
+	 * The numbers for `disco routes` and the metrics, as of the end of the last period. This remains the same object
+	 * until they change.
+	 */
 	report = noTraffic;
 	#periodStart = noCounts;
 
@@ -43,6 +46,7 @@ export class Tally {
 			...(counts.Open > 0 && { Open: counts.Open }),
 			...(MeanMs !== undefined && { MeanMs }),
 		};
+
 		if (!isDeepStrictEqual(report, this.report)) this.report = report;
 		return period;
 	}

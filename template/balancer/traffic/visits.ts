@@ -1,24 +1,24 @@
 /** The outcomes of a route's requests between two regular readings. */
 export interface Visits {
 	readonly startMs: number;
-	/** The requests that have begun, which may still wait for their responses. */
+	/** The number of requests that began, some of which may still be waiting for a response. */
 	readonly begun: number;
 	readonly succeeded: number;
 	/** The part of `succeeded` that has a 4xx status. */
 	readonly clientErrors: number;
 	readonly failed: number;
-	/** The parts of `failed` that no instance has seen. */
+	/** These two count the failed requests that never reached an instance. */
 	readonly failedLogins: number;
 	readonly expiredHolds: number;
-	/** When the first failed request began, as far as the log shows it, and when the last one failed. */
+	/** When the first failed request began, as far as the log shows, and when the last one failed. */
 	readonly failingSinceMs: number;
 	readonly failedMs: number;
 }
 
-/** `RecentVisits` keeps the newest periods that have this many requests together. */
+/** `RecentVisits` keeps as many of the newest periods as it takes to cover this many requests. */
 const recentRequests = 20;
 
-/** The last requests of a route, however long ago they came. */
+/** Remembers the latest requests to a route, no matter how old they are. */
 export class RecentVisits {
 	#periods: readonly Visits[] = [];
 
@@ -35,7 +35,9 @@ export class RecentVisits {
 		this.#periods = kept;
 	}
 
-	/** Sums the periods that have begun after a time. `lost` includes requests that have got no response so far. */
+	/**
+	 * Sums the periods that began at or after `sinceMs`. `lost` includes requests that have not received a response yet.
+	 */
 	since(sinceMs: number): { readonly succeeded: number; readonly lost: number; readonly lastMs: number } {
 		const periods = this.#periods.filter(({ startMs }) => startMs >= sinceMs);
 		const sum = (name: "begun" | "succeeded" | "failed") => periods.reduce((total, each) => total + each[name], 0);

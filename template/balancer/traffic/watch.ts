@@ -29,10 +29,13 @@ import { type RequestSample, type RouteEvent, RouteWatch } from "./route-watch.t
 import type { Symptom } from "./symptom.ts";
 import { noTraffic } from "./tally.ts";
 
-/** The pause after each early reading, which limits the CPU time that a flood of failures takes. */
+/** The pause after each early reading, which limits the CPU time spent on a flood of failures. */
 const earlyPauseMs = 20;
 
-/** Returns how often all counters are read. HAProxy sends more than a kilobyte for each backend, so many are read less often. */
+/**
+ * Returns the interval between readings of all counters. It grows with the number of backends, because HAProxy sends
+ * more than a kilobyte for each.
+ */
 export function regularReadingMs(snapshot: Snapshot | undefined): number {
 	return Math.max(3_000, 3 * (snapshot?.backends.size ?? 0));
 }
@@ -50,10 +53,10 @@ interface Dependencies {
 	readonly onEjections: () => void;
 }
 
-/** Reads all of HAProxy's counters regularly, and those of single routes when their log lines suggest trouble. */
+/** Reads all of HAProxy's counters regularly, and those of individual routes when their log lines suggest trouble. */
 export class TrafficWatch {
 	readonly history = new History();
-	/** Changes with the problem of a route, and with each regular reading that changes its figures. */
+	/** Increases when a route's problem changes, and when a regular reading changes the reported numbers. */
 	version = 0;
 	readonly requestedProbes: RequestedProbes;
 	readonly #dependencies: Dependencies;
@@ -84,7 +87,7 @@ export class TrafficWatch {
 		try {
 			while (!signal.aborted) {
 				const intervalMs = regularReadingMs(snapshot());
-				// Joining the beat shortens one period, so it waits until no client is connected.
+				// Aligning with the shared timer beat shortens one period, so this is only done while no client is connected.
 				const isQuiet = activity.isIdle && this.#last?.connections !== undefined;
 				await this.#readEarlyUntil(
 					clock.monotonicMs() + (isQuiet ? untilBeatMs(intervalMs, clock) : intervalMs),
@@ -93,7 +96,7 @@ export class TrafficWatch {
 				if (!signal.aborted && (await this.#read((ask) => this.#allCounters(ask)))) this.#endPeriod();
 			}
 		} catch (error) {
-			// Nothing would readmit the ejected instances.
+			// Drop all ejections, because nothing would readmit the instances after this loop has failed.
 			for (const key of this.#routes.keys()) this.#forget(key);
 			onEjections();
 			throw error;
@@ -121,7 +124,7 @@ export class TrafficWatch {
 		}
 	}
 
-	/** Takes a line of HAProxy's log. */
+	/** Handles a line of HAProxy's log, and schedules an early reading of the counters if the request looks bad. */
 	requestLogged(line: RequestSample, symptom: Symptom | undefined): void {
 		const watch = line.server === "" && symptom === undefined ? undefined : this.#watchOf(line.backend);
 		if (watch === undefined) return;
@@ -137,7 +140,7 @@ export class TrafficWatch {
 		return this.#dependencies.driver?.loadedBackend(route.number) === backend.name;
 	}
 
-	/** Reads the counters of a route now. Returns undefined if they are unknown. */
+	/** Reads the counters of a route immediately. Returns undefined if they are unavailable. */
 	async read({ number }: Route): Promise<RouteWatch | undefined> {
 		const backend = this.#dependencies.driver?.loadedBackend(number);
 		if (backend === undefined) return undefined;
@@ -146,7 +149,10 @@ export class TrafficWatch {
 		return (await this.#read((ask) => ask(backendCountersCommand(backend)))) ? watch : undefined;
 	}
 
-	/** An idle balancer asks the few frontends first, and reads the backends only if a client has connected. */
+	/**
+	 * Reads the counters of all watched backends. An idle balancer checks the few frontends first, and only reads the
+	 * backends if a client has connected.
+	 */
 	async #allCounters(ask: AskCounters): Promise<readonly Counters[]> {
 		const { isIdle } = this.#dependencies.activity;
 		const connections = isIdle ? closedConnections(await ask(frontendCountersCommand)) : undefined;
@@ -159,7 +165,7 @@ export class TrafficWatch {
 		return this.#last.counters;
 	}
 
-	/** Returns whether HAProxy has sent counters. */
+	/** Performs one reading, and returns whether HAProxy replied with counters. */
 	#read(select: (ask: AskCounters) => Promise<readonly Counters[]>): Promise<boolean> {
 		const { driver, log } = this.#dependencies;
 
@@ -172,11 +178,12 @@ export class TrafficWatch {
 				const all = await select(async (command) => parseCounters(await driver.ask(command)));
 				if (pid !== this.#pid) this.#backends.clear();
 				this.#pid = pid;
+
 				for (const [backend, rows] of groupBy(all, (row) => row.backend)) this.#take(backend, rows);
 				return true;
 			} catch (error) {
 				if (!(error instanceof DiscoError)) throw error;
-				// The driver warns if HAProxy does not answer.
+				// The driver already logs a warning if HAProxy does not reply.
 				log.debug(`routes: ${error.message}`);
 				return false;
 			}
@@ -226,6 +233,7 @@ export class TrafficWatch {
 				},
 			},
 		);
+
 		this.#routes.set(route.key, watch);
 		return watch;
 	}
@@ -262,7 +270,7 @@ export class TrafficWatch {
 		activity.wakeOnce();
 	}
 
-	/** Returns everything that the reports show. */
+	/** Returns the current reports of all routes and instances. */
 	#figures(): readonly unknown[] {
 		return [...this.#routes.values()].flatMap(({ meter }) => [
 			meter.total.report,
@@ -270,14 +278,14 @@ export class TrafficWatch {
 		]);
 	}
 
-	/** Returns the figures of a route, or of the instance with this server. */
+	/** Returns the traffic of a route or, if `server` is given, of the instance behind that server. */
 	of(route: string, server?: string): RouteTraffic {
 		const meter = this.#routes.get(route)?.meter;
 		const tally = server === undefined ? meter?.total : meter?.instances.get(suffixOf(server))?.tally;
 		return tally?.report ?? noTraffic;
 	}
 
-	/** Returns what the visitors and the probes say against a route; undefined if it works. */
+	/** Returns the problem that the visitors' requests or the probes have revealed; undefined if the route works. */
 	failure(route: string): RouteProblem | undefined {
 		return this.#routes.get(route)?.health.problem;
 	}

@@ -2,18 +2,18 @@ import type { TrafficCounts } from "../../../lib/api/index.ts";
 import { countsSince, failedRequests, finishedRequests, unansweredRequests } from "../../../lib/traffic/index.ts";
 import type { Increase } from "./server-meter.ts";
 
-/** The judge sees at most this much of the past. */
+/** Instances are judged on at most this much past traffic. */
 export const windowMsMax = 120_000;
 
-/** The traffic of some instances from an earlier reading until the newest one. */
+/** The traffic of a set of instances between an earlier reading and the newest one. */
 export interface Window {
 	readonly startMs: number;
 	readonly traffic: readonly Increase[];
 }
 
 /**
- * Keeps a few readings of the same instances, with wider gaps between older ones. A busy route is then judged by its last
- * second, and a quiet one by its last minutes.
+ * Keeps a few readings of the same instances, with wider gaps between older ones. A busy route is then judged by its
+ * last second, and a quiet one by its last minutes.
  */
 export class Windows {
 	#readings: { readonly atMs: number; readonly totals: readonly Increase[] }[] = [];
@@ -45,8 +45,8 @@ export class Windows {
 }
 
 /**
- * Removes the symptoms that a few visitors with sticky cookies may have caused, because their requests never reach the siblings.
- * Each of the `failedClients` counts once.
+ * Discounts the symptoms that a few visitors with sticky cookies may have caused, because their requests never reach
+ * the siblings. Each of the `failedClients` still counts once.
  */
 export function withoutPinnedVisitors({ counts, pinned }: Increase, failedClients: number): TrafficCounts {
 	const proven = (symptoms: number) => Math.min(symptoms, Math.max(symptoms - pinned, failedClients));

@@ -1,10 +1,13 @@
 import { failedProbesText } from "../../../../lib/routes/incidents.ts";
 import type { InstanceProbes } from "./instance-probes.ts";
 
-/** If a sibling's probe has failed within this time, the page may fail everywhere now and then, which needs more proof. */
+/**
+ * If a sibling's probe has also failed within this time, the page may fail intermittently on all instances, so more
+ * failures are required.
+ */
 const flakyMs = 120_000;
 const flakyFailuresMin = 6;
-/** Instances that recover within this time of each other have recovered together. */
+/** Instances that recover within this time of each other are considered to have recovered together. */
 const recoveryMs = 1_000;
 
 export type ProbeState = Pick<
@@ -15,14 +18,18 @@ export type ProbeState = Pick<
 const responses = ({ last, failures }: ProbeState) => last !== undefined && failures === 0;
 const works = ({ last }: ProbeState) => last?.State === "works";
 
-/** Returns the evidence against an instance whose probes fail, if a sibling has done better since they began to. */
+/**
+ * Returns the evidence against an instance whose probes are failing, if a sibling has done better since the failures
+ * began.
+ */
 export function compareProbes(
 	own: ProbeState,
 	siblings: readonly ProbeState[],
 ): { readonly text: string; readonly siblingWorks: boolean } | undefined {
 	const isSteady = ({ failedMs }: ProbeState) => own.failures >= flakyFailuresMin || failedMs < own.sinceMs - flakyMs;
 
-	// Instances that have failed together also recover together, so an older failure says nothing.
+	// Instances that failed together also recover together, so a failure from before the sibling's recovery proves
+	// nothing.
 	const ownStartMs = own.endedMs - (own.last?.DurationMs ?? 0);
 	const isAhead = ({ failedMs, sinceMs }: ProbeState) =>
 		failedMs < own.sinceMs - flakyMs || ownStartMs > sinceMs + recoveryMs;
@@ -37,7 +44,10 @@ export function compareProbes(
 	return { text, siblingWorks: works(best) };
 }
 
-/** Says whether the probes keep an ejected instance out, need it back `now`, or leave that to the counts and the time. */
+/**
+ * Returns whether the probes allow an ejected instance back: `no` keeps it out, `now` readmits it immediately, and
+ * `later` leaves the decision to the counts and the ejection time.
+ */
 export function mayReturn(own: ProbeState | undefined, siblings: readonly ProbeState[]): "no" | "now" | "later" {
 	if (own === undefined) return "later";
 	if (siblings.length > 0 && siblings.every(({ hasFailedTwice }) => hasFailedTwice))

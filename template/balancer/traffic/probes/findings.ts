@@ -10,20 +10,27 @@ interface Probed {
 }
 
 export interface FailingProbes {
-	/** Such as `GET / returns 500 on shop-1 and shop-2`. */
+	/** For example, `GET / returns 500 on shop-1 and shop-2`. */
 	readonly text: string;
 	readonly sinceMs: number;
 }
 
 /** The result of the probes for a whole route. */
 export type ProbeFindings =
-	/** `off` means `ROUTE_PROBE=false`. `unknown` means that no probe has decided yet, or that no instance is left. */
+	/**
+	 * `off` means `ROUTE_PROBE=false`. `unknown` means that no probe has been conclusive yet, or that no instance is
+	 * left.
+	 */
 	| { readonly state: "off" | "unknown" }
 	/** Two probes in a row have failed on every instance. */
 	| ({ readonly state: "fails" } & FailingProbes)
-	/** This is the best result of an instance. `failing` describes those that fail and still get requests. */
+	/**
+	 * The state is the best result of any instance. `failing` describes the instances that fail but still receive
+	 * requests.
+	 */
 	| { readonly state: "works" | "responds"; readonly sinceMs: number; readonly failing: FailingProbes | undefined };
 
+/** Combines the probe results of a route's instances into one result for the route. */
 export function probeFindings<Instance extends Probed>(
 	instances: readonly Instance[],
 	isEjected: (instance: Instance) => boolean,

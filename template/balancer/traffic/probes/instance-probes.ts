@@ -4,14 +4,14 @@ import type { ProbeReason } from "./prober.ts";
 import type { ProbeResult } from "./result.ts";
 
 /**
- * The longest pause between two probes for each kind of suspicion. A new symptom is the first failure of a client, for
- * example, and a known one is its next failure.
+ * The longest pause between two probes, for each kind of suspicion. For example, a client's first failure is a new
+ * symptom, and its next failure is a known one.
  */
 const pauseMsMax = { comparison: 0, "new symptom": 5_000, "known symptom": 60_000 };
 const firstPauseMs = 1_000;
-/** The backoff starts again after this time without a probe. */
+/** The backoff is reset after this long without a probe. */
 const calmMs = 120_000;
-/** The siblings are probed when a probe has taken this long, so that their timeouts overlap. */
+/** Once a probe has taken this long, the siblings are probed too, so that their timeouts overlap. */
 const slowMs = 1_000;
 
 export type Suspicion = keyof typeof pauseMsMax;
@@ -19,23 +19,25 @@ export type Suspicion = keyof typeof pauseMsMax;
 interface Dependencies {
 	readonly clock: Clock;
 	readonly send: (reason: ProbeReason) => Promise<ProbeResult | undefined>;
-	/** Called when a probe is slow, or has another result than the previous one. */
+	/** Called when a probe is slow, or when its result differs from the previous one. */
 	readonly onDoubt: (suspicion: Suspicion) => void;
 	readonly onResult: () => void;
 }
 
-/** Decides when one instance of a route is probed: after a suspicion, and with backoff for as long as its probes fail. */
+/**
+ * Decides when one instance of a route is probed: after a suspicion, and with backoff for as long as its probes fail.
+ */
 export class InstanceProbes {
 	last: ProbeResult | undefined;
 	/** The number of failed probes in a row. */
 	failures = 0;
-	/** The start of the first probe in the current series of failed probes, or of other ones. */
+	/** When the first probe of the current run of failed or successful probes started. */
 	sinceMs = Infinity;
 	endedMs = -Infinity;
 	failedMs = -Infinity;
 	suspectedMs = -Infinity;
 	readonly #dependencies: Dependencies;
-	/** The number of probes since the backoff has started. */
+	/** The number of probes since the backoff was last reset. */
 	#probes = 0;
 	#next: { readonly dueMs: number; readonly timer: Timer } | undefined;
 	#running: { suspicion: Suspicion | undefined; readonly slowTimer: Timer } | undefined;
@@ -94,7 +96,7 @@ export class InstanceProbes {
 		if (this.#isStopped) return;
 
 		if (result === undefined) {
-			// The instance is unavailable at the moment. If it comes back, its problem still needs a probe to end.
+			// The instance is currently unavailable. If it comes back, it still takes a probe to clear its problem.
 			if (this.failures > 0) this.#schedule(clock.monotonicMs() + pauseMsMax["new symptom"]);
 			return;
 		}
@@ -110,7 +112,8 @@ export class InstanceProbes {
 
 	#record(result: ProbeResult, startMs: number): void {
 		const hasFailed = result.State === "fails";
-		if (this.last === undefined || hasFailed !== this.failures > 0) this.sinceMs = startMs;
+		const wasFailing = this.failures > 0;
+		if (this.last === undefined || hasFailed !== wasFailing) this.sinceMs = startMs;
 		// The next failure of a recovered instance must be probed immediately.
 		this.#probes = this.hasFailedTwice ? 0 : this.#probes + 1;
 
@@ -120,7 +123,10 @@ export class InstanceProbes {
 		if (hasFailed) this.failedMs = this.endedMs;
 	}
 
-	/** The second probe follows immediately. The pause then doubles every other time, so that a short outage ends soon. */
+	/**
+	 * Returns the pause before the next probe of a failing instance. The second probe follows immediately. After that,
+	 * the pause only doubles every other time, so that the end of a short outage is noticed soon.
+	 */
 	#retryMs(): number {
 		const limits = { firstMs: firstPauseMs, maxMs: pauseMsMax["known symptom"] };
 		return this.hasFailedTwice ? backoffMs(limits, Math.floor(this.failures / 2)) : 0;

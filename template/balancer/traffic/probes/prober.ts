@@ -4,8 +4,8 @@ import { errorOutcome, type ProbeResult, responseOutcome, timeoutOutcome } from 
 import type { SendProbe } from "./send.ts";
 
 /**
- * Each reason for a probe has slots of its own, so that routes that hang delay neither a new suspicion nor a deployment.
- * A probe keeps its slot for at least `slotMsMin`, which limits the balancer to 128 probes per second.
+ * Each reason for a probe has its own slots, so that hanging routes cannot delay a new suspicion or a deployment. A
+ * probe holds its slot for at least `slotMsMin`, which limits the balancer to 128 probes per second.
  */
 const slots = { suspicion: 32, problem: 16, deployment: 16 };
 const slotMsMin = 500;
@@ -15,7 +15,10 @@ export type ProbeReason = keyof typeof slots;
 /** One instance of one route. */
 export interface ProbeTarget {
 	readonly key: string;
-	/** Called when the probe starts, because the instance may have left while it was waiting. */
+	/**
+	 * Builds the request. Called when the probe starts, because the instance may have gone away while the probe was
+	 * queued.
+	 */
 	request(): ProbeRequest | undefined;
 }
 
@@ -28,11 +31,11 @@ interface Waiting {
 interface Queue {
 	readonly reason: ProbeReason;
 	freeSlots: number;
-	/** By the target's key, so that it has at most one entry for each instance of each route. */
+	/** Keyed by target, so that the queue holds at most one entry per instance and route. */
 	readonly waiting: Map<string, Waiting>;
 }
 
-/** Sends the probes of one balancer: one at a time to each target, and a limited number in all. */
+/** Sends the probes of one balancer: one at a time per target, and a limited number overall. */
 export class Prober {
 	readonly #clock: Clock;
 	readonly #send: SendProbe;
@@ -59,7 +62,7 @@ export class Prober {
 		return entry.result;
 	}
 
-	/** Ends all probes without a result. */
+	/** Cancels all probes, which then resolve without a result. */
 	cancelAll(): void {
 		for (const { waiting } of Object.values(this.#queues)) {
 			for (const { resolve } of waiting.values()) resolve(undefined);
@@ -86,7 +89,8 @@ export class Prober {
 		this.#busyTargets.add(key);
 		const result = await this.#exchange(request);
 
-		// Any reader of the API can ask for the probes of a deployment, so their target rests, too.
+		// Anyone with read access to the API can request deployment probes, so their target also stays blocked until the
+		// slot is free.
 		const targetRests = queue.reason === "deployment";
 		if (!targetRests) this.#busyTargets.delete(key);
 

@@ -7,7 +7,10 @@ import type { Route } from "../../routes/types.ts";
 
 const probeTimeoutMs = 10_000;
 
-/** An address for documentation. Applications trust loopback and private addresses, and a probe must get no privilege. */
+/**
+ * An address reserved for documentation. Applications trust loopback and private addresses, and a probe must not gain
+ * any privileges.
+ */
 const clientAddress = "192.0.2.1";
 
 /** A GET request to one instance, as HAProxy would send it for a visitor. */
@@ -15,24 +18,27 @@ export interface ProbeRequest {
 	readonly address: string;
 	readonly port: number;
 	readonly protocol: "http" | "https" | "h2c";
-	/** Set if the address is that of the mTLS link to the instance's machine, which needs this name in SNI. */
+	/** The SNI name to send. Only set if the address is that of the mTLS link to the instance's machine. */
 	readonly linkName?: string;
 	readonly path: string;
-	/** The names are in lower case. */
+	/** Header names are lowercase. */
 	readonly headers: Readonly<Record<string, string>>;
 	readonly timeoutMs: number;
-	/** The path as a visitor would write it. */
+	/** The path as a visitor would type it. */
 	readonly shownPath: string;
 }
 
-/** Returns whether an instance gets HTTP requests for the route, and allows probes. */
+/** Returns whether an instance receives HTTP requests for the route and allows probes. */
 export function isProbed({ address }: Route, { problem, redirectTo }: Claim, options: RouteOptions): boolean {
 	const isServed = problem === undefined && redirectTo === undefined && options.redirect === undefined;
 
 	return address.scheme.startsWith("http") && isServed && options.probe !== false;
 }
 
-/** Returns undefined for an instance that is not probed, and for a critical one, whose address may have a new owner. */
+/**
+ * Builds the probe request for an instance. Returns undefined if the instance is not probed, or if it is critical,
+ * because its address may then belong to another container.
+ */
 export function probeRequest(route: Route, claim: Claim, options: RouteOptions): ProbeRequest | undefined {
 	const { instance } = claim;
 	const [endpoint] = instancesOf([asReached(instance)]).instances;
@@ -61,7 +67,7 @@ export function probeRequest(route: Route, claim: Claim, options: RouteOptions):
 	};
 }
 
-/** Returns the path before the route's options have changed it. It may have a query. */
+/** Returns the path to probe, before the route's options rewrite it. It may include a query string. */
 export function probedPath({ address }: Route, options: RouteOptions): string {
 	return options.probe || options.exact || address.wholePath || address.path || "/";
 }
@@ -82,7 +88,7 @@ function visitorHeaders({ address }: Route): Map<string, string> {
 	]);
 }
 
-/** Does what rewrite.ctmpl and strip.ctmpl do, in that order. The result has no query. */
+/** Applies the rules of rewrite.ctmpl and strip.ctmpl, in that order. The result has no query string. */
 function rewritePath(visited: string, routePath: string, { rewrite, strip = [] }: RouteOptions) {
 	let path = withoutQuery(visited);
 	let prefix = "";

@@ -8,7 +8,7 @@ import type { Prober } from "./prober.ts";
 import { isProbed, probedPath, probeRequest } from "./request.ts";
 import { type CurrentRoute, probeTarget } from "./target.ts";
 
-/** Twice as many as one question can ask for. */
+/** Twice the number of probes that a single request can ask for. */
 const resultsMax = 4_000;
 
 /** The probes that `disco deploy` asks for: one for each token and instance. */
@@ -23,11 +23,12 @@ export class RequestedProbes {
 	}
 
 	/**
-	 * Starts the probe unless the token has one, and returns its state; undefined if the instance is not probed. A new
-	 * version may have other labels than its route has so far, so the probe follows the instance's own.
+	 * Starts a probe unless the token already has one, and returns its state; undefined if the instance is not probed.
+	 * The probe uses the instance's own options, because a new version may have different labels than the route currently
+	 * does.
 	 */
 	stateOf(token: string, route: Route, claim: Claim): InstanceProbe | undefined {
-		// The balancer of the instance's machine gets the same question.
+		// Remote instances are skipped, because the balancer on their machine receives the same request.
 		const isRemote = claim.instance.Link?.way === "linked" || claim.instance.Link?.way === "down";
 		if (isRemote || !isProbed(route, claim, claim.options)) return undefined;
 

@@ -18,9 +18,9 @@ const reasons: Readonly<Record<string, string>> = {
 	ENETUNREACH: "network unreachable",
 };
 
-/** The balancer at the other end of the mTLS link reports these failures with a status (link.ctmpl). */
+/** The balancer at the other end of the mTLS link reports these failures as status codes (link.ctmpl). */
 const linkFailures: Readonly<Record<number, string>> = {
-	425: "the balancer of its machine cannot connect to it",
+	425: "the balancer on the instance's machine cannot connect to the instance",
 	902: "the connection was closed without a response",
 };
 
@@ -33,11 +33,11 @@ export function responseOutcome({ shownPath, linkName }: ProbeRequest, response:
 	if (status === undefined) return { State: "responds", Text: `GET ${shownPath} is refused with a stream reset` };
 
 	const described = { Status: status, Text: `GET ${shownPath} returns ${status}` };
-	// With 501, a server says that it has no GET at all, as a receiver of webhooks may.
+	// A 501 means that the server does not implement GET at all, which is plausible for a webhook receiver.
 	if (status >= 500 && status !== 501) return { State: "fails", ...described };
 	if (status >= 400) return { State: "responds", ...described };
 
-	// A gRPC server refuses a GET with the HTTP status 200, whether or not its calls work.
+	// A gRPC server rejects a GET with HTTP status 200, whether or not its calls work.
 	if (isGrpc) return { State: "responds", Status: status, Text: `GET ${shownPath} returns a gRPC status` };
 	return { State: "works", ...described };
 }

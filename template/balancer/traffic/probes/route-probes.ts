@@ -12,7 +12,7 @@ export class RouteProbes {
 	readonly #clock: Clock;
 	readonly #prober: Pick<Prober, "probe">;
 	readonly #onResult: () => void;
-	/** By an ID that changes when the instance is replaced. */
+	/** Keyed by an ID that changes when the instance is replaced. */
 	readonly #instances = new Map<string, { target: ProbedInstance; readonly probes: InstanceProbes }>();
 
 	constructor(clock: Clock, prober: Pick<Prober, "probe">, onResult: () => void) {
@@ -21,7 +21,7 @@ export class RouteProbes {
 		this.#onResult = onResult;
 	}
 
-	/** Takes the current instances by ID, and stops the probes of the others. */
+	/** Sets the current instances, keyed by ID, and stops probing the others. */
 	follow(targets: ReadonlyMap<string, ProbedInstance>): void {
 		for (const [id, { probes }] of this.#instances) {
 			if (targets.has(id)) continue;
@@ -43,7 +43,7 @@ export class RouteProbes {
 		return [...this.#instances].map(([id, { target, probes }]) => ({ id, name: target.name, probes }));
 	}
 
-	/** Leaves out an instance whose probes fail, because it is probed again anyway. */
+	/** Schedules a probe. An instance whose probes are failing is skipped, because it is probed again anyway. */
 	suspect(id: string, suspicion: Suspicion): void {
 		const probes = this.of(id);
 		if (probes?.failures === 0) probes.suspect(suspicion);

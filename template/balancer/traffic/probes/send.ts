@@ -6,7 +6,7 @@ import { connect as connectTls } from "node:tls";
 import { errorCode } from "../../../../lib/errors.ts";
 import type { ProbeRequest } from "./request.ts";
 
-/** This is the size of HAProxy's buffer. */
+/** The same as HAProxy's buffer size. */
 const headerBytesMax = 98_304;
 
 /** The start of a response. Its body is never read. */
@@ -25,7 +25,7 @@ interface LinkPems {
 	readonly peers: string;
 }
 
-/** Sends a probe on a connection of its own, which it closes after the response headers. */
+/** Sends a probe on a new connection, and closes the connection once the response headers have arrived. */
 export async function sendProbe(request: ProbeRequest, signal: AbortSignal, link: LinkPems): Promise<ProbeResponse> {
 	const { address: host, port, protocol } = request;
 	const tls = request.linkName === undefined ? openTls(request) : await openLink(request, link, signal);
@@ -54,7 +54,10 @@ async function openLink({ address: host, port, linkName = "" }: ProbeRequest, pe
 	return connectTls({ host, port, servername: linkName, cert: own, key: own, ca: peers });
 }
 
-/** Like HAProxy, this does not verify the certificate. A gRPC server may accept only HTTP/2. */
+/**
+ * Opens a TLS connection without verifying the certificate, like HAProxy. It also offers HTTP/2, because a gRPC server
+ * may accept nothing else.
+ */
 function openTls({ address: host, port, protocol, headers }: ProbeRequest) {
 	if (protocol !== "https") return undefined;
 
@@ -72,7 +75,7 @@ function openTls({ address: host, port, protocol, headers }: ProbeRequest) {
 }
 
 function getHttp1(socket: Socket, { path, headers }: ProbeRequest): Promise<ProbeResponse> {
-	// Some small servers know header names only in their usual spelling.
+	// Some small servers only recognize header names with their usual capitalization.
 	const spelled = Object.entries(headers).map(([name, value]) => [
 		name.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase()),
 		value,

@@ -5,10 +5,13 @@ import type { Route } from "../../routes/types.ts";
 import type { ProbeTarget } from "./prober.ts";
 import { probeRequest } from "./request.ts";
 
-/** Returns the route that has this key now. */
+/** Returns the current route for a key. */
 export type CurrentRoute = (key: string) => Route | undefined;
 
-/** Returns a target that looks its instance up for each probe, because Docker may give an old address to another container. */
+/**
+ * Returns a target that looks up its instance before each probe, because Docker may give an old address to another
+ * container.
+ */
 export function probeTarget(
 	{ key }: Route,
 	{ instance }: Claim,

@@ -13,7 +13,9 @@ import { BackendMeter } from "../route-meter.ts";
 import { type RouteEvent, RouteWatch } from "../route-watch.ts";
 import type { Symptom } from "../symptom.ts";
 
-/** A response after `ms`, which is infinite for an instance that hangs. A stream stays open after its headers. */
+/**
+ * A response that arrives after `ms`, which is infinite for a hanging instance. A stream stays open after its headers.
+ */
 export interface Reply {
 	readonly status: number;
 	readonly ms?: number;
@@ -29,7 +31,10 @@ type Row = { -readonly [Name in keyof Counters]: Counters[Name] };
 const readingMs = 3_000;
 const patienceMs = 60_000;
 
-/** One route with its watch, and a model of HAProxy: round robin, counters and log lines. Ejections apply immediately. */
+/**
+ * Simulates one route with its `RouteWatch` and a model of HAProxy: round robin, counters and log lines. Ejections
+ * apply immediately.
+ */
 export class SimulatedSite {
 	readonly clock = new FakeClock();
 	readonly events: RouteEvent[] = [];
@@ -38,7 +43,7 @@ export class SimulatedSite {
 	readonly verdicts: { readonly verdict: string; readonly atMs: number }[] = [];
 	probes = 0;
 	application: Application;
-	/** The status with which the forward auth service answers. */
+	/** Returns the status with which the forward auth service responds to a client. */
 	login: (client: string) => number = () => 200;
 	readonly #watch: RouteWatch;
 	readonly #meter = new BackendMeter();
@@ -79,7 +84,7 @@ export class SimulatedSite {
 		return this.clock.advanceAsync(1_000 * seconds);
 	}
 
-	/** Returns a function that ends the repetition. */
+	/** Runs `action` periodically. Returns a function that stops it. */
 	every(intervalMs: number, action: (round: number) => void): () => void {
 		let round = 0;
 		const next = () => {
@@ -115,7 +120,7 @@ export class SimulatedSite {
 		const durationMs = Math.min(this.application(path, port - 1).ms ?? 10, patienceMs);
 
 		this.clock.after(durationMs, () => {
-			// An application that breaks takes its open requests with it.
+			// The application is called again, so that open requests fail too if it has broken in the meantime.
 			const reply = this.application(path, port - 1);
 			if (durationMs < patienceMs && reply.ms !== Infinity) end(durationMs, respond(rows, reply, durationMs));
 			else this.clock.after(patienceMs - durationMs, () => end(patienceMs, abandon(rows)));
