@@ -2,18 +2,19 @@ import { setFlagsFromString } from "node:v8";
 import { safeExitFlags } from "../lib/start/exit-flags.ts";
 import { main } from "./program.ts";
 
-// By default V8 doubles its heap before it collects the garbage of many events. With these flags the program needs 70 MB instead
-// of 125 for 500 containers (bench/registrator.ts).
+// By default, V8 doubles its heap before it collects the garbage from a burst of events. With these flags, the program
+// needs 70 MB instead of 125 MB for 500 containers (bench/registrator.ts).
 for (const flag of ["--optimize-for-size", "--semi-space-growth-factor=1", ...safeExitFlags]) setFlagsFromString(flag);
 
-/** How long the program waits at its end for calls that Docker has not answered yet. */
+/** How long to wait at exit for Docker calls that are still pending. */
 const endMsMax = 500;
 
-// The program that reads the log can end (EPIPE). The registry must be kept up to date without it.
+// The program that reads our log may exit (EPIPE), and the registry must still be kept up to date.
 process.stderr.on("error", () => {});
 
 const end = new AbortController();
 for (const signal of ["SIGINT", "SIGTERM"] as const) process.once(signal, () => end.abort());
+
 void main(process.argv.slice(2), process.env, end.signal).then((exitCode) => {
 	process.exitCode = exitCode;
 	setTimeout(() => process.exit(), endMsMax).unref();

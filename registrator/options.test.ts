@@ -15,18 +15,22 @@ test.each([
 });
 
 test.each([
-	[[], "USAGE", "the registry URI is missing; write disco-registrator consul://127.0.0.1:8500"],
-	[[uri, "more"], "USAGE", 'unexpected argument "more": write the options first, then one registry URI'],
+	[[], "USAGE", "the registry URI is missing; for example, run disco-registrator consul://127.0.0.1:8500"],
+	[[uri, "more"], "USAGE", 'unexpected argument "more"; put the options first, followed by one registry URI'],
 	[["-bogus", uri], "FLAG_UNKNOWN", "unknown option -bogus"],
 	[["--version", uri], "FLAG_UNKNOWN", "unknown option -version"],
 	[["-resync", "x", uri], "FLAG_VALUE_INVALID", 'option -resync: "x" is not a whole number'],
-	[["-ttl", "5", uri], "OPTION_INVALID", expect.stringContaining("give both")],
-	[["-ttl-refresh", "5", uri], "OPTION_INVALID", expect.stringContaining("give both")],
-	[["--ttl", "5", "--ttl-refresh", "5", uri], "OPTION_INVALID", expect.stringContaining("give both")],
+	[["-ttl", "5", uri], "OPTION_INVALID", expect.stringContaining("both must be set")],
+	[["-ttl-refresh", "5", uri], "OPTION_INVALID", expect.stringContaining("both must be set")],
+	[["--ttl", "5", "--ttl-refresh", "5", uri], "OPTION_INVALID", expect.stringContaining("both must be set")],
 	[["-deregister", "never", uri], "OPTION_INVALID", '-deregister: "never" is neither always nor on-success'],
-	[["-retry-interval", "0", uri], "OPTION_INVALID", "-retry-interval: 0 is not greater than 0"],
+	[["-retry-interval", "0", uri], "OPTION_INVALID", "-retry-interval: must be greater than 0 (got 0)"],
 	[["diff"], "USAGE", expect.stringContaining("the registry URI is missing")],
-	[["-http", "x", uri], "OPTION_INVALID", '-http: "x" is not an address; write :9099 or 0.0.0.0:9099'],
+	[
+		["-http", "x", uri],
+		"OPTION_INVALID",
+		'-http: "x" is not a valid address; use a form such as :9099 or 0.0.0.0:9099',
+	],
 	[["-owner", "a:b", uri], "OPTION_INVALID", expect.stringContaining("colon")],
 ])("%j fails with %s", (args, code, message) => {
 	expect(() => parseCommandLine(args, {})).toThrow(expect.objectContaining({ code, message }));

@@ -9,32 +9,35 @@ import { parseSource, type SourceOption } from "./sources/source-option.ts";
 import type { DeregistrationPolicy } from "./sync/deregistration.ts";
 
 const specs = {
-	ip: { kind: "string", usage: "Address for all services with published ports" },
-	internal: { kind: "bool", usage: "Register the containers' own addresses and ports, published or not" },
+	ip: { kind: "string", usage: "Address to register for all services with published ports" },
+	internal: {
+		kind: "bool",
+		usage: "Register the containers' own addresses and ports, whether or not they are published",
+	},
 	explicit: {
 		kind: "bool",
 		usage: "Register only services that have a SERVICE_NAME, a SERVICE_<port>_NAME or a route",
 	},
 	labels: {
 		kind: "string",
-		usage: "Translate the labels of other load balancers into routes: nginx-proxy, traefik, or both with a comma",
+		usage: "Translate the labels of other load balancers into routes: nginx-proxy, traefik, or both (comma-separated)",
 		placeholder: "names",
 	},
-	useIpFromLabel: { kind: "string", usage: "Take the address from this label of the container", placeholder: "label" },
+	useIpFromLabel: { kind: "string", usage: "Read the service address from this container label", placeholder: "label" },
 	network: {
 		kind: "string",
-		usage: "Register containers that are in this network with their own address and port there",
+		usage: "Register containers on this network with their address and port on that network",
 		placeholder: "name",
 	},
 	"join-networks": {
 		kind: "bool",
 		usage:
-			"With -internal: connect the load balancer in which the registrator runs to the networks of routed containers",
+			"With -internal: attach the load balancer container that runs the registrator to the networks of routed containers",
 	},
 	docker: {
 		kind: "list",
 		usage:
-			"Docker host instead of DOCKER_HOST: ADDRESS, or NAME=ADDRESS to begin the IDs of its services with NAME. May be repeated",
+			"Docker host to use instead of DOCKER_HOST: ADDRESS, or NAME=ADDRESS to prefix its service IDs with NAME. May be repeated",
 		placeholder: "address",
 	},
 	source: {
@@ -45,7 +48,7 @@ const specs = {
 	},
 	prefix: {
 		kind: "list",
-		usage: "With ACME, read ACME_NAME instead of SERVICE_NAME; with com.acme.service, read labels that begin with it",
+		usage: "Prefix to use instead of SERVICE: ACME reads ACME_NAME; com.acme.service reads labels with that prefix",
 		placeholder: "prefix",
 	},
 	only: {
@@ -55,16 +58,16 @@ const specs = {
 	exclude: { kind: "list", usage: "Skip containers that match one of these patterns" },
 	tags: {
 		kind: "string",
-		usage: "Tags for all services: a list with commas, or a Go template over the output of docker inspect",
+		usage: "Tags for all services: a comma-separated list, or a Go template applied to the output of docker inspect",
 	},
 	deregister: {
 		kind: "string",
-		usage: "Remove services always, or only on-success, which keeps the services of failed containers",
+		usage: "When to remove services: always, or on-success to keep the services of failed containers",
 		placeholder: "when",
 	},
 	cleanup: {
 		kind: "bool",
-		usage: "With -compat: remove entries that earlier runs left behind, at the start and at each resync",
+		usage: "With -compat: remove entries that earlier runs left behind, at startup and on each resync",
 	},
 	resync: {
 		kind: "int",
@@ -72,42 +75,43 @@ const specs = {
 		placeholder: "seconds",
 	},
 	ttl: { kind: "int", usage: "Seconds until an entry expires (etcd and skydns2 only)", placeholder: "seconds" },
-	"ttl-refresh": { kind: "int", usage: "Seconds between two refreshes of expiring entries", placeholder: "seconds" },
+	"ttl-refresh": { kind: "int", usage: "Seconds between refreshes of expiring entries", placeholder: "seconds" },
 	"retry-attempts": {
 		kind: "int",
-		usage: "Retries to reach the registry at the start; -1: no limit (default: -1; with -once, diff or -compat: 0)",
+		usage:
+			"Retries to reach the registry at startup; -1 means no limit (default: -1, or 0 with -once, diff or -compat)",
 		placeholder: "number",
 	},
 	"retry-interval": { kind: "int", usage: "Milliseconds between these retries (default: 2000)", placeholder: "ms" },
 	drain: {
 		kind: "duration",
 		usage:
-			"Time that services drain after the stop signal of their container; 0: no draining (default: 10s; with -compat: 0)",
+			"How long services drain after their container gets its stop signal; 0 disables draining (default: 10s, or 0 with -compat)",
 		placeholder: "time",
 	},
 	once: { kind: "bool", usage: "Update the registry once, then exit" },
 	dry: { kind: "bool", usage: "Write nothing to the registry; log what would be written" },
 	"token-file": {
 		kind: "string",
-		usage: "File with the agent's ACL token, which is read again when it changes (default: CONSUL_HTTP_TOKEN_FILE)",
+		usage: "File containing the agent's ACL token; reloaded when it changes (default: CONSUL_HTTP_TOKEN_FILE)",
 		placeholder: "path",
 	},
 	http: {
 		kind: "string",
-		usage: "Serve /health, /ready, /metrics and /state at HOST:PORT; without HOST only on 127.0.0.1",
+		usage: "Serve /health, /ready, /metrics and /state at HOST:PORT; HOST defaults to 127.0.0.1",
 		placeholder: "address",
 	},
-	owner: { kind: "string", usage: "First part of the services' IDs (default: the host's name)", placeholder: "name" },
+	owner: { kind: "string", usage: "First part of each service ID (default: the host name)", placeholder: "name" },
 	"log-level": { kind: "string", usage: "trace, debug, info, warn or error (default: info)", placeholder: "level" },
 	"log-format": {
 		kind: "string",
-		usage: "Format of log lines: text, json or ecs (for Elasticsearch and Loki; default: text)",
+		usage: "Log format: text, json, or ecs for Elasticsearch and Loki (default: text)",
 		placeholder: "format",
 	},
-	compat: { kind: "bool", usage: "Behave exactly like the original registrator; also DISCO_COMPAT=1" },
+	compat: { kind: "bool", usage: "Behave exactly like the original registrator (same as DISCO_COMPAT=1)" },
 } as const satisfies FlagSpecs;
 
-/** The time that Docker waits by default between the stop signal and SIGKILL. */
+/** Docker's default grace period between the stop signal and SIGKILL. */
 const drainMsDefault = 10_000;
 
 /** The validated command line, with all times in milliseconds unless a name says otherwise. */
@@ -118,7 +122,7 @@ export interface Options {
 	readonly internal: boolean;
 	readonly explicit: boolean;
 	readonly addressLabel: string;
-	/** Preferred network (`-network`); empty: none. */
+	/** The preferred network (`-network`), or empty for none. */
 	readonly network: string;
 	readonly joinsNetworks: boolean;
 	/** The values of `-docker`; if empty, `DOCKER_HOST` or the usual socket is used. */
@@ -133,19 +137,19 @@ export interface Options {
 	readonly deregistration: DeregistrationPolicy;
 	readonly cleanup: boolean;
 	readonly resyncMs: number;
-	/** Time after which entries expire; 0: never. */
+	/** The time after which entries expire, or 0 for never. */
 	readonly ttlSeconds: number;
 	readonly ttlRefreshMs: number;
 	readonly retry: { readonly attempts: number; readonly intervalMs: number };
-	/** Default draining time; 0: services do not drain. */
+	/** The default drain time, or 0 to disable draining. */
 	readonly drainMs: number;
 	readonly once: boolean;
 	readonly dry: boolean;
-	/** Empty: the environment has the token. */
+	/** If empty, the token comes from the environment. */
 	readonly tokenFile: string;
-	/** Listen address of the status server; empty: none. */
+	/** The listen address of the status server, or empty to disable it. */
 	readonly http: string;
-	/** First part of the services' ids; empty: the host's name. */
+	/** The first part of each service ID. If empty, the host name is used. */
 	readonly owner: string;
 	readonly logLevel: LogLevel;
 	readonly logFormat: LogFormat;
@@ -156,25 +160,24 @@ type CommandLine =
 	| { readonly kind: "help" }
 	| { readonly kind: "version" };
 
-/** Returns the help text. */
 export function helpText(): string {
 	return `Usage: disco-registrator [options] <registry URI>
        disco-registrator diff [options] <registry URI>
 
-Registers the Docker containers of this host as services, and removes them when the containers end.
-"diff" prints what would change (+ missing, - left over, ~ changed), and exits with 3 if anything would.
+Registers the Docker containers of this host as services, and removes them when the containers stop.
+"diff" prints what would change (+ missing, - left over, ~ changed), and exits with 3 if there are any changes.
 
   disco-registrator consul://127.0.0.1:8500
 
 Registry URIs:
   consul://HOST:PORT           services of a disco or Consul agent; also consul-tls://HOST:PORT and consul-unix:///SOCKET
   consulkv://HOST:PORT/PREFIX  keys in its KV store; also consulkv-unix:///SOCKET:/PREFIX
-  etcd://HOST:PORT/PATH        keys in etcd; etcd2:// or etcd3:// selects the version of its API
+  etcd://HOST:PORT/PATH        keys in etcd; etcd2:// or etcd3:// selects the API version
   skydns2://HOST:PORT/DOMAIN   keys in etcd for SkyDNS or CoreDNS
   zookeeper://HOST:PORT/PATH   nodes in ZooKeeper
 
 DOCKER_HOST or DOCKER_CONTEXT selects the Docker engine (default: /var/run/docker.sock, or else the current Docker context).
-With DISCO_REGISTRATOR_WAIT_FOR_DOCKER=true, it waits for an engine that is missing at the start, instead of exiting.
+With DISCO_REGISTRATOR_WAIT_FOR_DOCKER=true, the registrator waits for an engine that is unavailable at startup instead of exiting.
 
 Options:
 ${flagsHelp(specs)}
@@ -182,9 +185,10 @@ ${flagsHelp(specs)}
 }
 
 /**
- * Reads the command line. Errors: `FLAG_*` and `USAGE` (in the original registrator exit status 2), `OPTION_INVALID` (1).
+ * Parses the command line. Errors: `FLAG_*` and `USAGE` (exit status 2 in the original registrator), and
+ * `OPTION_INVALID` (exit status 1).
  *
- * As in the original registrator, `--version` has an effect only without other arguments (except `-compat`).
+ * As in the original registrator, `--version` works only if there are no other arguments, except for `-compat`.
  */
 export function parseCommandLine(
 	args: readonly string[],
@@ -192,31 +196,46 @@ export function parseCommandLine(
 ): CommandLine {
 	const alone = args.filter((arg) => !/^--?compat(=|$)/.test(arg));
 	if (alone.length === 1 && alone[0] === "--version") return { kind: "version" };
+
 	const isDiff = args[0] === "diff";
 	const { values, rest, help } = parseFlags(isDiff ? args.slice(1) : args, specs);
 	if (help) return { kind: "help" };
+
 	const [uri] = rest;
 	if (uri === undefined) {
-		throw new DiscoError("USAGE", "the registry URI is missing; write disco-registrator consul://127.0.0.1:8500");
+		throw new DiscoError(
+			"USAGE",
+			"the registry URI is missing; for example, run disco-registrator consul://127.0.0.1:8500",
+		);
 	}
 	if (rest.length > 1) {
-		throw new DiscoError("USAGE", `unexpected argument "${rest[1]}": write the options first, then one registry URI`);
+		throw new DiscoError(
+			"USAGE",
+			`unexpected argument "${rest[1]}"; put the options first, followed by one registry URI`,
+		);
 	}
+
 	const compat = values.compat ?? environment["DISCO_COMPAT"] === "1";
 	const once = values.once ?? false;
 	if (once && /^zookeeper:/i.test(uri)) {
-		throw invalid("-once with zookeeper://: its entries last only as long as the registrator runs; leave -once out");
+		throw invalid(
+			"-once cannot be used with zookeeper://, whose entries last only while the registrator runs; remove -once",
+		);
 	}
+
 	const joinsNetworks = values["join-networks"] ?? false;
 	const isOneEngine = (values.source ?? "docker") === "docker" && (values.docker ?? []).length < 2;
-	if (joinsNetworks && (values.internal !== true || !isOneEngine || compat || once || isDiff || values.dry === true)) {
+	const hasConflictingMode = compat || once || isDiff || values.dry === true;
+	if (joinsNetworks && (values.internal !== true || !isOneEngine || hasConflictingMode)) {
 		throw invalid(
 			"-join-networks needs -internal and one Docker host, and does not work with -compat, -once, -dry or diff",
 		);
 	}
+
 	const ttlSeconds = values.ttl ?? 0;
 	const ttlRefreshSeconds = values["ttl-refresh"] ?? 0;
 	checkTtl(ttlSeconds, ttlRefreshSeconds);
+
 	return {
 		kind: isDiff ? "diff" : "run",
 		options: Object.freeze({
@@ -274,7 +293,7 @@ function checkTtl(ttlSeconds: number, refreshSeconds: number): void {
 	if (ttlSeconds === 0 && refreshSeconds === 0) return;
 	if (ttlSeconds > refreshSeconds && refreshSeconds > 0) return;
 	throw invalid(
-		`-ttl ${ttlSeconds} with -ttl-refresh ${refreshSeconds}: give both, and a -ttl that is greater than -ttl-refresh`,
+		`-ttl ${ttlSeconds} with -ttl-refresh ${refreshSeconds}: both must be set, and -ttl must be greater than -ttl-refresh`,
 	);
 }
 
@@ -286,14 +305,18 @@ function dockerHosts(values: {
 	const { docker = [], source = "docker", ip = "" } = values;
 	if (docker.length > 0 && source !== "docker") throw invalid(`-docker with -source ${source}: use only one of them`);
 	if (docker.length > 1 && ip !== "") {
-		throw invalid(`-ip ${ip} with ${docker.length} times -docker: each Docker host has its own address; leave -ip out`);
+		throw invalid(
+			`-ip ${ip} cannot be used with ${docker.length} -docker options, because each Docker host has its own address; remove -ip`,
+		);
 	}
 	return docker;
 }
 
 function dialects(text: string, compat: boolean): readonly LabelDialect[] {
 	if (compat && text !== "")
-		throw invalid("-labels with -compat: the original registrator has no routes; leave -compat out");
+		throw invalid(
+			"-labels cannot be used with -compat, because the original registrator has no routes; remove -compat",
+		);
 	return parseDialects(text);
 }
 
@@ -304,7 +327,7 @@ function deregistrationPolicy(text: string): DeregistrationPolicy {
 
 function ownerName(text: string): string {
 	if (!text.includes(":")) return text;
-	throw invalid(`-owner: "${text}" must not contain a colon, which separates the parts of an id`);
+	throw invalid(`-owner: "${text}" must not contain a colon, which separates the parts of a service ID`);
 }
 
 function statusAddress(text: string): string {
@@ -320,21 +343,24 @@ function logLevel(text: string): LogLevel {
 
 function positive(name: string, value: number): number {
 	if (value > 0) return value;
-	throw invalid(`-${name}: ${value} is not greater than 0`);
+	throw invalid(`-${name}: must be greater than 0 (got ${value})`);
 }
 
 function notNegative(name: string, value: number): number {
 	if (value >= 0) return value;
-	throw invalid(`-${name}: ${value} is less than 0`);
+	throw invalid(`-${name}: must not be negative (got ${value})`);
 }
 
 function invalid(message: string): DiscoError {
 	return new DiscoError("OPTION_INVALID", message);
 }
 
-/** Reads the address of the status server. Error: `OPTION_INVALID`. */
+/** Parses the address of the status server. Error: `OPTION_INVALID`. */
 export function parseStatusAddress(text: string): { readonly host: string; readonly port: number } {
 	const address = tryParseListenAddress(text);
 	if (address !== undefined) return address;
-	throw new DiscoError("OPTION_INVALID", `-http: "${text}" is not an address; write :9099 or 0.0.0.0:9099`);
+	throw new DiscoError(
+		"OPTION_INVALID",
+		`-http: "${text}" is not a valid address; use a form such as :9099 or 0.0.0.0:9099`,
+	);
 }

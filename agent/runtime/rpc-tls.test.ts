@@ -204,9 +204,13 @@ describe("TLS between agents", () => {
 		[
 			"without a certificate",
 			{ client: undefined as never, options: "verify_outgoing = true" },
-			{ server: /shown no certificate/ },
+			{ server: /did not present a certificate/ },
 		],
-		["of another authority", { client: others.issue(["client.dc1.consul"]) }, { server: /no authority in ca_file/ }],
+		[
+			"of another authority",
+			{ client: others.issue(["client.dc1.consul"]) },
+			{ server: /not issued by any CA in ca_file/ },
+		],
 		[
 			"past its time",
 			{ client: ours.issue(["client.dc1.consul"], { agedDays: 9 }) },
@@ -215,24 +219,24 @@ describe("TLS between agents", () => {
 		[
 			"for servers only",
 			{ client: ours.issue(["client.dc1.consul"], { usages: ["server"] }) },
-			{ server: /for the other role/ },
+			{ server: /for the wrong role/ },
 		],
-		["(server) of another authority", { ca: others.cert }, { client: /no authority in ca_file/ }],
+		["(server) of another authority", { ca: others.cert }, { client: /not issued by any CA in ca_file/ }],
 		[
 			"(server) past its time",
 			{ server: ours.issue(["server.dc1.consul"], { agedDays: 9 }) },
 			{ client: /has expired: CN=.* was valid until 20/ },
 		],
-		["(server) that is a client's", { server: clientPair }, { client: /another name.*server\.dc1\.consul/ }],
+		["(server) that is a client's", { server: clientPair }, { client: /different name.*server\.dc1\.consul/ }],
 		[
 			"(server) of another datacenter",
 			{ server: ours.issue(["server.dc2.consul"]) },
-			{ client: /another name.*server\.dc1\.consul/ },
+			{ client: /different name.*server\.dc1\.consul/ },
 		],
 		[
 			"(server) for clients only",
 			{ server: ours.issue(["server.dc1.consul"], { usages: ["client"] }) },
-			{ client: /for the other role/ },
+			{ client: /for the wrong role/ },
 		],
 	];
 	it.each(refusals)("a peer %s is refused, and the log says why", async (_, wrong, said) => {
@@ -253,7 +257,7 @@ describe("TLS between agents", () => {
 		const server = await startServer(configOf(ours.issue(["server.dc2.consul"]), verifyAll));
 		const config = configOf(clientPair, verifyAll);
 		expect(await clientOf(config, server, "dc2").ping()).toEqual({});
-		await expect(clientOf(config, server, "dc1").ping()).rejects.toThrow(/another name/);
+		await expect(clientOf(config, server, "dc1").ping()).rejects.toThrow(/different name/);
 	});
 
 	it("a client's certificate does not speak Raft", async () => {
@@ -310,7 +314,9 @@ describe("TLS between agents", () => {
 		expect(await client.ping()).toEqual({});
 		server.tls.prepare(configOf(others.issue(["server.dc1.consul"]), verifyAll, others.cert))();
 		expect(await client.ping()).toEqual({});
-		await expect(clientOf(configOf(clientPair, verifyAll), server).ping()).rejects.toThrow(/no authority in ca_file/);
+		await expect(clientOf(configOf(clientPair, verifyAll), server).ping()).rejects.toThrow(
+			/not issued by any CA in ca_file/,
+		);
 		const renewed = configOf(others.issue(["client.dc1.consul"]), verifyAll, others.cert);
 		expect(await clientOf(renewed, server).ping()).toEqual({});
 		client.tls.prepare(renewed)();

@@ -4,10 +4,13 @@ import { createConnection, createServer, isIPv6, type Socket } from "node:net";
 import type { Address, Connection, DatagramSocket, Listener, Network, StreamOptions } from "../env/index.ts";
 import { assert, DiscoError, errorCode, errorMessage } from "../errors.ts";
 
-/** UDP and TCP with Node. */
+/** Implements `Network` with Node's UDP and TCP sockets. */
 export const nodeNetwork: Network = { bindDatagram, listen, connect };
 
-/** Size of the buffer in which packets wait while the event loop is busy. The system may allow less (`net.core.rmem_max`). */
+/**
+ * Size of the buffer in which packets wait while the event loop is busy. The system may allow less
+ * (`net.core.rmem_max`).
+ */
 const receiveBufferBytes = 2 * 1024 * 1024;
 
 async function bindDatagram(
@@ -16,12 +19,15 @@ async function bindDatagram(
 ): Promise<DatagramSocket> {
 	const socket = createSocket({ type: isIPv6(local.host) ? "udp6" : "udp4", recvBufferSize: receiveBufferBytes });
 	socket.on("message", (packet, from) => onPacket(packet, { host: from.address, port: from.port }));
+
 	await bound(local, () => {
 		socket.bind({ address: local.host, port: local.port, exclusive: true });
 		return once(socket, "listening");
 	});
+
 	// A packet that cannot be sent counts as lost.
 	socket.on("error", () => undefined);
+
 	let closed: Promise<void> | undefined;
 	return {
 		local: { host: local.host, port: socket.address().port },
@@ -30,7 +36,7 @@ async function bindDatagram(
 			try {
 				socket.send(packet, to.port, to.host, () => undefined);
 			} catch {
-				// Node refuses some addresses immediately, such as port 0. Such a packet also counts as lost.
+				// Node rejects some addresses immediately, such as port 0. Such a packet also counts as lost.
 			}
 		},
 		close: () => {
@@ -48,11 +54,13 @@ async function listen(
 	const server = createServer({ noDelay: true, allowHalfOpen: halfOpen }, (socket) =>
 		onConnection(connectionOf(socket, halfOpen)),
 	);
+
 	await bound(local, () => {
 		server.listen({ host: local.host, port: local.port, exclusive: true });
 		return once(server, "listening");
 	});
 	server.on("error", () => undefined);
+
 	const address = server.address();
 	let closed: Promise<void> | undefined;
 	return {
@@ -74,15 +82,17 @@ async function connect(
 ): Promise<Connection> {
 	const where = `${to.host}:${to.port}`;
 	if (!(to.port > 0 && to.port <= 65535)) throw new DiscoError("CONNECTION_REFUSED", `${where}: invalid port`);
+
 	const socket = createConnection({ host: to.host, port: to.port, noDelay: true, allowHalfOpen: halfOpen });
 	const timeout = AbortSignal.timeout(timeoutMs);
+
 	try {
 		await once(socket, "connect", { signal: timeout });
 		return connectionOf(socket, halfOpen);
 	} catch (error) {
 		socket.destroy();
 		if (timeout.aborted || errorCode(error) === "ETIMEDOUT")
-			throw new DiscoError("CONNECT_TIMEOUT", `${where} did not answer within ${timeoutMs} ms`, {
+			throw new DiscoError("CONNECT_TIMEOUT", `${where} did not respond within ${timeoutMs} ms`, {
 				cause: error,
 				retryable: true,
 			});
@@ -95,18 +105,22 @@ async function connect(
 
 const sockets = new WeakMap<Connection, Socket>();
 
-/** Returns the socket of a connection of `nodeNetwork`, for callers that use TLS or HTTP/2 on it; undefined for other connections. */
+/**
+ * Returns the socket behind a `nodeNetwork` connection, for callers that run TLS or HTTP/2 over it. Returns undefined
+ * for other connections.
+ */
 export function socketOf(connection: Connection): Socket | undefined {
 	return sockets.get(connection);
 }
 
 /**
- * Returns the first byte of a connection without consuming it; undefined if the connection ends before. Works only for
- * connections of `nodeNetwork` from which nothing was read.
+ * Returns the first byte of a connection without consuming it, or undefined if the connection ends first. Works only
+ * for `nodeNetwork` connections that have not been read from yet.
  */
 export async function firstByteOf(connection: Connection): Promise<number | undefined> {
 	const socket = socketOf(connection);
 	assert(socket !== undefined, "a connection of nodeNetwork");
+
 	for (;;) {
 		const byte: Buffer | null = socket.read(1);
 		if (byte !== null) {
@@ -129,12 +143,13 @@ function nextOf(socket: Socket, events: readonly string[]): Promise<void> {
 }
 
 /**
- * Turns a Node socket into a connection. If the peer ends its stream without having sent a byte, reading fails with the error
- * that `onSilentEnd` returns.
+ * Wraps a Node socket in a `Connection`. If the peer ends its stream without sending any data, reading fails with the
+ * error that `onSilentEnd` returns.
  */
 export function connectionOf(socket: Socket, halfOpen: boolean, onSilentEnd?: () => DiscoError): Connection {
-	// The error is reported to callers that read or write.
+	// Errors reach the caller through reads and writes instead.
 	socket.on("error", () => undefined);
+
 	const connection: Connection = {
 		remote: { host: socket.remoteAddress ?? "", port: socket.remotePort ?? 0 },
 		write: (bytes) =>
@@ -148,10 +163,11 @@ export function connectionOf(socket: Socket, halfOpen: boolean, onSilentEnd?: ()
 			new Promise((resolve) => {
 				if (socket.destroyed) return resolve();
 				socket.once("close", () => resolve());
-				// Written data is still sent, but we do not wait for data from the peer.
+				// Flush pending writes, but do not wait for the peer to end its stream.
 				socket.end(() => socket.destroy());
 			}),
 	};
+
 	sockets.set(connection, socket);
 	return connection;
 }
@@ -169,10 +185,11 @@ async function* chunksOf(
 			yield chunk;
 		}
 	} catch (error) {
-		// The stream was closed by us, so this is not an error.
+		// We closed the stream ourselves, so this is not an error.
 		if (errorCode(error) === "ERR_STREAM_PREMATURE_CLOSE" && socket.errored === null) return;
 		throw connectionLost(error);
 	}
+
 	if (silent !== undefined) throw silent();
 }
 

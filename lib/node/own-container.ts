@@ -1,4 +1,6 @@
-/** Returns the ID of the container that has these mounts. Docker and Podman have it in the paths of some of them. */
+/**
+ * Extracts a container's ID from its mount table. Docker and Podman include the ID in the source paths of some mounts.
+ */
 export function containerIdIn(mountInfo: string): string | undefined {
 	return /\/([0-9a-f]{64})\/\S+ \/etc\/(?:hostname|hosts|resolv\.conf) /.exec(mountInfo)?.[1];
 }

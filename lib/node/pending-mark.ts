@@ -5,9 +5,9 @@ import { basename, dirname, join } from "node:path";
 import { errorCode, errorMessage } from "../errors.ts";
 
 /**
- * A file `.NAME.pending` next to a written file. It exists from before a change until the command for that change has
- * succeeded, so that the next run of the tool knows that the command is still due. It is empty until the command starts.
- * Then it contains a hash of the change and the number of used attempts.
+ * A marker file, `.NAME.pending`, next to a generated file. It is created before the file changes and removed once the
+ * command for that change has succeeded, so the next run of the tool can tell that the command still has to run. The
+ * marker is empty until the command starts. After that, it holds a hash of the change and the number of attempts used.
  */
 export class PendingMark {
 	readonly path: string;
@@ -28,17 +28,17 @@ export class PendingMark {
 		return statSync(this.path, { throwIfNoEntry: false })?.mtimeMs;
 	}
 
-	/** Creates the mark. A failure only causes a warning, because it must not hold back the change. */
+	/** Creates the mark. A failure only logs a warning, because it must not block the change. */
 	set(): Promise<void> {
 		return this.#write("", "wx");
 	}
 
 	async clear(): Promise<void> {
 		if (!this.exists()) return;
-		await unlink(this.path).catch((error) => this.#warnOnce(error, "the command runs again after a restart"));
+		await unlink(this.path).catch((error) => this.#warnOnce(error, "the command will run again after a restart"));
 	}
 
-	/** Returns the record of the attempts for one change, which `parts` identify: its command and its content. */
+	/** Returns the attempt record for one change. `parts` (the command and the content) identify the change. */
 	recordFor(parts: readonly (string | Uint8Array)[]) {
 		const hash = createHash("sha256");
 		for (const part of parts) hash.update(part).update("\0");
@@ -57,17 +57,17 @@ export class PendingMark {
 		try {
 			return this.exists() ? readFileSync(this.path, "utf8") : "";
 		} catch (error) {
-			this.#warnOnce(error, "the attempts before this start are not counted");
+			this.#warnOnce(error, "attempts from previous runs will not be counted");
 			return "";
 		}
 	}
 
 	async #write(text: string, flag: "w" | "wx"): Promise<void> {
 		try {
-			// Other users could guess a short secret from its hash.
+			// Keep the file private, because other users could guess a short secret from its hash.
 			await writeFile(this.path, text, { flag, mode: 0o600 });
 		} catch (error) {
-			if (errorCode(error) !== "EEXIST") this.#warnOnce(error, "a failed command is not retried after a restart");
+			if (errorCode(error) !== "EEXIST") this.#warnOnce(error, "a failed command will not be retried after a restart");
 		}
 	}
 

@@ -27,7 +27,7 @@ describe.each([
 
 	it("refuses large and endless files", async () => {
 		writeFileSync(file, "x".repeat(101));
-		await expect(read(file, { maxBytes: 100 })).rejects.toThrow(`${file} has 101 bytes; the limit is 100`);
+		await expect(read(file, { maxBytes: 100 })).rejects.toThrow(`${file} is 101 bytes; the limit is 100`);
 		await expect(read("/dev/zero", { maxBytes: 200_000 })).rejects.toMatchObject({ code: "FILE_TOO_LARGE" });
 	});
 

@@ -3,32 +3,31 @@ import { type FileHandle, open } from "node:fs/promises";
 import { DiscoError } from "../errors.ts";
 import { type DecodeOptions, decodeText } from "../text/index.ts";
 
-/** Limit for reading a file that a user names. */
+/** Size limit for reading a user-specified file. */
 export interface ReadLimit {
-	/** Maximum size; larger files are refused (default: 64 MiB). */
+	/** Larger files are rejected (default: 64 MiB). */
 	readonly maxBytes?: number;
 }
 
-/** Options of `readTextFile`. */
 export interface ReadTextOptions extends ReadLimit, DecodeOptions {}
 
 const maxBytesDefault = 64 * 1024 * 1024;
 const firstPieceBytes = 64 * 1024;
 
 /**
- * Returns the text of a file, decoded with `decodeText`. Throws Node's own error if the file cannot be opened (`ENOENT`,
- * `EACCES`, `EISDIR` ...), `FILE_TOO_LARGE` if it is too large, and `TEXT_ENCODING` if it is not text.
+ * Returns the text of a file, decoded with `decodeText`. Throws Node's own error if the file cannot be opened
+ * (`ENOENT`, `EACCES`, `EISDIR` ...), `FILE_TOO_LARGE` if it is too large, and `TEXT_ENCODING` if it is not text.
  */
 export async function readTextFile(path: string, options: ReadTextOptions = {}): Promise<string> {
 	return decodeText(await readBytes(path, options), path, options);
 }
 
-/** Like `readTextFile`, for programs that have nothing else to do until the file is read. */
+/** Like `readTextFile`, but blocking. It is for programs that have nothing else to do in the meantime. */
 export function readTextFileSync(path: string, options: ReadTextOptions = {}): string {
 	return decodeText(readBytesSync(path, options), path, options);
 }
 
-/** Returns the bytes of a file that a user names. Pipes and devices are read to their end or to the limit. */
+/** Returns the bytes of a user-specified file. Pipes and devices are read until they end or exceed the limit. */
 export async function readBytes(path: string, { maxBytes = maxBytesDefault }: ReadLimit = {}): Promise<Buffer> {
 	const file = await open(path, "r");
 	try {
@@ -46,7 +45,7 @@ async function piecesOf(file: FileHandle, path: string, expected: number, maxByt
 	}
 }
 
-/** Like `readBytes`, for programs that have nothing else to do until the file is read. */
+/** Like `readBytes`, but blocking. It is for programs that have nothing else to do in the meantime. */
 export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: ReadLimit = {}): Buffer {
 	const file = openSync(path, "r");
 	try {
@@ -60,9 +59,9 @@ export function readBytesSync(path: string, { maxBytes = maxBytesDefault }: Read
 
 /** Returns the expected size; files in /proc, pipes and devices do not report one. */
 function expectedBytes(stats: Stats, path: string, maxBytes: number): number {
-	if (stats.isDirectory()) throw new DiscoError("EISDIR", `${path} is a folder, not a file`);
+	if (stats.isDirectory()) throw new DiscoError("EISDIR", `${path} is a directory, not a file`);
 	if (!stats.isFile()) return firstPieceBytes;
-	if (stats.size > maxBytes) throw tooLarge(path, `has ${stats.size} bytes`, maxBytes);
+	if (stats.size > maxBytes) throw tooLarge(path, `is ${stats.size} bytes`, maxBytes);
 	return stats.size;
 }
 
@@ -70,7 +69,7 @@ function tooLarge(path: string, found: string, maxBytes: number): DiscoError {
 	return new DiscoError("FILE_TOO_LARGE", `${path} ${found}; the limit is ${maxBytes}`);
 }
 
-/** Collects the bytes of a file up to its end or the limit. */
+/** A growing buffer that collects the bytes of a file and enforces the size limit. */
 class Pieces {
 	readonly #path: string;
 	readonly #maxBytes: number;
@@ -80,11 +79,11 @@ class Pieces {
 	constructor(path: string, expected: number, maxBytes: number) {
 		this.#path = path;
 		this.#maxBytes = maxBytes;
-		// One more byte is allocated, so that the end of the file is detected without a larger buffer.
+		// Allocate one extra byte, so that the end of the file can be detected without growing the buffer.
 		this.#buffer = Buffer.allocUnsafe(expected + 1);
 	}
 
-	/** Returns the free part of the buffer for the next bytes; it is never empty. */
+	/** Returns the unused part of the buffer for the next read, growing the buffer if it is full. */
 	free(): Buffer {
 		if (this.#length === this.#buffer.length) {
 			const larger = Buffer.allocUnsafe(Math.max(firstPieceBytes, 2 * this.#length));
@@ -94,11 +93,11 @@ class Pieces {
 		return this.#buffer.subarray(this.#length);
 	}
 
-	/** Returns whether more bytes may follow. */
+	/** Accounts for the bytes that were just read, and returns whether more may follow. */
 	add(bytesRead: number): boolean {
 		this.#length += bytesRead;
 		if (this.#length > this.#maxBytes)
-			throw tooLarge(this.#path, `has more than ${this.#maxBytes} bytes`, this.#maxBytes);
+			throw tooLarge(this.#path, `is larger than ${this.#maxBytes} bytes`, this.#maxBytes);
 		return bytesRead > 0;
 	}
 

@@ -1,11 +1,11 @@
 import { execFile } from "node:child_process";
 
-/** Time-out of `systemd-notify`. */
+/** Timeout for `systemd-notify`. */
 const timeoutMs = 5_000;
 
 /**
- * Notifies systemd that the program is ready (`Type=notify` with `NotifyAccess=all`), if systemd has started it. Node cannot
- * write to this type of socket, so `systemd-notify` does it; `failed` is called if that does not work.
+ * Notifies systemd that the program is ready (`Type=notify` with `NotifyAccess=all`), if systemd started it. Node
+ * cannot write to this type of socket, so this runs `systemd-notify`, and calls `onError` if that fails.
  */
 export function tellSystemdReady(
 	env: Readonly<Record<string, string | undefined>>,

@@ -3,19 +3,22 @@ import { duration } from "../api/verdict/duration.ts";
 import { oneLine } from "../api/verdict/one-line.ts";
 import type { Receiver } from "./receivers.ts";
 
-/** The beginning or the end of a problem. */
+/** The start or end of a problem. */
 export interface Change extends Pick<Problem, "Code" | "Severity" | "Subject" | "Since" | "Text" | "Advice"> {
-	/** `flapping`: it began once more. `removed`: it ended only because its route no longer exists. `occurred`: a deployment failed, which has no end. */
+	/**
+	 * `flapping`: the problem has started again. `removed`: it ended only because its route no longer exists. `occurred`:
+	 * a deployment failed, which is a one-off event without an end.
+	 */
 	readonly Event: "began" | "flapping" | "ended" | "removed" | "occurred";
-	/** When it ended. Only `ended` and `removed` have it. */
+	/** When the problem ended. Set only for `ended` and `removed`. */
 	readonly Until?: string;
 }
 
-/** A message without changes is the sample of `disco notify test`. */
+/** A notification. One without changes is the test message that `disco notify test` sends. */
 export interface Message {
 	readonly Node: string;
 	readonly Changes: readonly Change[];
-	/** The number of further changes, which were dropped. */
+	/** The number of additional changes that were dropped. */
 	readonly LeftOut: number;
 }
 
@@ -24,17 +27,23 @@ export interface Payload {
 	readonly body: string;
 }
 
-/** ntfy turns more than 4,096 bytes into an attachment, Slack divides texts at 4,000 characters, and Discord refuses more than 2,000. */
+/**
+ * ntfy turns more than 4,096 bytes into an attachment, Slack splits messages at 4,000 characters, and Discord rejects
+ * more than 2,000.
+ */
 const textBytesMax = 3_900;
 const discordBytesMax = 1_950;
-/** Leaves room for the line that counts the other changes. */
+/** Room reserved for the final "and N more" line. */
 const lastLineBytes = 70;
 const suppressEmbeds = 4;
 
-/** Returns a message in the format of a receiver. Names and causes cannot mention anyone or add markup. */
+/**
+ * Formats a message for one kind of receiver. Names and causes in the message cannot mention users or inject markup.
+ */
 export function payloadOf(kind: Receiver["kind"], message: Message): Payload {
 	const title = titleOf(message);
 	const json = (value: object) => ({ headers: { "Content-Type": "application/json" }, body: JSON.stringify(value) });
+
 	switch (kind) {
 		case "ntfy": {
 			const isUrgent = message.Changes.some((change) => hasBegun(change) && change.Severity === "failure");
@@ -66,12 +75,14 @@ function hasBegun({ Event }: Change): boolean {
 function titleOf({ Node, Changes }: Message): string {
 	const counted = (count: number, noun: string, verb: string) =>
 		count === 0 ? [] : `${count} ${noun}${count === 1 ? "" : "s"} ${verb}`;
+
 	const parts = [
 		counted(Changes.filter(hasBegun).length, "problem", "began"),
 		counted(Changes.filter(({ Event }) => Event === "ended").length, "problem", "ended"),
 		counted(Changes.filter(({ Event }) => Event === "removed").length, "route", "disappeared"),
 		counted(Changes.filter(({ Event }) => Event === "occurred").length, "deployment", "failed"),
 	];
+
 	return `disco on ${oneLine(Node)}: ${parts.flat().join(", ") || "test"}`;
 }
 
@@ -79,14 +90,17 @@ function entryOf(change: Change): string {
 	const { Event, Severity, Subject, Text, Advice } = change;
 	if (Event === "ended") return endedText(change);
 	if (Event === "removed") return `Removed: route ${Subject.Name} no longer exists, so it is not served or watched`;
+
 	return [
 		`${Severity === "failure" ? "Failure" : "Warning"}: ${Text}`,
-		...(Event === "flapping" ? ["  It comes and goes, so its end is reported only after 30 quiet minutes."] : []),
+		...(Event === "flapping"
+			? ["  This problem is flapping, so it will be reported as ended only after 30 quiet minutes."]
+			: []),
 		...(Advice ? [`  Next: ${Advice}`] : []),
 	].join("\n");
 }
 
-/** The states of routes and services, as their problems say them, and in the past tense. */
+/** The phrase with which each route or service problem describes its state, and the same phrase in the past tense. */
 const pastStates: Readonly<Partial<Record<Problem["Code"], readonly [present: string, past: string]>>> = {
 	"route-down": [" is down", " was down"],
 	"route-refused": [" is refused", " was refused"],
@@ -95,7 +109,10 @@ const pastStates: Readonly<Partial<Record<Problem["Code"], readonly [present: st
 	"service-degraded": [" is degraded", " was degraded"],
 };
 
-/** Says how long a problem lasted. The cause is quoted and not rewritten, because it may be the output of a check. */
+/**
+ * Describes a problem that has ended and how long it lasted. The cause is quoted verbatim, because it may be the output
+ * of a check.
+ */
 function endedText({ Code, Subject, Since, Until = "", Text }: Change): string {
 	const lastedMs = Date.parse(Until) - Date.parse(Since);
 	const lasted = lastedMs >= 0 ? ` for ${duration(lastedMs)}` : "";
@@ -109,7 +126,7 @@ function endedText({ Code, Subject, Since, Until = "", Text }: Change): string {
 	return cause === undefined ? summary : `${summary}\n  The cause was: ${cause}`;
 }
 
-/** Returns `first` and as many changes as fit. */
+/** Joins `headerLines` and as many changes as fit into `bytesMax`. */
 function fitted(
 	first: readonly string[],
 	message: Message,
@@ -119,6 +136,7 @@ function fitted(
 	const { Changes, LeftOut } = message;
 	const lines = first.map(escaped);
 	if (Changes.length === 0) lines.push("This is a test. Messages about problems will arrive here.");
+
 	let restCount = Changes.length + LeftOut;
 	for (const change of Changes) {
 		const entry = escaped(entryOf(change));
@@ -126,6 +144,7 @@ function fitted(
 		lines.push(entry);
 		restCount--;
 	}
-	if (restCount > 0) lines.push(`and ${restCount} more; "disco status" lists the present problems`);
+
+	if (restCount > 0) lines.push(`and ${restCount} more; "disco status" lists the current problems`);
 	return lines.join("\n");
 }

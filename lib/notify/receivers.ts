@@ -3,7 +3,7 @@ import { DiscoError } from "../errors.ts";
 const kinds = ["ntfy", "slack", "discord", "json"] as const;
 const receiversMax = 10;
 
-/** A service that gets the messages of `DISCO_NOTIFY`. */
+/** A notification service that is listed in `DISCO_NOTIFY`. */
 export interface Receiver {
 	readonly kind: (typeof kinds)[number];
 	/** The URL is a secret. Logs and errors use `name`. */
@@ -11,32 +11,39 @@ export interface Receiver {
 	readonly name: string;
 }
 
-/** Reads `DISCO_NOTIFY`. Error: `CONFIG_INVALID`, which repeats no part of the text. */
+/** Parses `DISCO_NOTIFY`. Throws `CONFIG_INVALID`, whose message never quotes the input. */
 export function parseReceivers(text = ""): readonly Receiver[] {
 	// Docker's --env-file keeps quotes.
 	const bare = text.trim().replace(/^(["'])(.*)\1$/s, "$2");
-	// A query may have commas of its own, as in ?tags=a,b.
+
+	// A query string may itself contain commas, as in ?tags=a,b.
 	const words = bare.split(/\s+|,(?=[\w+:]+:\/\/)/).flatMap((word) => {
 		const url = word.replace(/,$/, "");
 		return /^[^,]*\?/.test(url) ? url : url.split(",");
 	});
+
 	const urls = [...new Set(words)].filter((word) => word !== "");
-	if (urls.length > receiversMax) throw invalid(`it has ${urls.length} URLs; give at most ${receiversMax}`);
+	if (urls.length > receiversMax) throw invalid(`at most ${receiversMax} URLs are allowed (got ${urls.length})`);
 	return urls.map((url, at) => receiverOf(url, `URL ${at + 1}`));
 }
 
 function receiverOf(text: string, place: string): Receiver {
 	const [, prefix, rest = ""] = /^(?:(\w+)[+:])?(https?:\/\/.+)$/i.exec(text) ?? [];
 	if (!URL.canParse(rest))
-		throw invalid(`${place} is not valid; write it like https://ntfy.sh/TOPIC or ntfy+https://example.com/TOPIC`);
+		throw invalid(
+			`${place} is not valid; expected a URL such as https://ntfy.sh/TOPIC or ntfy+https://example.com/TOPIC`,
+		);
+
 	const url = new URL(rest);
 	const kind = prefix === undefined ? kindOf(url) : kinds.find((each) => each === prefix.toLowerCase());
-	if (kind === undefined) throw invalid(`${place} has an unknown prefix; write ntfy+, slack+, discord+ or json+`);
+	if (kind === undefined) throw invalid(`${place} has an unknown prefix; use ntfy+, slack+, discord+ or json+`);
+
 	if (kind === "ntfy") {
 		url.pathname = url.pathname.replace(/\/$/, "");
 		if (!/\/[\w-]{1,64}$/.test(url.pathname))
-			throw invalid(`${place} must end with a topic of ntfy, which has up to 64 letters, digits, - and _`);
+			throw invalid(`${place} must end with an ntfy topic of up to 64 letters, digits, - and _`);
 	}
+
 	return { kind, url: url.href, name: `${place} (${kind})` };
 }
 

@@ -3,9 +3,9 @@ import { DiscoError } from "../errors.ts";
 import { nearest } from "../text/nearest.ts";
 
 /**
- * A command-line option in the syntax of Go's `flag` package, which Consul, consul-template, envconsul and registrator use:
- * `-name value`, `-name=value`, `--name value`. A `bool` needs no value, but can be written as `-name=false`. A `list` can be
- * repeated. A `duration` is returned in milliseconds.
+ * A command-line option in the syntax of Go's `flag` package, which Consul, consul-template, envconsul and registrator
+ * use: `-name value`, `-name=value`, `--name value`. A `bool` needs no value, but can be written as `-name=false`. A
+ * `list` can be repeated. A `duration` is returned in milliseconds.
  */
 export interface FlagSpec {
 	readonly kind: "bool" | "string" | "int" | "duration" | "list";
@@ -13,7 +13,7 @@ export interface FlagSpec {
 	readonly usage: string;
 	/** Placeholder for the value in the help text (default: the kind of value). */
 	readonly placeholder?: string;
-	/** The value of an option that is given alone. Other values then need `=`, like those of a `bool`. */
+	/** The value to use if the option is given without one. An explicit value then requires `=`, as with a `bool`. */
 	readonly alone?: string;
 	/** Other names of the same option, such as old ones; not shown in the help text. */
 	readonly aliases?: readonly string[];
@@ -32,22 +32,25 @@ type FlagValue<Spec extends FlagSpec> = Spec["kind"] extends "bool"
 			: string;
 
 export interface ParsedFlags<Specs extends FlagSpecs> {
-	/** The options that were given. A repeated one has its last value; a `list` has all of them in order. */
+	/**
+	 * The options that were given. For a repeated option the last value wins, except that a `list` keeps all values in
+	 * order.
+	 */
 	readonly values: { readonly [Name in keyof Specs]?: FlagValue<Specs[Name]> };
 	/** Every option in the given order, for the few whose effect depends on the options before them. */
 	readonly inOrder: readonly { readonly name: keyof Specs & string; readonly text: string; readonly alias?: string }[];
-	/** The words that are not options or their values. */
+	/** The positional arguments. */
 	readonly rest: readonly string[];
 	/** Whether `-h`, `-help` or `--help` was given, unless `specs` defines them. */
 	readonly help: boolean;
 }
 
 /**
- * Reads options up to the first argument that is not one, as Go's `flag.Parse` does. With `anywhere`, it also reads options between and
- * after the arguments, up to `--`. Negative numbers are then arguments.
+ * Parses options up to the first positional argument, as Go's `flag.Parse` does. With `anywhere`, it also parses
+ * options between and after the arguments, up to `--`. Negative numbers then count as arguments.
  *
- * Errors: `FLAG_UNKNOWN`, `FLAG_VALUE_MISSING`, `FLAG_VALUE_INVALID`. Each message names the option, the value and what would be
- * right.
+ * Errors: `FLAG_UNKNOWN`, `FLAG_VALUE_MISSING`, `FLAG_VALUE_INVALID`. Each message includes the option, the value and
+ * what was expected.
  */
 export function parseFlags<const Specs extends FlagSpecs>(
 	args: readonly string[],
@@ -58,17 +61,20 @@ export function parseFlags<const Specs extends FlagSpecs>(
 	for (const [name, spec] of Object.entries(specs)) {
 		for (const spelling of [name, ...(spec.aliases ?? [])]) names.set(spelling, name);
 	}
+
 	const values: Record<string, unknown> = {};
 	const inOrder: { name: string; text: string; alias?: string }[] = [];
 	const passed: string[] = [];
 	let position = 0;
 	let help = false;
+
 	while (position < args.length) {
 		const word = args[position] ?? "";
 		if (word === "--") {
 			position++;
 			break;
 		}
+
 		const match = /^--?([^-=][^=]*)(?:=([\s\S]*))?$/.exec(word);
 		if (match === null && !anywhere) break;
 		position++;
@@ -76,6 +82,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 			passed.push(word);
 			continue;
 		}
+
 		const spelling = match[1] ?? "";
 		const name = names.get(spelling);
 		if (name === undefined) {
@@ -85,6 +92,7 @@ export function parseFlags<const Specs extends FlagSpecs>(
 			}
 			throw new DiscoError("FLAG_UNKNOWN", `unknown option -${spelling}${suggestion(spelling, names)}`);
 		}
+
 		const spec = specs[name] as FlagSpec;
 		let text = match[2] ?? spec.alone;
 		if (text === undefined) {
@@ -96,15 +104,17 @@ export function parseFlags<const Specs extends FlagSpecs>(
 				position++;
 			}
 		}
+
 		inOrder.push({ name, text, ...(spelling === name ? {} : { alias: spelling }) });
 		const value = parseValue(spec, spelling, text);
 		if (spec.kind === "list") values[name] = [...((values[name] as string[] | undefined) ?? []), value];
 		else values[name] = value;
 	}
+
 	return { values: values as ParsedFlags<Specs>["values"], inOrder, rest: [...passed, ...args.slice(position)], help };
 }
 
-/** Reads a boolean in the forms that Go's `strconv.ParseBool` accepts; returns undefined for anything else. */
+/** Parses a boolean in the forms that Go's `strconv.ParseBool` accepts. Returns undefined for anything else. */
 export function parseBool(text: string): boolean | undefined {
 	if (/^(?:1|t|T|true|TRUE|True)$/.test(text)) return true;
 	if (/^(?:0|f|F|false|FALSE|False)$/.test(text)) return false;
@@ -142,15 +152,17 @@ function suggestion(unknown: string, names: ReadonlyMap<string, string>): string
 	return best === undefined ? "" : ` (did you mean -${best}?)`;
 }
 
-/** Returns the options for a help text, in two columns and in the order of `specs`. */
+/** Formats the options for a help text, in two columns and in the order of `specs`. */
 export function flagsHelp(specs: FlagSpecs): string {
 	const rows = Object.entries(specs)
 		.filter(([, spec]) => spec.hidden !== true)
 		.map(([name, spec]) => {
-			const value =
-				spec.kind === "bool" ? "" : ` <${spec.placeholder ?? (spec.kind === "list" ? "value" : spec.kind)}>`;
-			return [`  -${name}${spec.alone === undefined ? value : `[=${spec.placeholder}]`}`, spec.usage] as const;
+			const placeholder = spec.placeholder ?? (spec.kind === "list" ? "value" : spec.kind);
+			const value = spec.kind === "bool" ? "" : ` <${placeholder}>`;
+			const suffix = spec.alone === undefined ? value : `[=${spec.placeholder}]`;
+			return [`  -${name}${suffix}`, spec.usage] as const;
 		});
+
 	const width = Math.min(34, Math.max(...rows.map(([left]) => left.length)));
 	return rows
 		.map(([left, usage]) =>

@@ -4,7 +4,10 @@ import type { FlagSpecs } from "./flags.ts";
 const goTransportOption =
 	/-transport-(?:dial-keep-alive|max-idle-conns|tls-handshake-timeout)|^consul-transport-max-conns/;
 
-/** Returns a warning for each given option that is outdated or has no effect. It omits values, which can be secret. */
+/**
+ * Returns a warning for each given option that is deprecated or has no effect. The warnings omit values, which can be
+ * secret.
+ */
 export function ignoredOptions(
 	given: readonly { readonly name: string; readonly text: string; readonly alias?: string }[],
 	specs: FlagSpecs,
@@ -12,7 +15,7 @@ export function ignoredOptions(
 	const lastTexts = new Map(given.map(({ name, text }) => [name, text]));
 
 	const warnings = given.flatMap(({ name, text, alias }) => {
-		if (alias === "consul") return `option -${alias} is deprecated; write -${name}`;
+		if (alias === "consul") return `option -${alias} is deprecated; use -${name}`;
 
 		const spec = specs[name];
 		if (goTransportOption.test(name) || spec?.usage === noEffect)
@@ -21,11 +24,12 @@ export function ignoredOptions(
 		// Other options are often repeated on purpose, to override the defaults of a script.
 		const namesAction = name === "exec" || name === "file" || name === "on-change";
 		return namesAction && lastTexts.get(name) !== text
-			? `option -${name} is repeated, and only the last one has an effect`
+			? `option -${name} was given more than once; only the last value is used`
 			: [];
 	});
+
 	return [...new Set(warnings)];
 }
 
-/** The help text of an option that is only accepted. */
+/** The help text of an option that is accepted but ignored. */
 export const noEffect = "Accepted for compatibility; has no effect";

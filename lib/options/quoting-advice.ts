@@ -1,7 +1,10 @@
 import { DiscoError } from "../errors.ts";
 import type { FlagSpecs } from "./flags.ts";
 
-/** Extends an error of the command line if a command has lost its arguments because it has no quotes, as in `-exec nginx -s reload`. */
+/**
+ * Adds a hint to a command-line error if it looks as if an unquoted command lost its arguments, as in
+ * `-exec nginx -s reload`.
+ */
 export function withQuotingAdvice(error: unknown, args: readonly string[], specs: FlagSpecs): unknown {
 	if (!(error instanceof DiscoError)) return error;
 

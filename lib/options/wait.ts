@@ -1,16 +1,17 @@
 import { tryParseDurationMs } from "../duration.ts";
 
-/** How long to wait until no more changes come: at least `minMs` after each change, at most `maxMs` in total. */
+/** How long to wait for changes to settle: at least `minMs` after each change, and at most `maxMs` in total. */
 export interface WaitRange {
 	readonly minMs: number;
 	readonly maxMs: number;
 }
 
-/** Reads `MIN` or `MIN:MAX`, such as `5s:20s`; the default of MAX is 4 times MIN. Returns undefined for anything else. */
+/** Parses `MIN` or `MIN:MAX`, such as `5s:20s`. MAX defaults to 4 times MIN. Returns undefined for anything else. */
 export function tryParseWait(text: string): WaitRange | undefined {
 	const [minText = "", maxText, more] = text.split(":");
 	const minMs = tryParseDurationMs(minText.trim());
 	if (minMs === undefined || minMs < 0 || more !== undefined) return undefined;
+
 	const maxMs = maxText === undefined ? 4 * minMs : tryParseDurationMs(maxText.trim());
 	return maxMs === undefined || maxMs < minMs ? undefined : { minMs, maxMs };
 }

@@ -3,12 +3,12 @@ import type { Clock } from "../env/index.ts";
 import { errorCode } from "../errors.ts";
 
 /**
- * The result of a command. It is `unknown` if the command was killed or the tool was stopped meanwhile, because a
- * service manager finishes a restart even then.
+ * The result of a command. It is `unknown` if the command was killed or the tool was stopped while it ran, because a
+ * service manager would still complete a restart that the command had requested.
  */
 export type CommandOutcome = "applied" | "failed" | "unknown";
 
-/** Stores how many of a change's limited attempts are used, so that a restart of the tool does not grant new ones. */
+/** Stores how many attempts a change has used, so that restarting the tool does not reset the limit. */
 export interface AttemptRecord {
 	read(): number;
 	write(used: number): Promise<void>;
@@ -22,10 +22,10 @@ export interface AttemptSettings {
 }
 
 const pauses = { firstMs: 1_000, maxMs: 60_000 };
-/** A failed command is retried until this time after its first failure. */
+/** How long a failed command is retried, counted from its first failure. */
 const retryPeriodMs = 600_000;
 
-/** Returns the outcome of a command that has thrown this error, while the tool continues to run. */
+/** Returns the outcome of a command that threw this error while the tool kept running. */
 export function outcomeOfError(error: unknown): "failed" | "unknown" {
 	const code = errorCode(error);
 	return code === "COMMAND_TIMEOUT" || code === "COMMAND_INTERRUPTED" ? "unknown" : "failed";
@@ -39,7 +39,9 @@ export class CommandAttempts {
 	readonly #settings: AttemptSettings;
 	readonly #backoff = new Backoff(pauses);
 	#firstFailureMs: number | undefined;
-	/** The number of attempts from the first unknown outcome on. Without retries, every attempt counts. */
+	/**
+	 * The number of attempts since the first unknown outcome, including that one. Without retries, every attempt counts.
+	 */
 	#used: number;
 
 	constructor(settings: AttemptSettings) {
@@ -52,12 +54,14 @@ export class CommandAttempts {
 		return this.#used >= (this.#settings.retries ? 2 : 1);
 	}
 
-	/** Records an attempt as unknown before it starts, because the tool may not live to see its end. */
+	/** Records an attempt as unknown before it starts, because the tool may be killed before the attempt finishes. */
 	async begin(): Promise<void> {
 		await this.#settings.record?.write(this.#used + 1);
 	}
 
-	/** Records an attempt that has not succeeded. Returns the pause before the next one, or undefined after the last. */
+	/**
+	 * Records an unsuccessful attempt. Returns the delay before the next attempt, or undefined if this was the last one.
+	 */
 	async end(outcome: "failed" | "unknown"): Promise<number | undefined> {
 		const { clock, retries, record } = this.#settings;
 
@@ -70,7 +74,7 @@ export class CommandAttempts {
 	}
 }
 
-/** Explains why a command does not run at the start of a tool. `mark` is the path of the record. */
+/** Explains why a command is not run when the tool starts. `mark` is the path of the attempt record. */
 export function exhaustedText(mark: string): string {
-	return `its attempts for this change are used up, and it may not have worked; run it yourself and delete ${mark}, or wait for the next change`;
+	return `its attempts for this change are used up, and it may not have succeeded; run it yourself and delete ${mark}, or wait for the next change`;
 }

@@ -1,22 +1,28 @@
-/** A program to run: a text, which is run by a shell if it contains spaces, or a list of words that is executed directly. */
+/**
+ * A program to run: either a string, which is run by a shell if it contains spaces, or an argument list, which is
+ * executed directly.
+ */
 export type Command = { readonly text: string } | { readonly argv: readonly string[] };
 
 /** How to start a command: with or without a shell. */
 export interface Invocation {
 	readonly file: string;
 	readonly args: readonly string[];
-	/** Run with `sh -c`, in a separate process group, so that the whole group can be ended. */
+	/** Whether it runs with `sh -c`, in a separate process group so that the whole group can be stopped. */
 	readonly shell: boolean;
-	/** The program that it starts first; empty if a command line does not begin with a plain word. */
+	/** The first program that the command starts, or empty if the command line does not begin with a plain word. */
 	readonly program: string;
-	/** The command as messages show it: without its arguments and variables, because these can be secret. */
+	/** The command as it appears in messages, without its arguments and variables, which can be secret. */
 	readonly shown: string;
 }
 
 /** Matches the first word of a command line after `exec` and assignments such as `PASSWORD='a b'`. */
 const firstProgram = /^(?:exec\s+|\w+=(?:'[^']*'|"[^"\\`(]*"|[^\s'"\\`(])*\s+)*([\w./+-]+)(?=[\s;&|]|$)/;
 
-/** Returns how to start a command. A text with spaces is run by a shell; a single word or a list is executed directly. */
+/**
+ * Determines how to start a command. A string with spaces is run by a shell; a single word or a list is executed
+ * directly.
+ */
 export function invocationOf(command: Command): Invocation {
 	if ("argv" in command) {
 		const [file = "", ...args] = command.argv;

@@ -6,8 +6,8 @@ import { catches, hasProcessTable, listProcesses, readProcess } from "./process-
 const pollMs = 50;
 
 /**
- * As process 1, passes a stop signal on to the daemons that commands have started, and waits for their end. Otherwise
- * the kernel would kill them together with us, in the middle of their requests.
+ * When running as process 1, forwards a stop signal to the daemons that commands have started, and waits for them to
+ * exit. Otherwise the kernel would kill them in the middle of their requests as soon as we exit.
  */
 export async function stopDaemons(signal: NodeJS.Signals, timeoutMs: number, clock: Clock): Promise<void> {
 	if (!isProcessOne() || !hasProcessTable()) return;

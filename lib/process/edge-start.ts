@@ -1,27 +1,33 @@
-/** Process 1 of disco-edge and the programs that it starts share these names (docs/internals/handover.md). */
+/**
+ * Names and messages shared by process 1 of disco-edge and the programs that it starts (docs/internals/handover.md).
+ */
 
 import type { LocalContainers } from "../catalog/container-instances.ts";
 
 export const edgeStartVariable = "DISCO_EDGE_START";
 
 /**
- * `fresh`: nothing serves this machine. `resume`: an HAProxy still serves, and its programs have just stopped. `upgrade`: the same, and another
- * container continues if this one fails.
+ * - `fresh`: nothing is serving on this machine yet.
+ * - `resume`: an HAProxy is still serving, but the programs that managed it have just stopped.
+ * - `upgrade`: like `resume`, but another container takes over if this one fails.
  */
 export type EdgeStart = "fresh" | "resume" | "upgrade";
 
-/** Returns undefined outside of disco-edge. */
+/** Returns how disco-edge was started, or undefined outside of disco-edge. */
 export function edgeStartOf(env: Readonly<Record<string, string | undefined>>): EdgeStart | undefined {
 	return (["fresh", "resume", "upgrade"] as const).find((start) => start === env[edgeStartVariable]);
 }
 
-/** With this variable, the agent does not print its banner. With `single`, it also leaves out how other machines join. */
+/**
+ * If this variable is set, the agent does not print its banner. If it is `single`, the instructions for joining other
+ * machines are omitted too.
+ */
 export const edgeQuietVariable = "DISCO_EDGE_QUIET";
 
-/** With this variable, the balancer gets the containers of its machine from its parent. */
+/** If this variable is set, the balancer receives the list of local containers from its parent process. */
 export const edgeContainersVariable = "DISCO_EDGE_CONTAINERS";
 
-/** The file in the agent's data directory in which it leaves the statuses of its checks for the next agent. */
+/** The file in the data directory where an agent saves its check statuses for the agent that replaces it. */
 export const handedChecksFile = "handed-checks.json";
 
 export interface HaproxyCommand {
@@ -31,22 +37,24 @@ export interface HaproxyCommand {
 
 export type ToBalancer =
 	| { readonly kind: "containers"; readonly containers: LocalContainers }
-	/** The new HAProxy listens, and no other one does. */
+	/** The new HAProxy is now the only one that is listening. */
 	| { readonly kind: "haproxy-started" }
-	/** After `release` another balancer follows, and after `stop` none does. */
+	/** With `release`, another balancer takes over. With `stop`, there is no successor. */
 	| { readonly kind: "exit"; readonly reason: "release" | "stop" };
 
 export type FromBalancer =
 	| { readonly kind: "next-containers" }
 	| { readonly kind: "start-haproxy"; readonly command: HaproxyCommand; readonly ports: string }
-	/** Has a line for each route that is new or has another certificate. The first message may have none. */
+	/**
+	 * Contains one line for each route that is new or whose certificate has changed. The first message may have no lines.
+	 */
 	| { readonly kind: "routes"; readonly lines: readonly string[] };
 
 export function sendToParent(message: FromBalancer): void {
 	process.send?.(message);
 }
 
-/** Resolves with the next message of a kind, or with undefined when the signal is aborted. */
+/** Resolves with the parent's next message of the given kind, or with undefined if the signal is aborted. */
 export function messageFromParent<Kind extends ToBalancer["kind"]>(
 	kind: Kind,
 	signal: AbortSignal,

@@ -1,14 +1,17 @@
 import { type GlobDialect, globExpression } from "../text/glob.ts";
 
-/** Which variables a child process gets. */
+/** Controls which environment variables are passed to a child process. */
 export interface EnvironmentFilter {
 	/** Pass only the variables in `custom`. */
 	readonly pristine: boolean;
-	/** Variables as `NAME=VALUE`, which are not expanded. The lists do not affect them, and they override all others. */
+	/**
+	 * Variables in the form `NAME=VALUE`, which are not expanded. They bypass `allow` and `deny`, and override all other
+	 * variables.
+	 */
 	readonly custom: readonly string[];
-	/** Globs of names; if there are any, only matching variables are passed. */
+	/** Glob patterns for names. If any are given, only matching variables are passed. */
 	readonly allow: readonly string[];
-	/** Globs of names that are never passed, even if `allow` contains them. */
+	/** Glob patterns for names that are never passed, even if `allow` matches them. */
 	readonly deny: readonly string[];
 }
 
@@ -17,23 +20,29 @@ export const everyVariable: EnvironmentFilter = { pristine: false, custom: [], a
 
 type Entries<Value> = Iterable<readonly [name: string, value: Value]>;
 
-/** Returns a child's variables: those in `variables` that pass the filter, then those in `added`, then the filter's own. */
+/**
+ * Builds a child's environment from the `variables` that pass the filter, then `added`, then the filter's `custom`
+ * variables. Later values win.
+ */
 export function childEnvironment<Value>(options: {
 	readonly variables: Entries<Value>;
-	/** Variables that the lists and `pristine` do not affect. */
+	/** Variables that bypass `allow`, `deny` and `pristine`. */
 	readonly added?: Entries<Value>;
 	readonly filter: EnvironmentFilter;
 	readonly globs: GlobDialect;
 }): Map<string, Value | string> {
 	const { variables, added = [], filter, globs } = options;
 	const keep = nameFilter(filter, globs);
+
 	const result = new Map<string, Value | string>();
 	for (const [name, value] of variables) if (keep(name)) result.set(name, value);
 	for (const [name, value] of added) result.set(name, value);
+
 	for (const custom of filter.custom) {
 		const equals = custom.indexOf("=");
 		result.set(equals < 0 ? custom : custom.slice(0, equals), equals < 0 ? "" : custom.slice(equals + 1));
 	}
+
 	return result;
 }
 

@@ -3,8 +3,10 @@ import { closeSync, constants, openSync } from "node:fs";
 import { utilityVariables } from "../routes/secret-variables.ts";
 
 /**
- * Takes the system's lock on a file or folder, and returns the descriptor that holds it. Returns undefined if this system has no program `flock`
- * or the file system has no locks. Node itself cannot lock files, but the lock that a child takes on an inherited descriptor stays after its end.
+ * Takes an OS lock on a file or directory, and returns the descriptor that holds it, or "taken" if the lock is already
+ * held. Returns undefined if the `flock` program is missing or the file system does not support locks.
+ *
+ * Node cannot lock files itself, but a lock that a child takes on an inherited descriptor outlives the child.
  */
 export async function tryFlock(path: string): Promise<number | "taken" | undefined> {
 	const descriptor = openSync(path, constants.O_RDONLY);
@@ -12,6 +14,7 @@ export async function tryFlock(path: string): Promise<number | "taken" | undefin
 		env: utilityVariables(),
 		stdio: ["ignore", "ignore", "pipe", descriptor],
 	});
+
 	let problem = "";
 	child.stderr?.on("data", (chunk: Buffer) => {
 		problem += chunk.toString();
@@ -21,7 +24,9 @@ export async function tryFlock(path: string): Promise<number | "taken" | undefin
 		child.once("close", resolve);
 	});
 	if (exitCode === 0) return descriptor;
+
 	closeSync(descriptor);
-	// If the lock is taken, the program prints nothing. BusyBox also ends with 1 if the file system has no locks.
+	// If the lock is taken, `flock` prints nothing. That matters because BusyBox also exits with 1 if the file system
+	// does not support locks.
 	return exitCode === 1 && problem === "" ? "taken" : undefined;
 }

@@ -2,29 +2,30 @@ import type { Clock } from "../env/index.ts";
 import { hasProcessTable, listProcesses } from "./process-table.ts";
 
 /**
- * How often to check whether a group still has processes. The system reports only the end of child processes, not of others in
- * the group.
+ * How often to check whether a group still has processes. The OS reports only the exit of our own children, not that of
+ * other group members.
  */
 const pollMs = 20;
 
-/** Sends a signal to a process. Does nothing if it has ended. */
+/** Sends a signal to a process. Does nothing if it has already exited. */
 export function signalProcess(pid: number, signal: NodeJS.Signals): void {
 	try {
 		process.kill(pid, signal);
 	} catch {
-		// The process has ended.
+		// The process has already exited.
 	}
 }
 
-/** Sends a signal to every process of the group. Does nothing if the group has ended. */
+/** Sends a signal to every process in the group. Does nothing if all of them have exited. */
 export function signalGroup(leader: number, signal: NodeJS.Signals): void {
 	// Windows has no process groups.
 	signalProcess(process.platform === "win32" ? leader : -leader, signal);
 }
 
-/** Resolves when no process of the group is running; after `timeoutMs` the remaining ones are killed. */
+/** Resolves once no process in the group is running. Any that remain after `timeoutMs` are killed. */
 export function groupEnded(leader: number, timeoutMs: number, clock: Clock): Promise<void> {
 	const deadlineMs = clock.monotonicMs() + timeoutMs;
+
 	return new Promise((resolve) => {
 		const look = () => {
 			if (!groupRuns(leader)) resolve();
@@ -39,8 +40,8 @@ export function groupEnded(leader: number, timeoutMs: number, clock: Clock): Pro
 }
 
 /**
- * Returns whether a process of the group is still running. Zombies do not count, because in a container without an init process
- * they remain until the container ends.
+ * Returns whether a process of the group is still running. Zombies do not count, because in a container without an init
+ * process they remain until the container stops.
  */
 export function groupRuns(leader: number): boolean {
 	try {

@@ -13,7 +13,10 @@ export function totalBytes(strings: readonly string[]): number {
 	return strings.reduce((sum, text) => sum + Buffer.byteLength(text) + 1 + pointerBytes, 0);
 }
 
-/** Returns the limit for all arguments and variables of a new program. On Linux, that is a quarter of the stack's size. */
+/**
+ * Returns the combined size limit for the arguments and variables of a new program. On Linux, it is a quarter of the
+ * stack size.
+ */
 export function totalBytesMax(): number {
 	if (process.platform === "darwin") return macosTotalBytesMax;
 	if (process.platform !== "linux") return Number.POSITIVE_INFINITY;

@@ -4,8 +4,8 @@ import { hasProcessTable, ignores, processFile, processLink, readProcess } from 
 let isDetected: boolean | undefined;
 
 /**
- * Returns whether this process was started with `nohup`, so that it and its children must survive the terminal. Node
- * resets the ignored SIGHUP before any of our code runs, so only the other traces of `nohup` are left.
+ * Returns whether this process was started with `nohup`, in which case it and its children must outlive the terminal.
+ * Node resets the ignored SIGHUP before any of our code runs, so we have to look for other traces of `nohup`.
  */
 export function isUnderNohup(): boolean {
 	isDetected ??= wasStartedByNohup() || (hasProcessTable() && (parentIgnoresHangup() || hasUnreadableInput()));

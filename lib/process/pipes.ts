@@ -6,38 +6,47 @@ import { isMainThread } from "node:worker_threads";
 
 /** A pipe between this process and a child. */
 export interface Pipe {
-	/** The descriptor for the child. The caller closes it when the child was started. */
+	/** The child's descriptor. The caller closes it once the child has started. */
 	readonly childEnd: number;
 	readonly ownEnd: Socket;
 }
 
-/** Number of pipes that one shell creates, because starting it costs as much as starting a script. */
+/**
+ * Pipes are created in batches of this size, because starting the shell that creates them costs as much as starting a
+ * script.
+ */
 const pipesPerShell = 32;
 const shellMsMax = 5_000;
-/** The time without another attempt after the shell has failed. */
+/** How long to wait after the shell has failed before trying again. */
 const failurePauseMs = 60_000;
 
-/** Each command of the pipeline prints its process ID, and keeps the pipe on its input open as descriptor 5 until the shell's own input ends. */
+/**
+ * Each command in the pipeline prints its process ID and keeps its input pipe open as descriptor 5 until the shell's
+ * own input is closed.
+ */
 const script = `hold() { exec 5<&0; read -r pid rest </proc/self/stat; echo "$pid" >&4; read -r end <&3; }
 exec 3<&0 4>&1
 : ${"| hold ".repeat(pipesPerShell)}`;
 
-/** Descriptors for reading of the pipes that were not used yet. */
+/** The read descriptors of the pipes that have not been used yet. */
 const unused: number[] = [];
 let creating: Promise<void> | undefined;
 let failedAtMs = Number.NEGATIVE_INFINITY;
 
 /**
- * Returns a real pipe for a child's input or output. Node only creates sockets, which Linux does not let a script open as `/dev/stdin`,
- * `/dev/stdout` or `/dev/stderr`. So a shell creates the pipes, and we open them in `/proc`. Named pipes are no alternative: they need a
- * writable folder, and opening one blocks after its writer has closed it.
+ * Returns a real pipe for a child's input or output. Node only creates sockets, and Linux does not let a script open
+ * those as `/dev/stdin`, `/dev/stdout` or `/dev/stderr`. So a shell creates the pipes, and we open them through
+ * `/proc`. Named pipes would not work: they need a writable directory, and opening one blocks once its writer has
+ * closed it.
  *
- * Returns undefined on other systems, which can open sockets in this way, and without a shell, `/proc` or free descriptors. The caller then
- * uses Node's sockets.
+ * Returns undefined on other systems, where sockets can be opened that way, and if no shell, `/proc` or free descriptor
+ * is available. The caller then falls back to Node's sockets.
  */
 export async function openPipe(use: "input" | "output"): Promise<Pipe | undefined> {
-	// A worker thread closes all descriptors that it has opened when it ends, also if a socket has closed them and their numbers are used again.
+	// When a worker thread exits, it closes every descriptor that it opened, even one that a socket has already closed
+	// and whose number has been reused.
 	if (process.platform !== "linux" || !isMainThread) return undefined;
+
 	while (unused.length === 0 && performance.now() - failedAtMs > failurePauseMs) {
 		creating ??= createPipes()
 			.catch(() => {
@@ -48,16 +57,19 @@ export async function openPipe(use: "input" | "output"): Promise<Pipe | undefine
 			});
 		await creating;
 	}
+
 	const reading = unused.pop();
 	if (reading === undefined) return undefined;
+
 	let writing: number;
 	try {
 		writing = openSync(`/proc/self/fd/${reading}`, constants.O_WRONLY);
 	} catch {
-		// No descriptor is free. The start of the child reports this.
+		// We have run out of descriptors. Spawning the child will report that.
 		closeSync(reading);
 		return undefined;
 	}
+
 	const isInput = use === "input";
 	const ownEnd = new Socket({ fd: isInput ? writing : reading, readable: !isInput, writable: isInput });
 	return { childEnd: isInput ? reading : writing, ownEnd };
@@ -68,6 +80,7 @@ async function createPipes(): Promise<void> {
 	const closed = new Promise((resolve) => shell.on("close", resolve).on("error", resolve));
 	shell.stdin.on("error", () => {});
 	const timer = setTimeout(() => shell.stdin.destroy(), shellMsMax);
+
 	const opened: number[] = [];
 	try {
 		for await (const pid of createInterface({ input: shell.stdout })) {
@@ -76,7 +89,7 @@ async function createPipes(): Promise<void> {
 			if (!fstatSync(descriptor).isFIFO()) throw new Error("the shell's pipelines do not use pipes");
 			if (opened.length === pipesPerShell) break;
 		}
-		if (opened.length === 0) throw new Error("the shell has created no pipe");
+		if (opened.length === 0) throw new Error("the shell did not create any pipes");
 	} catch (error) {
 		for (const descriptor of opened) closeSync(descriptor);
 		throw error;
@@ -84,8 +97,9 @@ async function createPipes(): Promise<void> {
 		clearTimeout(timer);
 		shell.stdin.destroy();
 		shell.stdout.resume();
-		// A pipe would not end while the shell has it open.
+		// A pipe cannot reach EOF while the shell still has it open.
 		await closed;
 	}
+
 	unused.push(...opened);
 }

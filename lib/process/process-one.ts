@@ -1,19 +1,19 @@
 import { existsSync } from "node:fs";
 import { processFile } from "./process-table.ts";
 
-/** The variable which says that a shell above this program is process 1. */
+/** The environment variable that tells this program that its parent, process 1, is our reaper shell. */
 export const reaperMark = "DISCO_ENV_REAPER";
 
-/** The warning of a program that is still process 1 after `becomeReaper`. */
+/** The warning to log if the program is still process 1 after `becomeReaper`. */
 export const zombieWarning =
-	"orphaned processes in this container are not removed when they end; start the container with docker run --init, or use Node 22.15 or newer and an image with a shell";
+	"orphaned processes in this container are not reaped when they exit; start the container with docker run --init, or use Node 22.15 or newer and an image with a shell";
 
 /**
- * Returns a script with the duties of process 1. It collects every process that has ended, including adopted ones (a
- * shell's `wait` does that), passes signals on, and ends with the program's exit code. `wait` returns early when a signal
- * arrives.
+ * Returns a shell script that performs the duties of process 1. It reaps every process that has exited, including
+ * adopted ones (a shell's `wait` does that), forwards signals, and exits with the program's exit code. It calls `wait`
+ * in a loop, because `wait` returns early when a signal arrives.
  *
- * In a terminal, the program receives Ctrl-C directly, so the script passes SIGINT on only with `repeatsInterrupt`.
+ * In a terminal, the program receives Ctrl-C directly, so the script forwards SIGINT only if `repeatsInterrupt` is set.
  */
 export function reaperScript(repeatsInterrupt: boolean): string {
 	return `
@@ -30,15 +30,15 @@ exit "$code"
 `;
 }
 
-/** Exists in Node 22.15 and later. Replaces this process with another program. */
+/** Replaces this process with another program. Available in Node 22.15 and later. */
 type Execve = (file: string, args: readonly string[], env: Readonly<Record<string, string | undefined>>) => never;
 
 const shell = "/bin/sh";
 let isBelowReaper = false;
 
 /**
- * As process 1 of a container, replaces itself with a shell that runs this program again and collects ended processes.
- * Returns if this is not process 1, or if that is not possible (an older Node, or no shell).
+ * If this is process 1 of a container, replaces it with a shell that runs this program again and reaps exited
+ * processes. Returns only if this is not process 1, or if it cannot be replaced (an older Node, or no shell).
  */
 export function becomeReaper(name: string, { repeatsInterrupt }: { readonly repeatsInterrupt: boolean }): void {
 	if (process.env[reaperMark] !== undefined) {
@@ -60,20 +60,24 @@ export function isProcessOne(): boolean {
 	return process.pid === 1 || isBelowReaper;
 }
 
-/** Returns whether this program is a container's main process, also below the init of `docker run --init`. */
+/**
+ * Returns whether this program is a container's main process, either directly or under the init of `docker run --init`.
+ */
 export function isMainProcess(): boolean {
 	if (isProcessOne()) return true;
 
-	// An init for containers has the command as its arguments, after `--`.
+	// A container init receives the command as its arguments, after `--`.
 	return process.ppid === 1 && processFile(1, "cmdline").split("\0")[1] === "--";
 }
 
-/** Returns the signals with which the images of nginx and HAProxy are stopped, if this is a container's main process. */
+/** Returns the stop signals of the nginx and HAProxy images, if this is a container's main process. */
 export function imageStopSignals(): readonly NodeJS.Signals[] {
 	return isMainProcess() ? ["SIGQUIT", "SIGUSR1"] : [];
 }
 
-/** Copies the variables from process 1 that the shell has dropped, because their names are not valid in a shell. */
+/**
+ * Restores, from process 1, the variables that the shell dropped because their names are not valid shell identifiers.
+ */
 function restoreVariables(): void {
 	const entries = Buffer.from(processFile(1, "environ"), "latin1").toString("utf8").split("\0");
 

@@ -10,7 +10,7 @@ export interface ProcessInfo {
 	readonly group: number;
 	/** The start time, in clock ticks since boot. */
 	readonly startTicks: number;
-	/** False for a zombie. In a container without an init process, zombies remain until the container ends. */
+	/** False for a zombie. In a container without an init process, zombies remain until the container stops. */
 	readonly isAlive: boolean;
 	/** The name of the program, which its workers share. */
 	readonly name: string;
@@ -24,7 +24,7 @@ export function hasProcessTable(): boolean {
 	return processFile("self", "stat").startsWith(`${process.pid} `);
 }
 
-/** Returns all living processes. Needs `hasProcessTable`. */
+/** Returns all live processes. Requires `hasProcessTable()` to be true. */
 export function listProcesses(): readonly ProcessInfo[] {
 	const pids = readdirSync("/proc").filter((name) => /^\d+$/.test(name));
 	return pids.flatMap((pid) => readProcess(Number(pid)) ?? []).filter(({ isAlive }) => isAlive);
@@ -35,7 +35,7 @@ export function readProcess(pid: number): ProcessInfo | undefined {
 	const stat = processFile(pid, "stat");
 	if (stat === "") return undefined;
 
-	// The second field is the name in parentheses, which can contain any character. The numbers are those of proc(5).
+	// The second field is the name in parentheses, which can contain any character. Field numbers follow proc(5).
 	const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 	const field = (number: number) => Number(fields[number - 3]);
 	const isZombie = fields[0] === "Z" || fields[0] === "X";
@@ -47,7 +47,7 @@ export function readProcess(pid: number): ProcessInfo | undefined {
 		parent: field(4),
 		group: field(5),
 		startTicks: field(22),
-		// Ports stay open until the last thread has ended.
+		// Ports stay open until the last thread has exited.
 		isAlive: !isZombie || hasOtherThreads,
 		name: stat.slice(stat.indexOf("(") + 1, stat.lastIndexOf(")")),
 		blockedMask: field(32),
@@ -72,7 +72,7 @@ function signalBit(signal: NodeJS.Signals): number {
 	return 1 << (constants.signals[signal] - 1);
 }
 
-/** Returns the content of `/proc/PID/NAME`, or an empty string if the process has ended. */
+/** Returns the content of `/proc/PID/NAME`, or an empty string if the process has exited. */
 export function processFile(pid: number | "self", name: string): string {
 	try {
 		return readFileSync(`/proc/${pid}/${name}`, "latin1");

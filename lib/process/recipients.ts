@@ -1,7 +1,8 @@
 /**
- * Chooses the processes of a tree that get a signal. A server manages its own workers, so these must not get it from us.
- * Wrappers around the server, such as `flock` and `su`, have no handler for the signal, which `/proc` shows. Only those
- * that catch signals without passing them on reliably have to be known by name: shells, package managers and runners.
+ * Chooses which processes in a tree receive a signal. A server manages its own workers, so we must not signal those.
+ * Most wrappers around a server, such as `flock` and `su`, can be recognized in `/proc`, because they have no handler
+ * for the signal. Only wrappers that catch signals without reliably forwarding them must be recognized by name: shells,
+ * package managers and runners.
  */
 import { basename } from "node:path";
 import { blocks, catches, ignores, type ProcessInfo, processFile } from "./process-table.ts";
@@ -11,7 +12,7 @@ type Tree = readonly ProcessInfo[];
 const shellName = /^(?:a|ba|da|k|mk|z)?sh$/;
 /** Programs that wait for their child after SIGINT, because they expect the terminal to signal it. */
 const runnerName = /^(?:make|go|time)$/;
-/** Programs that kill their child two seconds after they have got a signal to end. */
+/** Programs that kill their child two seconds after they receive a termination signal. */
 const impatientName = /^(?:su|runuser)$/;
 const packageManagerName = /^(?:npm|npx|pnpm|yarn)(?:-cli)?(?:\.c?js)?$/;
 
@@ -30,18 +31,21 @@ export function isWrapper(member: ProcessInfo): boolean {
 	return kindOf(member) !== "program";
 }
 
-/** Returns whether a wrapper must not get a signal to end, because it would not let its program finish. */
+/** Returns whether a wrapper must not receive a termination signal, because it would not let its program finish. */
 export function isImpatient(member: ProcessInfo, tree: Tree): boolean {
 	return impatientName.test(member.name) && childrenOf(member, tree).length > 0;
 }
 
-/** Returns whether a wrapper can be suspended unnoticed. `su` and `sudo` would stop, too, and never continue. */
+/**
+ * Returns whether a wrapper can be suspended without its parent noticing. A parent such as `su` or `sudo` would suspend
+ * itself too, and never resume.
+ */
 export function maySuspend(member: ProcessInfo, tree: Tree): boolean {
 	const parent = tree.find(({ pid }) => pid === member.parent);
 	return isWrapper(member) && (parent === undefined || (isWrapper(parent) && !impatientName.test(parent.name)));
 }
 
-/** Returns whether a script evidently has a `trap` for the signal. */
+/** Returns whether a shell script appears to have a `trap` for the signal. */
 function hasTrap(shell: ProcessInfo, signal: NodeJS.Signals): boolean {
 	// With a trap for EXIT, bash catches every fatal signal, and then dies from it.
 	if (catches(shell, "SIGXCPU")) return false;
@@ -59,7 +63,10 @@ function isDeaf(member: ProcessInfo, signal: NodeJS.Signals): boolean {
 	return !catches(member, signal) && (blocks(member, signal) || ignores(member, signal));
 }
 
-/** Returns the children of a program that has no handler, without the workers of a server that is busy with a reload. */
+/**
+ * Returns the children of a program that has no handler for the signal. If it is a server in the middle of a reload,
+ * its workers are excluded.
+ */
 function wrappedBy(member: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const children = childrenOf(member, tree);
 	return isDeaf(member, signal) ? children.filter(({ name }) => name !== member.name) : children;
@@ -71,10 +78,14 @@ export function rootsOf(tree: Tree): Tree {
 	return tree.filter(({ parent }) => !pids.has(parent));
 }
 
-/** Returns the wrappers and the programs directly below them. A script with a trap stops its programs itself. */
+/**
+ * Returns the processes that should receive a stop signal: the wrappers and the programs directly below them. A script
+ * with a trap stops its own programs.
+ */
 export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const kind = kindOf(root);
 	if (kind === "shell" && hasTrap(root, signal)) return [root];
+
 	if (kind === "program") {
 		// If the signal kills a wrapper, its programs get the signal as orphans.
 		const wrapped = isDeaf(root, signal) ? wrappedBy(root, tree, signal) : [];
@@ -87,7 +98,10 @@ export function stopRecipients(root: ProcessInfo, tree: Tree, signal: NodeJS.Sig
 	return isImpatient(root, tree) ? below : [root, ...below];
 }
 
-/** Returns the programs that handle the signal, without the wrappers and log filters around them, which it would kill. */
+/**
+ * Returns the programs that handle a reload signal. Excludes the wrappers and log filters around them, which the signal
+ * would kill.
+ */
 export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.Signals): Tree {
 	const daemons = rootsOf(tree).filter((root) => root !== child);
 
@@ -109,7 +123,10 @@ export function reloadRecipients(child: ProcessInfo, tree: Tree, signal: NodeJS.
 	return programsOf(child);
 }
 
-/** Returns whether the process has a handler that the signal is meant for. A wrapper without one may still start its program. */
+/**
+ * Returns whether the process has a handler for the reload signal. A wrapper without one may still be about to start
+ * its program.
+ */
 export function handlesReload(member: ProcessInfo, signal: NodeJS.Signals): boolean {
 	const kind = kindOf(member);
 	return kind === "shell" ? hasTrap(member, signal) : kind === "program" && catches(member, signal);

@@ -12,15 +12,15 @@ describe("commands", () => {
 	])("%j", (command, wanted) => expect(invocationOf(command)).toMatchObject(wanted));
 
 	it.each([
-		[{ text: "exit 3" }, 'command "exit ..." ended with the non-zero status 3'],
+		[{ text: "exit 3" }, 'command "exit ..." exited with non-zero status 3'],
 		[{ text: "no-such-program-xyz" }, "no such program"],
-		[{ text: "kill -9 $$" }, "was ended by SIGKILL"],
+		[{ text: "kill -9 $$" }, "was killed by SIGKILL"],
 	])("%j fails", async (command, message) => {
 		await expect(runCommand(command, { environment, timeoutMs: 5_000 })).rejects.toThrow(message);
 	});
 
 	it("the time-out ends all processes that a command has started", async () => {
 		const run = runCommand({ text: "sleep 60; true" }, { environment, timeoutMs: 100 });
-		await expect(run).rejects.toThrow("did not end within its time limit of 100ms");
+		await expect(run).rejects.toThrow("did not finish within its time limit of 100ms");
 	});
 });

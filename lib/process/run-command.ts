@@ -6,14 +6,16 @@ import { signalGroup } from "./group.ts";
 import { openPipe, type Pipe } from "./pipes.ts";
 import { exitAdvice, startFailure } from "./start-failure.ts";
 
-/** Maximum length of the captured output in a message, which contains its end. */
+/** Error messages include at most this many characters from the end of the captured output. */
 const shownOutputLength = 600;
 const capturedLengthMax = 1_000_000;
 
 /**
- * Runs a command and waits for its end. It uses the program's own input and output, unless `capture` adds its output to the
- * error's message. Errors: `COMMAND_FAILED` (non-zero status), `COMMAND_INTERRUPTED` (by a signal), `COMMAND_UNKNOWN`
- * (it did not start), `COMMAND_TIMEOUT` (it was ended with SIGKILL).
+ * Runs a command and waits for it to exit. The command inherits our standard streams, unless `capture` is set, in which
+ * case its output is added to the error message.
+ *
+ * Errors: `COMMAND_FAILED` (non-zero status), `COMMAND_INTERRUPTED` (killed by a signal), `COMMAND_UNKNOWN` (failed to
+ * start), `COMMAND_TIMEOUT` (timed out and was killed with SIGKILL).
  */
 export async function runCommand(
 	command: Command,
@@ -26,20 +28,22 @@ export async function runCommand(
 	const invocation = invocationOf(command);
 	const { file, args, shown } = invocation;
 	const { execa } = await import("execa");
+
 	const pipe = options.capture === true ? await openPipe("output") : undefined;
 	const target = pipe?.childEnd ?? "pipe";
 	const child = execa(file, args, {
 		...(options.capture === true
-			? // The types of execa know only the descriptors up to 9.
+			? // execa's types only allow descriptors up to 9.
 				{ stdin: "ignore", stdout: target as "pipe", stderr: target as "pipe", all: true, maxBuffer: capturedLengthMax }
 			: { stdio: "inherit" }),
 		env: options.environment,
 		extendEnv: false,
 		reject: false,
-		// The command gets a separate process group, so that the time-out also ends the processes that the shell has started.
+		// Run the command in its own process group, so that a timeout also kills the processes that the shell has started.
 		detached: true,
 		cleanup: false,
 	});
+
 	let late = false;
 	const timer =
 		options.timeoutMs > 0
@@ -50,12 +54,13 @@ export async function runCommand(
 			: undefined;
 	const [result, piped] = await Promise.all([child, pipe && readToEnd(pipe)]);
 	clearTimeout(timer);
+
 	const output = options.capture === true ? endOf(piped ?? String(result.all ?? "")) : "";
 	if (late) {
 		const limit = formatDuration(options.timeoutMs);
 		throw new DiscoError(
 			"COMMAND_TIMEOUT",
-			`command "${shown}" did not end within its time limit of ${limit}${output}`,
+			`command "${shown}" did not finish within its time limit of ${limit}${output}`,
 		);
 	}
 	if (!result.failed) return;
@@ -65,12 +70,13 @@ export async function runCommand(
 		const advice = exitAdvice(invocation, result.exitCode, path);
 		throw new DiscoError(
 			"COMMAND_FAILED",
-			`command "${shown}" ended with the non-zero status ${result.exitCode}${output}${advice}`,
+			`command "${shown}" exited with non-zero status ${result.exitCode}${output}${advice}`,
 		);
 	}
 	if (result.signal !== undefined) {
-		throw new DiscoError("COMMAND_INTERRUPTED", `command "${shown}" was ended by ${result.signal}${output}`);
+		throw new DiscoError("COMMAND_INTERRUPTED", `command "${shown}" was killed by ${result.signal}${output}`);
 	}
+
 	const reason = startFailure(
 		file,
 		{ code: result.code, message: result.originalMessage ?? "cannot be started" },
@@ -79,7 +85,7 @@ export async function runCommand(
 	throw new DiscoError("COMMAND_UNKNOWN", `command "${shown}": ${reason}`);
 }
 
-/** Returns the end of what a started command writes to a pipe. */
+/** Reads a running command's pipe until it closes, and returns the last `capturedLengthMax` characters. */
 async function readToEnd({ childEnd, ownEnd }: Pipe): Promise<string> {
 	closeSync(childEnd);
 	let text = "";
@@ -87,7 +93,7 @@ async function readToEnd({ childEnd, ownEnd }: Pipe): Promise<string> {
 	return text;
 }
 
-/** Returns `: TEXT` on one line; an empty text if there is no output. */
+/** Formats the end of the output as `: TEXT` on a single line. Returns an empty string if there is no output. */
 function endOf(output: string): string {
 	const lines = output.split("\n").map((line) => line.trim());
 	const text = lines.filter((line) => line !== "").join(" | ");

@@ -1,6 +1,6 @@
 import { constants } from "node:os";
 
-/** Reads the name of a signal in any case, with or without `SIG`. Returns undefined if it is not a signal. */
+/** Parses a signal name, case-insensitively and with or without `SIG`. Returns undefined if there is no such signal. */
 export function tryParseSignal(text: string): NodeJS.Signals | undefined {
 	const upper = text.toUpperCase();
 	const name = upper.startsWith("SIG") ? upper : `SIG${upper}`;

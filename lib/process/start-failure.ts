@@ -7,11 +7,13 @@ const firstLineBytes = 256;
 /** Shells search these directories if `PATH` is not set. */
 const defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-/** Returns `; CAUSE AND REMEDY` if a usual mistake explains why a program cannot start, and otherwise an empty string. */
+/**
+ * Returns `; CAUSE AND REMEDY` if a common mistake explains why a program cannot start, and an empty string otherwise.
+ */
 export function startAdvice(program: string, path: string | undefined): string {
 	const file = candidatesFor(program, path).find(isFile);
 	if (file === undefined) {
-		return isFile(program) ? `; write ./${program}, because the current directory is not in PATH` : "";
+		return isFile(program) ? `; use ./${program}, because the current directory is not in PATH` : "";
 	}
 	if (!isAllowed(file, constants.X_OK)) return `; make it executable with chmod +x ${file}`;
 	return interpreterAdvice(file);
@@ -26,12 +28,15 @@ function interpreterAdvice(file: string): string {
 	return existsSync(interpreter) ? "" : `; the interpreter ${interpreter} in the first line of ${file} does not exist`;
 }
 
-/** Returns the same for an exit status with which a shell or `env` reports that it could not start a program. */
+/**
+ * Like `startAdvice`, but only for the exit statuses with which a shell or `env` reports that it could not start a
+ * program.
+ */
 export function exitAdvice({ program }: Invocation, status: number | null, path: string | undefined): string {
 	return status === 126 || status === 127 ? startAdvice(program, path) : "";
 }
 
-/** Returns why a program evidently cannot start, or undefined if nothing speaks against it. */
+/** Returns the reason why a program clearly cannot start, or undefined if there is no obvious problem. */
 export function startObstacle(program: string, path: string | undefined): string | undefined {
 	if (process.platform === "win32") return undefined;
 
@@ -45,8 +50,8 @@ export function startObstacle(program: string, path: string | undefined): string
 }
 
 /**
- * Returns the same for a command. The first word of a command line may be built into the shell, so without a slash it
- * counts only if `wasFile` says that it was a file at the previous start.
+ * Like `startObstacle`, but for a command. The first word of a command line may be a shell builtin, so a word without a
+ * slash is checked only if it was a file at the previous start (`wasFile`).
  */
 export function commandObstacle(
 	{ program, shell }: Invocation,
@@ -84,7 +89,7 @@ function readFirstLine(file: string): string {
 	}
 }
 
-/** Returns the reason and the remedy for an error of `spawn`. */
+/** Explains a `spawn` error and suggests a remedy. */
 export function startFailure(
 	program: string,
 	error: { readonly code: string | undefined; readonly message: string },

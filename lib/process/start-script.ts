@@ -5,26 +5,32 @@ import type { Readable } from "node:stream";
 import { openPipe } from "./pipes.ts";
 import type { ChildEnd } from "./supervisor.ts";
 
-/** A running program of a user, which leads its own process group. */
+/** A running user-supplied program that leads its own process group. */
 export interface Script {
 	readonly child: ChildProcess;
-	/** The streams of its standard output and standard error. With real pipes this is one stream, which keeps the order of the two. */
+	/**
+	 * Its standard output and standard error. With real pipes, they are merged into one stream, which preserves their
+	 * order.
+	 */
 	readonly outputs: readonly Readable[];
-	/** Resolves when the process has ended. Its output may continue. */
+	/** Resolves when the process has exited. More output may still arrive. */
 	readonly ended: Promise<ChildEnd>;
-	/** Resolves when, in addition, its output was read to the end. */
+	/** Resolves when the process has exited and all of its output has been read. */
 	readonly closed: Promise<ChildEnd>;
 }
 
-/** Starts a program whose standard streams are real pipes where possible (see `openPipe`). Fails with Node's error. */
+/**
+ * Starts a program whose standard streams are real pipes where possible (see `openPipe`). Rejects with Node's error if
+ * it cannot start.
+ */
 export async function startScript(
 	file: string,
 	args: readonly string[],
 	options: {
 		readonly env?: Readonly<Record<string, string | undefined>>;
-		/** The text on its standard input (default: none). */
+		/** The text to write to its standard input (default: none). */
 		readonly input?: string;
-		/** Whether it writes to this program's own output instead of `outputs`. */
+		/** Whether it inherits our own output streams instead of writing to `outputs`. */
 		readonly sharesOutput?: boolean;
 	} = {},
 ): Promise<Script> {
@@ -34,10 +40,11 @@ export async function startScript(
 	const pipes = [inPipe, outPipe].filter((pipe) => pipe !== undefined);
 	const stdin = input === undefined ? "ignore" : (inPipe?.childEnd ?? "pipe");
 	const output = sharesOutput ? "inherit" : (outPipe?.childEnd ?? "pipe");
+
 	let child: ChildProcess;
 	try {
 		child = spawn(file, args, { env: { ...env }, detached: true, stdio: [stdin, output, output] });
-		// This listener stays, because later errors would otherwise end the program. They have no other effect.
+		// Keep this listener, because later errors are harmless but would otherwise crash our process.
 		await once(child.on("error", ignore), "spawn");
 	} catch (error) {
 		for (const { ownEnd } of pipes) ownEnd.destroy();
@@ -45,10 +52,12 @@ export async function startScript(
 	} finally {
 		for (const { childEnd } of pipes) closeSync(childEnd);
 	}
+
 	const writer = inPipe?.ownEnd ?? child.stdin;
 	// A script may exit without reading its input.
 	writer?.on("error", ignore).write(input ?? "", () => writer.destroy());
 	child.once("exit", () => writer?.destroy());
+
 	const outputs =
 		outPipe === undefined ? [child.stdout, child.stderr].filter((each) => each !== null) : [outPipe.ownEnd];
 	const ended = new Promise<ChildEnd>((resolve) => child.once("exit", (code, signal) => resolve({ code, signal })));

@@ -8,29 +8,34 @@ import { hasProcessTable, readProcess } from "./process-table.ts";
 import { wasSentByTerminal, watchTerminal } from "./terminal-signals.ts";
 import { childOrGroup, type ProcessSet, ProcessTree, treeMark } from "./tree.ts";
 
-/** How a process ended: by itself with a code, or by a signal. */
+/** How a process terminated: with an exit code, or by a signal. */
 export interface ChildEnd {
 	readonly code: number | null;
 	readonly signal: NodeJS.Signals | null;
 }
 
-/** The processes that a stop ends. Without Linux's `/proc`, the first two mean `group`. */
+/**
+ * Which processes are terminated when a program is stopped. Without Linux's `/proc`, `tree` and `descendants` fall back
+ * to `group`.
+ */
 export type StopScope =
 	/** All processes that the program has started, including daemons. */
 	| "tree"
-	/** The same without daemons, for commands that may start them on purpose. */
+	/** Like `tree`, but without daemons, for commands that may start them on purpose. */
 	| "descendants"
 	/** The child, or the process group of a command line, as in consul-template. */
 	| "group"
-	/** The same, but only while the child runs, as in envconsul. */
+	/** Like `group`, but only while the child is running, as in envconsul. */
 	| "child";
 
 /** How a program is signalled and stopped. */
 export interface StopSpec {
-	/** A command line for the shell gets its own process group. Other programs stay in ours, so that they keep the terminal. */
+	/**
+	 * A shell command line runs in its own process group. Other programs stay in ours, so that they keep the terminal.
+	 */
 	readonly shell: boolean;
 	readonly scope: StopScope;
-	/** The signal that asks the program to end; undefined: none is sent. */
+	/** The signal that asks the program to exit. If it is undefined, no signal is sent. */
 	readonly killSignal: NodeJS.Signals | undefined;
 	/** Time between the kill signal and SIGKILL. */
 	readonly killTimeoutMs: number;
@@ -45,17 +50,22 @@ export interface ProgramSpec extends StopSpec {
 	readonly stdin?: "inherit" | "ignore";
 }
 
-/** The system reports neither new signal handlers nor the end of a grandchild, so we poll. */
+/** The OS does not report new signal handlers or the exit of a grandchild, so we poll. */
 const pollMsMin = 20;
 const pollMsMax = 250;
-/** After this time, a program gets its signal even without a handler, because it may wait for signals in another way. */
+/**
+ * After this time, a program is signalled even if it has no handler, because it may wait for signals in another way.
+ */
 const handlerMsMax = 5_000;
-/** Limits the wait after SIGKILL, which ends neither another user's process nor one that waits for a broken disk. */
+/** Limits the wait after SIGKILL, which cannot kill another user's process or one that is blocked on a broken disk. */
 const killedMsMax = 5_000;
 
 const endingSignals: ReadonlySet<NodeJS.Signals> = new Set(["SIGTERM", "SIGINT", "SIGQUIT"]);
 
-/** Starts, signals and stops a program together with its processes. The program shares our standard streams and working directory. */
+/**
+ * Starts, signals and stops a program together with its processes. The program shares our standard streams and working
+ * directory.
+ */
 export class SupervisedProgram {
 	readonly pid: number;
 	/** Resolves when the direct child has exited. Other processes of the program may still be running. */
@@ -66,14 +76,14 @@ export class SupervisedProgram {
 	readonly #processes: ProcessSet;
 	readonly #startedAtMs: number;
 	#end: ChildEnd | undefined;
-	/** The last signal that asked the program to end, and its delivery. */
+	/** The last signal that asked the program to exit, and a promise for its delivery. */
 	#termination: { readonly signal: NodeJS.Signals; readonly sent: Promise<void> } | undefined;
 	#stopped: Promise<void> | undefined;
 	#hadHandler = false;
-	/** Until this time, a signal that we have passed on may still end the program. */
+	/** Until this time, a signal that we have forwarded may still make the program exit. */
 	#undecidedUntilMs = Number.NEGATIVE_INFINITY;
 
-	/** Starts the program. Fails with Node's error. */
+	/** Starts the program. Rejects with Node's error if it cannot start. */
 	static async start(spec: ProgramSpec, clock: Clock): Promise<SupervisedProgram> {
 		if (!hasOwnSession(spec)) watchTerminal();
 
@@ -82,7 +92,7 @@ export class SupervisedProgram {
 		return new SupervisedProgram(child, spec, clock);
 	}
 
-	/** Takes over a child that the caller has just started in a session of its own, with other standard streams. */
+	/** Takes over a child that the caller has just started in its own session and with its own standard streams. */
 	static adopt(child: ChildProcess, spec: Omit<StopSpec, "shell">, clock: Clock): SupervisedProgram {
 		return new SupervisedProgram(child, { ...spec, shell: true }, clock);
 	}
@@ -110,12 +120,12 @@ export class SupervisedProgram {
 		return this.#end !== undefined;
 	}
 
-	/** Whether the program got a signal that asks it to end. */
+	/** Whether the program was sent a signal that asks it to exit. */
 	get wasAskedToEnd(): boolean {
 		return this.#termination !== undefined;
 	}
 
-	/** Passes on a signal that this process has received. */
+	/** Forwards a signal that this process has received. */
 	forward(signal: NodeJS.Signals): void {
 		if (mayMeanStop(signal, this.#spec.killSignal)) {
 			this.#undecidedUntilMs = this.#clock.monotonicMs() + this.#spec.killTimeoutMs;
@@ -127,8 +137,8 @@ export class SupervisedProgram {
 	}
 
 	/**
-	 * Waits until a signal that may have asked the program to end has had its time, and returns whether the program still
-	 * runs. SIGQUIT stops nginx, for example, but only makes Java print its threads.
+	 * Gives a forwarded signal time to stop the program, and returns whether the program is still running. The effect of
+	 * a signal depends on the program: SIGQUIT stops nginx, for example, but only makes Java dump its threads.
 	 */
 	async continues(): Promise<boolean> {
 		const clock = this.#clock;
@@ -143,8 +153,8 @@ export class SupervisedProgram {
 	}
 
 	/**
-	 * Sends a reload signal when the program has a handler for it. Before that, the signal would end the program. Returns
-	 * false if it had to be sent without one.
+	 * Sends a reload signal once the program has a handler for it, because the signal would kill the program before that.
+	 * Returns false if no handler appeared in time and the signal was sent anyway.
 	 */
 	async reload(signal: NodeJS.Signals): Promise<boolean> {
 		const clock = this.#clock;
@@ -161,13 +171,19 @@ export class SupervisedProgram {
 		return this.#hadHandler;
 	}
 
-	/** Sends the kill signal, and SIGKILL after the timeout. Resolves when no process is left. Can be called several times. */
+	/**
+	 * Sends the kill signal, and SIGKILL after the timeout. Resolves when no process is left. Can be called several
+	 * times.
+	 */
 	stop(killSignal = this.#spec.killSignal): Promise<void> {
 		this.#stopped ??= this.#stop(killSignal);
 		return this.#stopped;
 	}
 
-	/** Stops the processes that an exited child has left, if it was asked to end or has crashed. Otherwise it has left them on purpose. */
+	/**
+	 * Stops the processes that an exited child left behind, if the child was asked to exit or crashed. Otherwise it left
+	 * them running on purpose.
+	 */
 	async cleanUp(): Promise<void> {
 		const hasCrashed = this.#end?.code !== 0 && this.#spec.scope === "tree";
 		if (hasCrashed || this.wasAskedToEnd || this.#stopped !== undefined) await this.stop();
@@ -202,7 +218,7 @@ export class SupervisedProgram {
 		else await this.#whileRunning(killedMsMax, () => processes.kill());
 	}
 
-	/** Repeats a step until no process is left or the time is over. */
+	/** Repeats a step until no process is left or the timeout expires. */
 	async #whileRunning(timeoutMs: number, step: (elapsedMs: number) => void): Promise<void> {
 		const clock = this.#clock;
 		const beganMs = clock.monotonicMs();
@@ -218,7 +234,10 @@ export class SupervisedProgram {
 	}
 }
 
-/** Returns whether a signal for the tool can be a request to stop. SIGUSR1 is the stop signal of HAProxy's image. */
+/**
+ * Returns whether a signal sent to the tool could be a request to stop. SIGUSR1 is the stop signal of the HAProxy
+ * image.
+ */
 export function mayMeanStop(signal: NodeJS.Signals, killSignal: NodeJS.Signals | undefined): boolean {
 	return endingSignals.has(signal) || signal === killSignal || (signal === "SIGUSR1" && isMainProcess());
 }
@@ -235,7 +254,7 @@ function nextPollMs(pollMs: number): number {
 function spawnProgram(spec: ProgramSpec): ChildProcess {
 	const { file, args, env, scope, stdin = "inherit" } = spec;
 
-	// Node cannot create only a process group, but `detached` creates a session, which is also a group.
+	// Node cannot create just a process group, but `detached` creates a session, which is also a group.
 	const options = { env, detached: hasOwnSession(spec) };
 	if (scope !== "tree" || !hasProcessTable())
 		return spawn(file, args, { ...options, stdio: [stdin, "inherit", "inherit"] });

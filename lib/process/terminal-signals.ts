@@ -5,8 +5,8 @@ import { isUnderNohup } from "./nohup.ts";
 
 /**
  * Distinguishes Ctrl-C, Ctrl-\ and a hangup, which go to our whole process group, from a `kill` that only we receive.
- * Node does not report the sender of a signal, so an idle shell in our group serves as a witness. It ends with this
- * process, which holds its input open.
+ * Node does not report the sender of a signal, so an idle shell in our group serves as a witness. The shell exits
+ * together with this process, which holds its input open.
  */
 let askWitness: (() => Promise<number | null>) | undefined;
 
@@ -19,12 +19,12 @@ const witnessScript = `${traps.join("; ")}; read -r line; exit 0`;
 const hangupMs = 1_000;
 let lastHangup: { readonly atMs: number; readonly isFromTerminal: Promise<boolean> } | undefined;
 
-/** Starts to watch for signals of the terminal, if this process has one. */
+/** Starts watching for signals from the terminal, if this process has one. */
 export function watchTerminal(): void {
 	if (askWitness !== undefined || !(hasTerminal() || isUnderNohup())) return;
 
 	const shell = spawn("/bin/sh", ["-c", witnessScript], { env: {}, stdio: ["pipe", "ignore", "ignore"] });
-	// Without a shell, every signal counts as one that only we have received.
+	// If no shell is available, every signal is treated as sent to this process alone.
 	const signalNumber = new Promise<number | null>((resolve) => {
 		shell.once("exit", (code, signal) => resolve(signal === null ? code : os.signals[signal]));
 		shell.on("error", () => resolve(null));
@@ -36,7 +36,7 @@ export function watchTerminal(): void {
 		return signalNumber;
 	};
 
-	// The witness must not keep a command running that has done its work.
+	// The witness must not keep this process alive once its work is done.
 	shell.unref();
 }
 
@@ -51,8 +51,8 @@ export async function wasSentByTerminal(signal: NodeJS.Signals): Promise<boolean
 }
 
 /**
- * Calls `listener` for each signal. Under `nohup`, it leaves out the SIGHUP of a closing terminal, but not one that is
- * sent to this process alone. Returns a function that removes the listener.
+ * Calls `listener` each time the signal arrives. Under `nohup`, it ignores a SIGHUP from a closing terminal, but not
+ * one that is sent to this process alone. Returns a function that removes the listener.
  */
 export function onSignal(signal: NodeJS.Signals, listener: (signal: NodeJS.Signals) => void): () => void {
 	const isFiltered = signal === "SIGHUP" && isUnderNohup();

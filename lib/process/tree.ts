@@ -11,8 +11,9 @@ import {
 } from "./recipients.ts";
 
 /**
- * A harmless open file that all processes of a tree inherit. It identifies daemons, which have neither a parent nor a process group that leads to
- * us. An environment variable would change the program's environment, and nginx overwrites its own.
+ * A harmless open file that all processes in a tree inherit. It identifies daemons, which cannot be traced back to us
+ * through their parent or process group. An environment variable would not do: it would change the program's
+ * environment, and nginx overwrites its own.
  */
 export const treeMark = { descriptor: 87, path: `/proc/${process.pid}/comm` } as const;
 
@@ -26,13 +27,19 @@ export interface DirectChild {
 /** The processes that belong to a supervised program. */
 export interface ProcessSet {
 	isRunning(): boolean;
-	/** Returns whether the program has a handler for the signal, or that cannot be known. */
+	/** Returns true if the program has a handler for the signal, or if that cannot be determined. */
 	handles(signal: NodeJS.Signals): boolean;
-	/** Sends a signal after which the program is meant to continue. */
+	/** Sends a signal that is not meant to stop the program. */
 	notify(signal: NodeJS.Signals): void;
-	/** Sends a signal that asks the program to end. With `isFromTerminal`, our own process group has already received it. */
+	/**
+	 * Sends a signal that asks the program to exit. If `isFromTerminal` is set, our own process group has already
+	 * received it.
+	 */
 	terminate(signal: NodeJS.Signals, isFromTerminal: boolean): void;
-	/** Continues `terminate` for processes whose parent has ended. With `isOverdue`, it no longer relies on living parents either. */
+	/**
+	 * Follows up on `terminate` by signalling processes whose parent has exited. If `isOverdue` is set, it also stops
+	 * relying on live parents to forward the signal.
+	 */
 	terminateRest(signal: NodeJS.Signals, isOverdue: boolean): void;
 	kill(): void;
 }
@@ -41,9 +48,9 @@ export interface ProcessSet {
 export class ProcessTree implements ProcessSet {
 	readonly #child: DirectChild;
 	readonly #startTicks: number;
-	/** The members at the last look, so that they stay members when their parent ends. */
+	/** The members found by the last scan. They remain members even after their parent exits. */
 	#known: ReadonlySet<string>;
-	/** Members that were asked to end. Many programs take a second signal as "quit immediately". */
+	/** Members that have already been asked to exit. Many programs treat a second signal as "quit immediately". */
 	readonly #asked = new Set<string>();
 
 	constructor(child: DirectChild, info: ProcessInfo) {
@@ -99,7 +106,8 @@ export class ProcessTree implements ProcessSet {
 			for (const { id } of reached) this.#asked.add(id);
 		}
 
-		// Wrappers are suspended meanwhile. Otherwise one could start its program after our look, and then wait for it.
+		// Suspend the wrappers while we signal. Otherwise a wrapper could start its program after our scan, and then wait
+		// for it.
 		const wrappers = this.#stopRecipients(members, signal).filter((member) => maySuspend(member, members));
 		for (const { pid } of wrappers) signalProcess(pid, "SIGSTOP");
 
@@ -112,13 +120,16 @@ export class ProcessTree implements ProcessSet {
 		}
 	}
 
-	/** Leaves out daemons, because the child may need them for its shutdown. */
+	/** Excludes daemons, because the child may need them during its shutdown. */
 	#stopRecipients(members: readonly ProcessInfo[], signal: NodeJS.Signals): readonly ProcessInfo[] {
 		const child = members.find(({ pid }) => pid === this.#child.pid);
 		return child === undefined ? [] : stopRecipients(child, members, signal);
 	}
 
-	/** Command lines rely on a signal to their group, as in consul-template. It also interrupts a command that delays a trap. */
+	/**
+	 * Signals the child's process group, which shell command lines rely on, as in consul-template. This also interrupts a
+	 * command that is delaying a trap.
+	 */
 	#askGroup(members: readonly ProcessInfo[], signal: NodeJS.Signals): void {
 		const inGroup = members.filter(({ group }) => group === this.#child.pid);
 		const patient = inGroup.filter((member) => !isImpatient(member, members));
@@ -151,13 +162,16 @@ export class ProcessTree implements ProcessSet {
 	}
 }
 
-/** Returns whether a process runs the same program as its parent, or that cannot be known. */
+/** Returns true if a process runs the same program as its parent, or if that cannot be determined. */
 function isWorker({ pid, parent }: ProcessInfo): boolean {
 	const program = processLink(pid, "exe");
 	return program === undefined || program === processLink(parent, "exe");
 }
 
-/** Returns only the child, or the process group that it leads. With `outlivesChild`, the group counts even after the child has exited. */
+/**
+ * Returns a process set that contains only the child, or the process group that it leads. With `outlivesChild`, the
+ * group is still tracked after the child has exited.
+ */
 export function childOrGroup({ pid, leadsGroup, hasExited }: DirectChild, outlivesChild: boolean): ProcessSet {
 	const isRunning = () => !hasExited() || (leadsGroup && outlivesChild && groupRuns(pid));
 

@@ -1,10 +1,13 @@
 /**
- * Limits how many processes start at the same time. Starting a process blocks the event loop for some milliseconds, and hundreds
- * of new processes leave no processor time for the program that started them. So everything in this process that may start many
- * of them waits here for its turn.
+ * Limits how many processes start at the same time. Starting a process blocks the event loop for a few milliseconds,
+ * and hundreds of new processes leave no CPU time for the program that started them. So any code that may start many
+ * processes waits here for its turn.
  */
 export interface ProcessTurns {
-	/** Resolves when a process may be started. Call the returned function when it has ended; calling it again has no effect. */
+	/**
+	 * Resolves when a process may be started. Call the returned function once the process has exited; additional calls
+	 * have no effect.
+	 */
 	next(): Promise<() => void>;
 }
 
@@ -16,11 +19,12 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 	let started = 0;
 	let isPaused = false;
 
-	/** Starts at most one process in each round of the event loop, so that requests are answered in between. */
+	/** Starts at most one process per event loop iteration, so that requests are handled in between. */
 	function look(): void {
 		if (isPaused || started >= concurrencyMax) return;
 		const start = waiting.shift();
 		if (start === undefined) return;
+
 		started++;
 		isPaused = true;
 		setImmediate(() => {
@@ -42,6 +46,7 @@ export function createProcessTurns(concurrencyMax: number): ProcessTurns {
 						started--;
 						look();
 					};
+
 					const timer = setTimeout(release, heldMsMax);
 					resolve(release);
 				});

@@ -20,14 +20,14 @@ test.each([
 	["a.*.example.com", "host name"],
 	["ex%61mple.com", "host name"],
 	["ü\nber.example", "host name"],
-	["example.com:8080", "leave the port away"],
-	["example.com:80", "leave the port away"],
-	["http://example.com:443", "leave the port away"],
-	["example.com/api/*", "includes everything below"],
-	["example.com/a/../b", "a path has only"],
+	["example.com:8080", "omit the port"],
+	["example.com:80", "omit the port"],
+	["http://example.com:443", "omit the port"],
+	["example.com/api/*", "matches everything below"],
+	["example.com/a/../b", "a path may contain only"],
 	["udp://:53", "must begin with"],
 	["tcp://db:5432", "tcp://:PORT"],
-	["tls://db.example.com/a", "no path"],
+	["tls://db.example.com/a", "cannot have a path"],
 ])("refuses %j", (text, reason) => {
 	expect(() => parseRouteAddress(text)).toThrow(reason);
 });

@@ -2,7 +2,10 @@ import { DiscoError } from "../errors.ts";
 import { formatIpAddress, type IpAddress, parseIpAddress } from "../net/ip-address.ts";
 import { quoteShort } from "../text/index.ts";
 
-/** The end of each network's ban, in milliseconds since the Unix epoch. It is infinite for a permanent ban. */
+/**
+ * Maps each banned network to the time its ban expires, in milliseconds since the Unix epoch. A permanent ban expires
+ * at infinity.
+ */
 export type Bans = Map<string, number>;
 
 export interface Network extends IpAddress {
@@ -10,13 +13,13 @@ export interface Network extends IpAddress {
 }
 
 const bitsMin = 8;
-/** HAProxy also looks for IPv4 clients in this IPv6 network. */
+/** HAProxy also matches IPv4 clients against this IPv6 network. */
 const mappedIpv4: Network = { version: 6, bytes: new Uint8Array(16).fill(0xff, 10, 12), bits: 96 };
 
 const masked = (bytes: Uint8Array, bits: number) =>
 	bytes.map((byte, at) => byte & (0xff00 >> Math.min(Math.max(bits - 8 * at, 0), 8)));
 
-/** Reads an address or a network, and clears the bits of the host. Error: `NETWORK_INVALID`. */
+/** Parses an address or a network, and clears the host bits. Error: `NETWORK_INVALID`. */
 export function networkOf(text: string): Network {
 	const [, host = "", given] = /^([^/]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
 	const address = parseIpAddress(host);
@@ -27,6 +30,7 @@ export function networkOf(text: string): Network {
 			"NETWORK_INVALID",
 			`${quoteShort(text)} is not an IP address or a network such as 198.51.100.0/24`,
 		);
+
 	return { version: address.version, bytes: masked(address.bytes, bits), bits };
 }
 
@@ -35,26 +39,35 @@ export function networksOverlap(a: Network, b: Network): boolean {
 	return a.version === b.version && masked(narrow.bytes, wide.bits).every((byte, at) => byte === wide.bytes[at]);
 }
 
-/** Returns the one spelling under which a network is banned. Error: `NETWORK_INVALID`, also if it is too wide. */
+/**
+ * Returns the canonical form under which a network is banned. Throws `NETWORK_INVALID` if the network is invalid or too
+ * wide.
+ */
 export function bannedNetwork(text: string): string {
 	const network = networkOf(text);
 	if (network.bits < bitsMin)
 		throw new DiscoError(
 			"NETWORK_INVALID",
-			`${text} is wider than /${bitsMin}; to admit only some clients, use ROUTE_ALLOW`,
+			`${text} is wider than /${bitsMin}; to allow only certain clients, use ROUTE_ALLOW`,
 		);
 	if (networksOverlap(network, mappedIpv4))
-		throw new DiscoError("NETWORK_INVALID", `${text} includes all IPv4 addresses; name a smaller network`);
+		throw new DiscoError("NETWORK_INVALID", `${text} includes all IPv4 addresses; specify a smaller network`);
+
 	return formatIpAddress(network) + (network.bits < 8 * network.bytes.length ? `/${network.bits}` : "");
 }
 
-/** Reads lines of the form `NETWORK END`, where the end is a time or `never`. Lines that are not valid ban no client, and are returned apart. */
+/**
+ * Parses lines of the form `NETWORK END`, where END is a time or `never`. Invalid lines are skipped and returned
+ * separately.
+ */
 export function parseBans(text: string): { readonly bans: Bans; readonly invalid: readonly string[] } {
 	const bans: Bans = new Map();
 	const invalid: string[] = [];
+
 	for (const line of text.split("\n")) {
 		const [network = "", end = "never"] = line.trim().split(/\s+/);
 		if (network === "") continue;
+
 		const endMs = end === "never" ? Number.POSITIVE_INFINITY : Date.parse(end);
 		try {
 			if (Number.isNaN(endMs)) invalid.push(line);
@@ -64,10 +77,11 @@ export function parseBans(text: string): { readonly bans: Bans; readonly invalid
 			invalid.push(line);
 		}
 	}
+
 	return { bans, invalid };
 }
 
-/** Returns the lines of the bans that have not ended. They are also a valid map for HAProxy. */
+/** Formats the bans that have not expired, one per line. The result is also a valid HAProxy map. */
 export function bansText(bans: Bans, nowMs: number): string {
 	return [...bans]
 		.filter(([, endMs]) => endMs > nowMs)

@@ -31,6 +31,7 @@ export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly T
 					Traffic: noTraffic,
 				}),
 			);
+
 		const texts = own.map(({ Text }) => Text);
 		const isMainCause = route.State === "ok" || route.Cause === "no-instance";
 
@@ -43,5 +44,6 @@ export function withCrashLoops(routes: readonly MergedRoute[], tools: readonly T
 			Instances: [...route.Instances, ...absent],
 		};
 	});
+
 	return amended.sort(compareRoutes);
 }

@@ -1,20 +1,20 @@
 /**
- * The keys in which the leader records outages and ejections. A key exists while its incident lasts, and the notes of
- * its changes are the entries under Changes.
+ * The KV keys in which the leader records outages and ejections. A key exists for as long as its incident lasts. Each
+ * write carries a note, and those notes become the entries under Changes.
  */
 
 import { type RouteCause, type RouteReport, routeCauses } from "../api/routes.ts";
 
 export const incidentPrefix = "disco/routes/state/incidents/";
 
-/** Additional incidents are in the status, but are recorded only when others have ended. */
+/** Incidents beyond this limit appear in the status, but are not recorded until others have ended. */
 export const incidentsMax = 1_000;
 
-/** The problem of a route whose first certificate is on its way, without a failure so far. */
+/** The problem reported for a route whose first certificate is being ordered and has not failed yet. */
 export const orderingText = "its certificate is being ordered";
 const routineOrderMs = 300_000;
 
-/** The evidence of an ejection begins with this if probes have caused it. */
+/** The evidence for an ejection starts with this text if failed probes caused it. */
 export const failedProbesText = "failed its probes";
 
 export interface Incident {
@@ -24,19 +24,21 @@ export interface Incident {
 	readonly Text: string;
 	/** The names of the ejected instances. */
 	readonly Ejected: readonly string[];
-	/** The processes of the balancers that have reported it. */
+	/** The balancer processes that have reported the incident. */
 	readonly Reporters: readonly { readonly Node: string; readonly StartedAt: string }[];
-	/** When the problem disappeared. The key stays for a while, in case of a relapse. */
+	/** When the problem disappeared. The key is kept for a while in case the problem returns. */
 	readonly EndedAt?: string;
 }
 
 /** The content of a note. */
 export interface IncidentEvent extends Pick<Incident, "State" | "Since" | "Text"> {
-	/** `removed`: the route no longer exists, so the site is not back. */
+	/** `removed` means that the route no longer exists, rather than that it has recovered. */
 	readonly End?: { readonly Kind: "ended" | "removed"; readonly Time: string };
 }
 
-/** A balancer learns of these causes only from requests, so a new process does not know them. */
+/**
+ * Returns whether a cause can only be detected from requests. A newly started balancer is not yet aware of such causes.
+ */
 export function isFoundByTraffic(cause: RouteCause | undefined): boolean {
 	return isFailingTraffic(cause) || cause === "ejected" || cause === "login-service";
 }
@@ -46,7 +48,7 @@ export function isFailingTraffic(cause: RouteCause | undefined): boolean {
 	return cause === "requests-failing" || cause === "probes-failing";
 }
 
-/** Returns whether a route only waits for its first certificate, and not yet for unusually long. */
+/** Returns whether a route is merely waiting for its first certificate, and has not been waiting unusually long. */
 export function isRoutineOrder({ Problems: [first], Since = "" }: RouteReport, nowMs: number): boolean {
 	return first === orderingText && nowMs - Date.parse(Since) < routineOrderMs;
 }
@@ -56,7 +58,7 @@ export function incidentKey({ Address, Project }: Pick<RouteReport, "Address" | 
 	return incidentPrefix + parts.map((part) => part.replaceAll("%", "%25").replaceAll("/", "%2F")).join("/");
 }
 
-/** Returns undefined for all other keys. */
+/** Returns the route that an incident key refers to, or undefined for any other key. */
 export function routeOfIncidentKey(key: string): Pick<RouteReport, "Address" | "Project"> | undefined {
 	if (!key.startsWith(incidentPrefix)) return undefined;
 
@@ -65,7 +67,7 @@ export function routeOfIncidentKey(key: string): Pick<RouteReport, "Address" | "
 	return { Address, ...(Project !== undefined && { Project }) };
 }
 
-/** Returns a note that people can read in the API, too: `down since TIME, ended at TIME: TEXT`. */
+/** Formats a note that is also human-readable in the API: `down since TIME, ended at TIME: TEXT`. */
 export function incidentNote({ State, Since, End, Text }: IncidentEvent): string {
 	return `${State} since ${Since}${End === undefined ? "" : `, ${End.Kind} at ${End.Time}`}: ${Text}`;
 }

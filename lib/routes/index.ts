@@ -1,4 +1,4 @@
-/** What balancers and `disco routes` share: the addresses of routes, and their keys. */
+/** Code that is shared by the balancers and `disco routes`: route addresses and their KV keys. */
 export { parseRouteAddress, parseRouteHost, type RouteAddress, routeAddressText, wildcardOf } from "./address.ts";
 export { type Bans, bannedNetwork, bansText, networkOf, networksOverlap, parseBans } from "./bans.ts";
 export { withCrashLoops } from "./crash-loops.ts";

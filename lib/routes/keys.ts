@@ -1,20 +1,20 @@
-/** The keys in which operators and balancers keep what concerns routes. */
+/** The KV keys in which operators and balancers store route data. */
 export const routeKeys = {
-	/** `users/NAME` has lines `USER:HASH`. */
+	/** `users/NAME` holds `USER:HASH` lines. */
 	users: "disco/routes/users/",
-	/** `reserved/HOST` has the names of the services that may use the host, one on each line. */
+	/** `reserved/HOST` lists the services that may use the host, one per line. */
 	reserved: "disco/routes/reserved/",
-	/** `options/NAME` is a set of options, with lines `OPTION=VALUE`. */
+	/** `options/NAME` holds an option set as `OPTION=VALUE` lines. */
 	options: "disco/routes/options/",
-	/** Each key has lines `NETWORK END` with banned clients. */
+	/** Each key lists banned clients as `NETWORK END` lines. */
 	bans: "disco/routes/bans/",
 	/** Balancers write only below this prefix. */
 	state: "disco/routes/state/",
-	/** Each key has the name of the service that keeps an address. */
+	/** Each key holds the name of the service that owns an address. */
 	owners: "disco/routes/state/owners/",
-	/** Each key has the sealed certificate with which a machine's balancer uses the link. */
+	/** Each key holds the sealed certificate that a machine's balancer uses for the mTLS link. */
 	links: "disco/routes/state/links/",
-	/** The certificate of the authority for local names, as PEM. */
+	/** The certificate of the CA for local names, as PEM. */
 	localAuthority: "disco/routes/state/ca.pem",
 } as const;
 

@@ -5,7 +5,7 @@ export type { MergedRoute };
 
 const states: readonly RouteReport["State"][] = ["down", "refused", "degraded", "ok"];
 const dayMs = 86_400_000;
-/** A balancer notices a success up to this long after it happened. */
+/** A balancer may take up to this long to notice a successful request. */
 const readingMs = 10_000;
 
 /** Sorts failing routes first, and then by address. */
@@ -15,7 +15,10 @@ export function compareRoutes(a: RouteReport, b: RouteReport): number {
 	);
 }
 
-/** Returns the balancers among tools. A balancer that was started again is listed twice for a while, so only the newer one counts. */
+/**
+ * Returns the tools that are balancers. A restarted balancer is listed twice for a while, so only the newer entry is
+ * kept.
+ */
 export function balancersOf(tools: readonly Tool[]): readonly Tool[] {
 	const balancers = tools
 		.filter(({ Routes }) => Routes !== undefined)
@@ -25,7 +28,7 @@ export function balancersOf(tools: readonly Tool[]): readonly Tool[] {
 
 type Balancer = Pick<Tool, "Host" | "Routes" | "RoutesLeftOut">;
 
-/** Combines the routes of balancers, and names those that disagree. */
+/** Merges the routes that the balancers report, and notes which balancers disagree. */
 export function mergeRoutes(balancers: readonly Balancer[]): readonly MergedRoute[] {
 	const groups = new Map<string, Map<Balancer, RouteReport>>();
 	for (const balancer of balancers) {
@@ -34,6 +37,7 @@ export function mergeRoutes(balancers: readonly Balancer[]): readonly MergedRout
 			groups.set(key, (groups.get(key) ?? new Map()).set(balancer, route));
 		}
 	}
+
 	return [...groups.values()].map((reports) => merged(reports, balancers)).sort(compareRoutes);
 }
 
@@ -58,8 +62,9 @@ function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly
 		const mayBeEverywhere = !isPartlyDown && having.every((tool) => isFoundByTraffic(reports.get(tool)?.Cause));
 		return `${problem} (${mayBeEverywhere ? "seen at" : "only at"} ${hostsOf(having)})`;
 	});
+
 	const lacking = balancers.filter((tool) => !reports.has(tool) && (tool.RoutesLeftOut ?? 0) === 0);
-	if (lacking.length > 0) problems.push(`the balancers disagree: ${hostsOf(lacking)} does not report this`);
+	if (lacking.length > 0) problems.push(`the balancers disagree: ${hostsOf(lacking)} does not report this route`);
 	const warnings = [...new Set(all.flatMap(({ Warnings = [] }) => Warnings))];
 
 	const ServedAt = all
@@ -81,7 +86,10 @@ function merged(reports: ReadonlyMap<Balancer, RouteReport>, balancers: readonly
 	};
 }
 
-/** Returns whether a balancer has served visitors while the route was down at another one. An idle one proves nothing. */
+/**
+ * Returns whether a balancer has served visitors while the route was down on another balancer. An idle balancer proves
+ * nothing.
+ */
 function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""): boolean {
 	const { State, Traffic, Instances, ServedAt = "" } = other;
 	if (State === "down") return false;
@@ -90,7 +98,8 @@ function servesVisitors(other: RouteReport, failing: RouteReport, downSince = ""
 	const isBusy = Traffic.RequestsPerSecond > 2 * Traffic.ErrorsPerSecond;
 	if (!isFailingTraffic(failing.Cause)) return hasServed || isBusy;
 
-	// Failing instances fail through every balancer, unless that one has its own, which the other does not use or reach.
+	// Failing instances fail through every balancer, unless a balancer has a local instance that the other one does not
+	// use or cannot reach.
 	const hasOwnInstance = Instances.some(({ Way }) => Way === "local");
 	return hasOwnInstance && (hasServed || (isBusy && Traffic.ClientErrors === undefined));
 }
@@ -101,9 +110,11 @@ function mergedInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly 
 		for (const { Way, ...instance } of Instances) {
 			const key = `${instance.Node} ${instance.ID}`;
 			const other = instances.get(key);
-			// Only its own machine knows a container's address, and whether it accepts connections.
+
+			// Only the container's own machine knows its address and whether it accepts connections.
 			const knowsMore = instance.Problem !== "" || Way !== "linked";
 			const shown = other === undefined || (other.Problem === "" && knowsMore) ? instance : other;
+
 			const Ways = [...(other?.Ways ?? []), ...(Way === undefined ? [] : [{ Host, Way }])];
 			instances.set(key, {
 				...shown,
@@ -113,6 +124,7 @@ function mergedInstances(reports: ReadonlyMap<Balancer, RouteReport>): readonly 
 			});
 		}
 	}
+
 	return [...instances.values()];
 }
 
@@ -123,7 +135,7 @@ const wayTexts = {
 	down: "no link from",
 };
 
-/** Returns how the balancers reach an instance, such as `across the link from m1, m3`. */
+/** Describes how the balancers reach an instance, such as `across the link from m1, m3`. */
 export function waysOf({ Ways = [] }: RouteInstanceReport): readonly string[] {
 	return Object.entries(wayTexts).flatMap(([way, text]) => {
 		const hosts = Ways.flatMap(({ Host, Way }) => (Way === way ? Host : []));
@@ -147,7 +159,10 @@ function sum(all: readonly RouteTraffic[]): RouteTraffic {
 	};
 }
 
-/** Weighs the balancers by their request rates. If all are idle, they count equally. */
+/**
+ * Returns the mean response time, weighted by each balancer's request rate. If all balancers are idle, they count
+ * equally.
+ */
 function meanMs(all: readonly RouteTraffic[]): number | undefined {
 	let [sumMs, weights] = [0, 0];
 	for (const { MeanMs, RequestsPerSecond } of all) {
@@ -159,10 +174,14 @@ function meanMs(all: readonly RouteTraffic[]): number | undefined {
 	return weights === 0 ? undefined : Math.round(sumMs / weights);
 }
 
-/** Returns how long a route's certificate is valid, such as `61 days`; empty if it needs none. */
+/**
+ * Returns the remaining validity of a route's certificate, such as `61 days`, or an empty string if the route needs no
+ * certificate.
+ */
 export function certificateText({ Certificate: certificate }: RouteReport, nowMs: number): string {
 	if (certificate === undefined) return "";
 	if (certificate.Source === "") return "waiting";
+
 	const leftMs = Date.parse(certificate.NotAfter) - nowMs;
 	if (!(leftMs > 0)) return "expired";
 	return leftMs < 2 * dayMs ? `${Math.floor((24 * leftMs) / dayMs)} hours` : `${Math.floor(leftMs / dayMs)} days`;

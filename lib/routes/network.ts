@@ -1,16 +1,19 @@
 import { formatIpAddress, parseIpAddress } from "../net/ip-address.ts";
 
-/** Returns an IP address or a network such as `10.0.0.0/8` in the usual spelling; undefined if the text is neither. */
+/**
+ * Returns the canonical form of an IP address or a network such as `10.0.0.0/8`, or undefined if the text is neither.
+ */
 export function parseNetwork(text: string): string | undefined {
 	const [, host = "", bits] = /^([^/%]*)(?:\/(\d{1,3}))?$/.exec(text) ?? [];
 	const address = parseIpAddress(host);
 	if (address === undefined) return undefined;
+
 	const plain = formatIpAddress(address);
 	if (bits === undefined) return plain;
 	return Number(bits) > (plain.includes(":") ? 128 : 32) ? undefined : `${plain}/${Number(bits)}`;
 }
 
-/** The lists of networks that have a name. Those of Cloudflare are from https://www.cloudflare.com/ips/. */
+/** Named lists of networks. Cloudflare's list comes from https://www.cloudflare.com/ips/. */
 export const namedNetworks: ReadonlyMap<string, readonly string[]> = new Map(
 	Object.entries({
 		lan: [

@@ -1,13 +1,16 @@
-/** The Meta that marks routes as translated from nginx-proxy, so that a balancer looks for the files that nginx-proxy applied to them. */
+/**
+ * The service Meta that marks routes as translated from nginx-proxy, so that a balancer looks for the files that
+ * nginx-proxy applied to them.
+ */
 
 export interface NginxProxyMarks {
-	/** The SHA-1 of `VIRTUAL_PATH`, which is part of the names of files. */
+	/** The SHA-1 hash of `VIRTUAL_PATH`, which nginx-proxy uses in file names. */
 	readonly pathHash: string;
 	/** `HTTPS_METHOD=nohttps`: a certificate for the host does not turn on HTTPS. */
 	readonly ignoresCertificates: boolean;
-	/** `ssl_verify_client=off`: an authority for the host does not demand client certificates. */
+	/** `ssl_verify_client=off`: a CA file for the host does not make client certificates mandatory. */
 	readonly ignoresAuthorities: boolean;
-	/** The container has no `HSTS`, so nginx-proxy sent its default. */
+	/** The container does not set `HSTS`, so nginx-proxy sent its default header. */
 	readonly hasDefaultHsts: boolean;
 }
 
@@ -19,7 +22,7 @@ export function nginxProxyMeta(marks: NginxProxyMarks): Readonly<Record<string, 
 	return { [key]: ["nginx-proxy", marks.pathHash, ...words].join(" ") };
 }
 
-/** Returns undefined if the routes of this Meta do not come from nginx-proxy. */
+/** Parses the marks. Returns undefined if the routes in this Meta do not come from nginx-proxy. */
 export function nginxProxyMarks(meta: Readonly<Record<string, string>>): NginxProxyMarks | undefined {
 	const [first, pathHash = "", ...words] = meta[key]?.split(" ") ?? [];
 	if (first !== "nginx-proxy") return undefined;

@@ -1,18 +1,21 @@
-/** Decides from the catalog alone whether an instance may be served by a proxy that knows nothing of its routes. */
+/** Decides, from the catalog alone, whether an instance may be served by a proxy that is unaware of its routes. */
 
-/** Names below these domains sound private, so they are. */
+/** Users expect names under these domains to be private, so they are treated as private. */
 export const privateDomains: readonly string[] = ["internal", "localhost"];
 
-/** The options that refuse no request. Every other one counts as a protection, also a misspelled or newer one. */
+/** The options that never reject a request. Any other option counts as a protection, even a misspelled or newer one. */
 const harmlessOption =
 	/^(?:balance|compress|cors|eject|failover|header_.+|hold|prefer|probe|protocol|redirect|redirect_from|request_header_.+|reuse_connections|rewrite|secure_headers|sticky|strip|timeout|traefik|weight)$/;
 
 /** Also matches near misses such as `route2_allow`, but neither `router` nor `route53_zone`. */
 const routeKey = /^route(?!53)s?(?:[\W_]*\d+)?(?:[\W_]+(.*))?$/;
 
-/** Other tools have keys such as `route_prefix` and `routes`, so these count only next to a route of ours. */
+/**
+ * Other tools use keys such as `route_prefix` and `routes`, so those count only if the instance also has one of these
+ * address keys.
+ */
 const addressKey = /^route(?:_\d+)?$/;
-/** These options ask for protection even if their route is missing or misspelled. */
+/** These options request protection even if their route is missing or misspelled. */
 const evidentProtection = /^(?:allow|auth|forward_auth|callers|problem)$/;
 
 const privateHost = new RegExp(`\\.(?:${privateDomains.join("|")})\\.?(?:[:/,\\s]|$)`, "i");
@@ -26,12 +29,15 @@ export function isHarmlessOption(name: string): boolean {
 	);
 }
 
-/** `routed` means that the instance has a route, which only the default set of options may still protect. */
+/**
+ * `routed` means that the instance has a route without protection of its own, although the default option set may still
+ * protect it.
+ */
 export type RouteProtection =
 	| { readonly kind: "none" | "routed" }
 	| { readonly kind: "protected"; readonly cause: string };
 
-/** Returns whether an instance's Meta or its tags for fabio ask for protection. */
+/** Determines whether an instance's Meta or its fabio tags request protection. */
 export function routeProtection(meta: Readonly<Record<string, string>>, tags: readonly string[]): RouteProtection {
 	const entries = Object.entries(meta).map(
 		([name, value]) => [name.toLowerCase().replaceAll("-", "_"), value] as const,
@@ -55,7 +61,7 @@ export function routeProtection(meta: Readonly<Record<string, string>>, tags: re
 	return { kind: isRouted ? "routed" : "none" };
 }
 
-/** Returns whether the text of a set of options, with lines `OPTION=VALUE`, has a protection. */
+/** Returns whether an option set, given as `OPTION=VALUE` lines, contains a protection. */
 export function isProtectiveSet(text: string): boolean {
 	const lines = text.split(/\r\n?|\n/).map((line) => line.trim());
 	const assignments = lines.filter((line) => line !== "" && !line.startsWith("#"));

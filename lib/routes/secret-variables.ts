@@ -1,4 +1,4 @@
-/** The variables with secrets of the balancer, by DNS provider. */
+/** The environment variables that hold the balancer's secrets, by DNS provider. */
 const secrets: Readonly<Record<string, RegExp>> = {
 	cloudflare: /^(?:CF|CLOUDFLARE)_(?:DNS_API_TOKEN|ZONE_API_TOKEN|API_KEY)$/,
 	rfc2136: /^(?:RFC2136|DNSUPDATE)_TSIG_SECRET$/,
@@ -7,7 +7,10 @@ const secrets: Readonly<Record<string, RegExp>> = {
 
 type Variables = Readonly<Record<string, string | undefined>>;
 
-/** Returns the variables without the secrets of the ACME account and of these DNS providers, and without the URLs for messages. */
+/**
+ * Returns the variables without the ACME account secret, the notification URLs and the secrets of the given DNS
+ * providers.
+ */
 export function withoutSecretsOf(
 	providers: readonly (string | undefined)[],
 	variables: Variables,
@@ -16,6 +19,7 @@ export function withoutSecretsOf(
 		name === "DISCO_ACME_EAB_HMAC" ||
 		name === "DISCO_NOTIFY" ||
 		Object.entries(secrets).some(([each, names]) => providers.includes(each) && names.test(name));
+
 	return Object.fromEntries(
 		Object.entries(variables).flatMap(([name, value]) =>
 			value === undefined || isSecret(name) ? [] : [[name, value]],
@@ -23,12 +27,17 @@ export function withoutSecretsOf(
 	);
 }
 
-/** Returns the variables for programs next to the balancer. AWS's keys have other uses, so they stay unless the provider is Route 53. */
+/**
+ * Returns the variables for programs that run alongside the balancer. AWS keys have other uses, so they are kept unless
+ * the provider is Route 53.
+ */
 export function withoutBalancerSecrets(provider: string | undefined, variables: Variables): Record<string, string> {
 	return withoutSecretsOf(["cloudflare", "rfc2136", provider], variables);
 }
 
-/** Returns the variables for a small program of the system, such as `flock` or `logger`, which needs none of the balancer's secrets. */
+/**
+ * Returns the variables for a system utility such as `flock` or `logger`, which needs none of the balancer's secrets.
+ */
 export function utilityVariables(): Record<string, string> {
 	return withoutSecretsOf(Object.keys(secrets), process.env);
 }

@@ -1,19 +1,19 @@
 /**
- * The Meta in which a registrator describes the routers of Traefik behind a container's routes. A balancer compares them with those of
- * other containers, because Traefik chooses among all routers of a host by their priority.
+ * The service Meta in which a registrator describes the Traefik routers behind a container's routes. A balancer
+ * compares them with the routers of other containers, because Traefik chooses among all routers for a host by priority.
  */
 
-/** The requests that a part of a rule matches. */
+/** The requests that one part of a rule matches. */
 export interface RouterMatch {
-	/** A host, a wildcard, or `~` and a text that the host contains, in which a dot stands for any character. */
+	/** A host, a wildcard, or `~` followed by a substring of the host in which a dot matches any character. */
 	readonly host: string;
-	/** The regular expression in Go's syntax from which a host with `~` was taken. */
+	/** For a `~` host: the Go regular expression that it was derived from. */
 	readonly regexp?: string;
-	/** The text with which the path begins, in its own letter case. It is empty for the root. */
+	/** The path prefix, in its original case. It is empty for the root. */
 	readonly path: string;
 	/** Whether the container has a route for this host and path. */
 	readonly isClaimed: boolean;
-	/** Set if only this very path matches. */
+	/** Set if only this exact path matches. */
 	readonly isWhole?: true;
 }
 
@@ -24,39 +24,51 @@ export interface Router {
 	readonly scheme: "http" | "https";
 	/** Whether Traefik may have used it for the other scheme, too. */
 	readonly isOnBoth: boolean;
-	/** Whether it is served, and its matches are neither more nor less than its rule. */
+	/** Whether the router is served and its matches are exactly equivalent to its rule. */
 	readonly isExact: boolean;
-	/** A checksum of each setting that may refuse a request. */
+	/** A checksum for each setting that may reject a request. */
 	readonly protections: readonly string[];
 	readonly matches: readonly RouterMatch[];
 }
 
-/** Marks a container without `traefik.enable`, which Traefik may have left out. */
+/** Marks a container without `traefik.enable`, which Traefik may have ignored. */
 export const notEnabledMeta = "translated_not_enabled";
 
-/** Returns the key that lists a route's sets in Traefik's order, with marks for the login and the change of the path in its labels. */
+/**
+ * Returns the Meta key that lists a route's option sets in Traefik's order. `orderMarks` show where the login and the
+ * path rewrite from the route's own labels belong in that order.
+ */
 export const orderMeta = (route: string) => `translated_order_${route}`;
 export const orderMarks = { login: "@login", path: "@path" } as const;
 
-/** One text is split over numbered keys, because a value of Meta has at most 512 bytes. */
+/** The text is split across numbered keys, because a Meta value is limited to 512 bytes. */
 const keyOf = (at: number) => `translated_routers_${at + 1}`;
 
-/** Lists the matches with `isWhole` as `ROUTER.MATCH,`. It is a separate key, because older balancers refuse any addition to the routers' text. */
+/**
+ * Lists the `isWhole` matches as `ROUTER.MATCH,`. This is a separate key, because older balancers reject any addition
+ * to the routers' text.
+ */
 const wholePathsMeta = "translated_whole_paths";
 
 export const isTranslated = (meta: Readonly<Record<string, string>>) => keyOf(0) in meta;
 
-/** Returns the warning for a router whose scheme only Traefik's entry point decided. A balancer that knows the entry point drops it. */
+/**
+ * Returns the warning for a router whose scheme was determined only by Traefik's entry point. A balancer that knows the
+ * entry point drops the warning.
+ */
 export function plainHttpWarning(router: string): string {
 	return `Traefik router ${router} serves plain HTTP; if Traefik's entry point turned on TLS, add its label tls=true, and otherwise entrypoints=web`;
 }
 
-/** Returns the warning for a router at both entry points. A balancer that knows the entry points drops it, and does what Traefik did. */
+/**
+ * Returns the warning for a router that uses both entry points. A balancer that knows the entry points drops the
+ * warning and does what Traefik did.
+ */
 export function redirectedHttpWarning(router: string): string {
 	return `Traefik router ${router}: plain HTTP is redirected to HTTPS; if Traefik served it, run "disco routes import traefik", and otherwise remove the entry point of HTTP`;
 }
 
-/** Returns the Meta for routers whose names, hosts and paths are plain ASCII. */
+/** Encodes routers as Meta entries. Their names, hosts and paths must be plain ASCII. */
 export function routersMeta(routers: readonly Router[]): readonly (readonly [key: string, value: string])[] {
 	const lines = routers.map(({ name, priority, scheme, isOnBoth, isExact, protections, matches }) => {
 		const places = matches.map(({ host, regexp, path, isClaimed }) => {
@@ -68,7 +80,8 @@ export function routersMeta(routers: readonly Router[]): readonly (readonly [key
 	});
 	const meta = (lines.join("").match(/.{1,512}/g) ?? []).map((part, at) => [keyOf(at), part] as const);
 
-	// A match that does not fit counts as a prefix, which serves no additional request.
+	// A match that is cut off by the size limit is treated as a prefix match, which does not serve any additional
+	// requests.
 	const whole = routers.flatMap(({ matches }, number) =>
 		matches.flatMap(({ isWhole }, at) => (isWhole ? `${number}.${at},` : [])),
 	);
@@ -77,7 +90,7 @@ export function routersMeta(routers: readonly Router[]): readonly (readonly [key
 
 const line = /^([\w.-]*)\|(-?[\d.e+]+)\|(https?)(\+?)\|(exact|wider)\|([\w,]*)\|([\w.~@:+=/*!,-]+)$/;
 
-/** Returns the routers in the Meta of an instance; undefined if the text is damaged. */
+/** Parses the routers in an instance's Meta. Returns undefined if the text is corrupt. */
 export function routersOf(meta: Readonly<Record<string, string>>): readonly Router[] | undefined {
 	let text = "";
 	for (let at = 0; keyOf(at) in meta; at++) text += meta[keyOf(at)];
@@ -92,6 +105,7 @@ export function routersOf(meta: Readonly<Record<string, string>>): readonly Rout
 function routerOf(text: string, isWhole: (match: number) => boolean): Router | undefined {
 	const [, name, priority, scheme, both, exact, protections = "", places = ""] = line.exec(text) ?? [];
 	if (name === undefined || Number.isNaN(Number(priority))) return undefined;
+
 	const matches = places.split(",").map((place, at) => {
 		const [, mark, host, encoded, path = ""] =
 			/^(!?)((?:~|\*\.)?[\w.-]*)(?:=([\w-]+))?(\/[\w.~@:+=/-]*)?$/.exec(place) ?? [];
@@ -100,6 +114,7 @@ function routerOf(text: string, isWhole: (match: number) => boolean): Router | u
 		return host === undefined ? undefined : { host, ...regexp, ...whole, path, isClaimed: mark === "" };
 	});
 	if (!matches.every((match) => match !== undefined)) return undefined;
+
 	return {
 		name,
 		priority: Number(priority),

@@ -2,24 +2,28 @@ import { DiscoError, errorMessage } from "../errors.ts";
 import { quoteShort } from "../text/index.ts";
 import { parseRouteAddress, type RouteAddress } from "./address.ts";
 
-/** The route of the web UI sets this header, so that the agent does not treat its requests as local. */
+/** The web UI's route sets this header, so that the agent does not treat its requests as local. */
 export const outsideHeader = "x-disco-outside";
 
-/** Reads `DISCO_UI`; undefined if it is empty. Error: `OPTION_INVALID`. */
+/** Parses `DISCO_UI`. Returns undefined if it is empty. Error: `OPTION_INVALID`. */
 export function parseUiAddress(text = ""): RouteAddress | undefined {
 	if (text.trim() === "") return undefined;
+
 	let address: RouteAddress;
 	try {
 		address = parseRouteAddress(text);
 	} catch (error) {
 		throw new DiscoError("OPTION_INVALID", `DISCO_UI: ${errorMessage(error)}`);
 	}
+
 	const { scheme, host, path } = address;
-	// Other applications on the same host could read the token that the browser keeps.
+	// The UI needs a dedicated host, because other applications on the same host could read the token that the browser
+	// stores.
 	if (scheme.startsWith("http") && /^[^*]+\./.test(host) && (path === "" || path === "/ui"))
 		return { ...address, path: "" };
+
 	throw new DiscoError(
 		"OPTION_INVALID",
-		`DISCO_UI: ${quoteShort(text)} is not a host name; give the web UI one of its own, such as disco.example.com`,
+		`DISCO_UI: ${quoteShort(text)} is not a host name; the web UI needs a dedicated one, such as disco.example.com`,
 	);
 }

@@ -4,7 +4,7 @@ import { parseExactJson } from "./exact-json.ts";
 
 export type Data = Readonly<Record<string, unknown>>;
 
-/** The body of Vault's answers. */
+/** The body of a Vault response. */
 export interface VaultResponse {
 	readonly request_id?: string;
 	readonly lease_id?: string;
@@ -29,14 +29,14 @@ export interface VaultResponse {
 	} | null;
 }
 
-/** Vault has answered with an error. Code `VAULT_STATUS`. */
+/** An error response from Vault. Its code is `VAULT_STATUS`. */
 export class VaultError extends DiscoError {
 	readonly status: number;
-	/** Vault's own words. */
+	/** The error message that Vault returned. */
 	readonly reason: string;
 
 	constructor(status: number, reason: string, what: string) {
-		super("VAULT_STATUS", `Vault answered ${status} to ${what}: ${reason}`, {
+		super("VAULT_STATUS", `Vault returned ${status} for ${what}: ${reason}`, {
 			retryable: status >= 500 || status === 429 || status === 412,
 		});
 		this.status = status;
@@ -44,21 +44,23 @@ export class VaultError extends DiscoError {
 	}
 }
 
-/** Returns whether an error is an answer with one of these statuses. */
+/** Returns whether an error is a Vault response with one of these statuses. */
 export function hasStatus(error: unknown, ...statuses: readonly number[]): error is VaultError {
 	return error instanceof VaultError && statuses.includes(error.status);
 }
 
 export interface Call {
 	readonly token: string;
-	/** With data, the call writes. */
+	/** If set, the call is a write. */
 	readonly data?: Data | undefined;
 	readonly query?: string | undefined;
 	readonly namespace?: string | undefined;
 	readonly timeoutMs?: number | undefined;
 }
 
-/** Sends one request to Vault. Returns undefined for an answer without content. Errors: `VaultError`, and those of the connection. */
+/**
+ * Sends one request to Vault. Returns undefined if the response has no body. Throws `VaultError` or a connection error.
+ */
 export type Api = (path: string, call: Call) => Promise<VaultResponse | undefined>;
 
 export const requestMsMax = 60_000;
@@ -82,8 +84,10 @@ export function vaultApi(
 			body: data === undefined ? undefined : JSON.stringify(data),
 			timeoutMs,
 		});
+
 		const response = answerOf(text);
 		if (status >= 200 && status < 300 && (response !== undefined || text === "")) return response;
+
 		const reason = reasonOf(response, status, text);
 		const advice = status === 403 && token === "" ? "; no token is set: set VAULT_TOKEN or configure a login" : "";
 		throw new VaultError(status, reason + advice, `${method} ${path}`);
@@ -95,16 +99,18 @@ function answerOf(text: string): VaultResponse | undefined {
 		const response = parseExactJson(text);
 		return typeof response === "object" && response !== null ? response : undefined;
 	} catch {
-		// The parser's error may quote a secret, so the caller reports only that the answer is not JSON.
+		// The parser's error may quote a secret, so the caller reports only that the response is not JSON.
 		return undefined;
 	}
 }
 
 function reasonOf(response: VaultResponse | undefined, status: number, text: string): string {
-	if (text.startsWith("Client sent an HTTP request to an HTTPS server")) return "it expects HTTPS; use https://";
-	if (response === undefined) return status < 300 ? "the answer is not JSON; check the address" : "no reason given";
+	if (text.startsWith("Client sent an HTTP request to an HTTPS server"))
+		return "the server expects HTTPS; use https://";
+	if (response === undefined) return status < 300 ? "the response is not JSON; check the address" : "no reason given";
+
 	const words = [response.errors, response.warnings].flat().filter((each) => typeof each === "string");
-	// Several errors come as a list with a heading.
+	// Vault formats multiple errors as a list under a heading.
 	const reason = words.join("; ").replace(/^\d+ errors? occurred:\s+\* /, "");
 	return reason.trim().replace(/\s+/g, " ").replaceAll(" * ", "; ").slice(0, 1000) || "no reason given";
 }

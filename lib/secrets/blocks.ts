@@ -1,4 +1,7 @@
-/** The blocks `vault`, `auto_auth` and `nomad` of configuration files. Every start loads this file, so it imports no client. */
+/**
+ * The `vault`, `auto_auth` and `nomad` blocks of configuration files. This module is loaded on every start, so it must
+ * not import any client.
+ */
 import { type Decoded, type Field, field, invalidValue } from "../hcl/index.ts";
 
 const { bool, durationMs, int, object, text } = field;
@@ -66,7 +69,10 @@ export type ServerLayer = Decoded<typeof server>;
 export type VaultLayer = Decoded<typeof vault>;
 export type NomadLayer = Decoded<typeof nomad>;
 
-/** Reads blocks that name their type as a label (`method "jwt" { }`) or with the key `type`, as Vault Agent does. */
+/**
+ * Decodes blocks that specify their type either as a label (`method "jwt" { }`) or with a `type` key, as Vault Agent
+ * does.
+ */
 function typed<T extends { readonly type?: string }>(block: Field<T>): Field<readonly T[]> {
 	return {
 		decode: (entries, path) =>
@@ -103,7 +109,7 @@ const method = {
 };
 export type AuthMethod = Decoded<typeof method>;
 
-/** The keys of `config` that each method needs. */
+/** The `config` keys that each method requires. */
 const requiredKeys = new Map<string, readonly (keyof NonNullable<AuthMethod["config"]>)[]>([
 	["approle", ["role_id_file_path"]],
 	["kubernetes", ["role"]],
@@ -117,7 +123,7 @@ const autoAuth = object({
 	sink: typed(object({ type: text, config: object({ path: text, mode: int }) })),
 });
 
-/** Vault Agent's block `auto_auth`: how to log in, and which files get the token. */
+/** Vault Agent's `auto_auth` block: how to log in, and which files the token is written to. */
 export interface AutoAuth {
 	readonly method: AuthMethod;
 	readonly sinks: readonly { readonly path: string; readonly mode: number }[];
@@ -127,13 +133,15 @@ export const autoAuthBlock = field.custom((node, path): AutoAuth => {
 	const { method: [first, second] = [], sink = [] } = autoAuth.decode([{ key: "", at: node.at, value: node }], path);
 	const required = requiredKeys.get(first?.type ?? "");
 	if (first === undefined || second !== undefined || required === undefined) {
-		throw invalidValue(node, path, `a block with one method of ${[...requiredKeys.keys()].join(", ")}`);
+		throw invalidValue(node, path, `a block with exactly one of the methods ${[...requiredKeys.keys()].join(", ")}`);
 	}
+
 	const missing = required.find((key) => !first.config?.[key]);
 	if (missing !== undefined) throw invalidValue(node, path, `complete: method ${first.type} needs config.${missing}`);
+
 	const sinks = sink.map(({ type, config }) => {
 		if (type !== "file" || !config?.path)
-			throw invalidValue(node, path, 'complete: write sink "file" with config.path');
+			throw invalidValue(node, path, 'complete: expected sink "file" with config.path');
 		return { path: config.path, mode: config.mode ?? 0o640 };
 	});
 	return { method: first, sinks };

@@ -2,12 +2,12 @@ import { errorCode, errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 import { VaultError } from "./api.ts";
 
-/** Logs each cause of failures once, however many secrets it affects and however often they are retried. */
+/** Logs each failure cause only once, no matter how many secrets it affects or how often they are retried. */
 export class Causes {
 	readonly #log: Logger;
-	/** The causes of the present failures of each subject. */
+	/** The causes of each subject's current failures. */
 	readonly #failing = new Map<string, Set<string>>();
-	/** The number of failing subjects, by the cause. */
+	/** The number of failing subjects for each cause. */
 	readonly #counts = new Map<string, number>();
 
 	constructor(log: Logger) {
@@ -17,19 +17,22 @@ export class Causes {
 	failed(subject: string, error: unknown, consequence: string): void {
 		const isGeneral = error instanceof VaultError && error.retryable;
 		const cause = isGeneral ? `${error.status} ${error.status === 500 ? subject : error.reason}` : errorMessage(error);
+
 		const causes = this.#failing.get(subject) ?? new Set();
 		const count = this.#counts.get(cause) ?? 0;
 		if (!causes.has(cause)) this.#counts.set(cause, count + 1);
 		this.#failing.set(subject, causes.add(cause));
+
 		const isRefusal = errorCode(error) === "VAULT_LOGIN_REFUSED" || (error instanceof VaultError && !isGeneral);
-		this.#log[count > 0 ? "debug" : isRefusal ? "error" : "warn"](`${subject}: ${errorMessage(error)}; ${consequence}`);
+		const firstLevel = isRefusal ? "error" : "warn";
+		this.#log[count > 0 ? "debug" : firstLevel](`${subject}: ${errorMessage(error)}; ${consequence}`);
 	}
 
 	succeeded(subject: string): void {
-		if (this.forget(subject)) this.#log.info(`${subject}: Vault answers again`);
+		if (this.forget(subject)) this.#log.info(`${subject}: Vault is responding again`);
 	}
 
-	/** Forgets the failures of a subject. Returns whether it was the last one with one of their causes. */
+	/** Forgets a subject's failures. Returns true if one of their causes no longer affects any subject. */
 	forget(subject: string): boolean {
 		const before = this.#counts.size;
 		for (const cause of this.#failing.get(subject) ?? []) {

@@ -5,14 +5,14 @@ import { readTextFileSync } from "../node/read-text.ts";
 import type { Data } from "./api.ts";
 import type { SecretRequest } from "./request.ts";
 
-/** The value of `pkiCert`, and when the certificate is valid (wall clock). */
+/** The value that `pkiCert` returns, and the certificate's validity period in wall-clock time. */
 export interface Certificate {
 	readonly value: { readonly Cert: string; readonly Key: string; readonly CA: string; readonly CAChain: string[] };
 	readonly fromMs: number;
 	readonly untilMs: number;
 }
 
-/** Returns the certificates and keys in a text, which may be indented. Damaged certificates are left out. */
+/** Extracts the certificates and keys from PEM text, which may be indented. Corrupt certificates are skipped. */
 function blocksIn(text: string): { readonly certificates: X509Certificate[]; readonly keys: string[] } {
 	const blocks = [...text.matchAll(/-----BEGIN ([A-Z ]+)-----([\sA-Za-z\d+/=]+)-----END \1-----/g)].map(
 		([, type = "", body = ""]) => {
@@ -20,6 +20,7 @@ function blocksIn(text: string): { readonly certificates: X509Certificate[]; rea
 			return { type, pem: `-----BEGIN ${type}-----\n${lines}-----END ${type}-----\n` };
 		},
 	);
+
 	const pems = (ending: string) => [
 		...new Set(blocks.filter(({ type }) => type.endsWith(ending)).map(({ pem }) => pem)),
 	];
@@ -29,7 +30,10 @@ function blocksIn(text: string): { readonly certificates: X509Certificate[]; rea
 	};
 }
 
-/** Returns undefined for a file or a block that cannot be read, because a new certificate then replaces it. */
+/**
+ * Returns undefined instead of throwing if a file or block cannot be read, because a new certificate will then replace
+ * it.
+ */
 function ifValid<T>(read: () => T): T | undefined {
 	try {
 		return read();
@@ -47,54 +51,67 @@ function certificateOf(leaf: X509Certificate, key: string | undefined, chain: re
 	};
 }
 
-/** Returns the certificate in Vault's answer. Error: `VAULT_ANSWER_INVALID`. */
+/** Extracts the certificate from Vault's response. Error: `VAULT_ANSWER_INVALID`. */
 export function issuedCertificate(data: Data, path: string): Certificate {
 	const members = ["certificate", "private_key", "issuing_ca", "ca_chain"].flatMap((name) => data[name]);
 	const { certificates, keys } = blocksIn(members.filter((member) => typeof member === "string").join("\n"));
 	const [leaf, ...chain] = certificates;
 	if (leaf !== undefined) return certificateOf(leaf, keys[0], chain);
-	throw new DiscoError("VAULT_ANSWER_INVALID", `the answer of ${path} has no certificate in PEM format`);
+	throw new DiscoError("VAULT_ANSWER_INVALID", `the response from ${path} contains no certificate in PEM format`);
 }
 
-/** Returns the certificates in the request's files that have its names and all parts that the templates need. */
+/**
+ * Returns the certificates in the request's files that match the requested names and include every part that the
+ * templates need.
+ */
 export function storedCertificates({ files = [], otherPaths = [], data = {} }: SecretRequest): readonly Certificate[] {
 	const paths = new Set([...files.map(({ path }) => path), ...otherPaths]);
 	const texts = new Map([...paths].map((path) => [path, ifValid(() => readTextFileSync(path))]));
 	const { certificates } = blocksIn(files.map(({ path }) => texts.get(path)).join("\n"));
 	const { keys, certificates: all } = blocksIn([...texts.values()].join("\n"));
 	const caCerts = all.filter(({ ca }) => ca);
-	// A file that is missing may be the one for the key.
+
+	// A missing file may be the one that should hold the key.
 	const needsKey =
 		data["csr"] === undefined && (files.some((file) => file.needsKey) || [...texts.values()].includes(undefined));
+
 	return certificates.flatMap((leaf) => {
 		if (leaf.ca || !hasNames(leaf, data)) return [];
 		const key = keys.find((pem) => ifValid(() => leaf.checkPrivateKey(createPrivateKey(pem))));
+
 		const chain = [leaf];
 		for (const child of chain) {
 			chain.push(
 				...caCerts.filter((one) => !chain.includes(one) && child.checkIssued(one) && child.verify(one.publicKey)),
 			);
 		}
+
 		const lacksKey = key === undefined && needsKey;
 		const lacksCa = chain.length === 1 && files.some(({ needsAuthority }) => needsAuthority);
 		return lacksKey || lacksCa ? [] : [certificateOf(leaf, key, chain.slice(1))];
 	});
 }
 
-/** Returns whether a certificate has exactly the requested names, or else the key of the signing request. */
+/**
+ * Returns whether a certificate has exactly the requested names. With a CSR, it must have the CSR's key, and may have
+ * additional names.
+ */
 function hasNames(leaf: X509Certificate, data: Readonly<Record<string, string>>): boolean {
 	const { csr, common_name: commonName = "" } = data;
 	if (csr !== undefined) {
 		const request = Buffer.from(csr.replace(/-----[A-Z ]+-----/g, ""), "base64");
 		if (!request.includes(leaf.publicKey.export({ type: "spki", format: "der" }))) return false;
 	}
+
 	const subject = plainName(/^CN=(.*)$/m.exec(leaf.subject ?? "")?.[1]?.replace(/\\(.)/g, "$1") ?? "");
 	if (commonName !== "" && plainName(commonName) !== subject) return false;
+
 	const wanted = ["alt_names", "ip_sans", "uri_sans"].flatMap((name) => data[name]?.split(",") ?? []).map(plainName);
 	const found = (leaf.subjectAltName ?? "")
 		.split(", ")
 		.flatMap((entry) => /^(?:DNS|IP Address|URI|email):(.*)/.exec(entry)?.[1] ?? [])
 		.map(plainName);
+
 	if (!wanted.every((name) => name === "" || name === subject || found.includes(name))) return false;
 	return csr !== undefined || found.every((name) => name === subject || wanted.includes(name));
 }

@@ -55,6 +55,6 @@ it("follows a standby to the active server, but not from HTTPS to HTTP", async (
 
 it("gives up a server that does not answer", async () => {
 	await expect(send(`http://127.0.0.1:${await listening(createServer())}`, {}, 10)).rejects.toThrow(
-		"no answer in time",
+		"timed out waiting for a response",
 	);
 });

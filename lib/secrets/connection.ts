@@ -12,10 +12,10 @@ export interface ConnectionSettings {
 	readonly address: string;
 	readonly tls: ClientFiles;
 	readonly connectMs: number;
-	/** How long an unused connection stays open; 0 opens one for each request. */
+	/** How long an idle connection stays open. With 0, each request uses a new connection. */
 	readonly idleMs: number;
 	readonly connectionsMax: number;
-	/** The environment, which may name a proxy. */
+	/** The environment, which may configure a proxy. */
 	readonly variables: Variables;
 }
 
@@ -35,28 +35,29 @@ export interface Response {
 	readonly text: string;
 }
 
-/** HTTP to Vault or Nomad. */
+/** An HTTP client for Vault or Nomad. */
 export interface Connection {
 	/** Errors: `SERVER_UNREACHABLE`, `ADDRESS_INVALID`, `TLS_FILE_UNREADABLE`, `PROXY_INVALID`. */
 	send(request: Request): Promise<Response>;
-	/** Closes the connections that are not in use. Requests in progress may create a lease, so they continue. */
+	/** Closes idle connections. Requests in progress are allowed to finish, because they may create a lease. */
 	close(): void;
 }
 
-/** Vault's own limit for requests, and so for secrets. */
+/** Vault's own size limit for requests, and therefore for secrets. */
 const responseBytesMax = 32 * 1024 * 1024;
 
-/** The way to one server. */
+/** Describes how to reach one server. */
 interface Route {
 	readonly start: typeof http.request;
 	readonly options: http.RequestOptions & { readonly agent: http.Agent };
-	/** The text before each target. */
+	/** The text to prepend to each request target. */
 	readonly prefix: string;
 	readonly headers: Readonly<Record<string, string>>;
 }
 
 export function openConnection(settings: ConnectionSettings): Connection {
 	const routes = new Map<string, Promise<Route>>();
+
 	const sendTo = async (address: string, request: Request): Promise<Response> => {
 		const opening = routes.get(address) ?? openRoute(address, settings);
 		routes.set(address, opening);
@@ -64,6 +65,7 @@ export function openConnection(settings: ConnectionSettings): Connection {
 			routes.delete(address);
 			throw error;
 		});
+
 		return exchange(route, request, settings).catch((error: unknown) => {
 			const isTls = /^ERR_(?:TLS|SSL)|CERT|^UNABLE_TO|^EPROTO$/.test(errorCode(error) ?? "");
 			// The next attempt reads the certificates again, because they may have been replaced.
@@ -74,6 +76,7 @@ export function openConnection(settings: ConnectionSettings): Connection {
 			throw new DiscoError("SERVER_UNREACHABLE", message, { retryable: true });
 		});
 	};
+
 	return {
 		async send(request) {
 			const response = await sendTo(settings.address, request);
@@ -90,19 +93,24 @@ export function openConnection(settings: ConnectionSettings): Connection {
 const reasons: Readonly<Record<string, string>> = {
 	ECONNREFUSED: "connection refused; is it running?",
 	ENOTFOUND: "no such host; check the address",
-	ECONNRESET: "the connection was closed before the answer was complete",
+	ECONNRESET: "the connection was closed before the response was complete",
 };
 
 function closeIdle({ options }: Route): void {
 	for (const socket of Object.values(options.agent.freeSockets).flat()) socket?.destroy();
 }
 
-/** Returns the address to which a standby redirects. The request has the token, so it never goes from HTTPS to HTTP. */
+/**
+ * Returns the address of the active server if a standby has redirected to it. The request carries the token, so a
+ * redirect from HTTPS to HTTP is never followed.
+ */
 function activeServer(address: string, { target }: Request, { status, headers }: Response): string | undefined {
 	const location = headers.location ?? "";
 	if (![301, 302, 307, 308].includes(status) || !URL.canParse(location)) return undefined;
+
 	const { protocol, origin, pathname } = new URL(location);
 	if (protocol !== "https:" && (protocol !== "http:" || address.startsWith("https:"))) return undefined;
+
 	const [path = ""] = target.split("?");
 	const at = decodeURIComponent(pathname).lastIndexOf(decodeURIComponent(path).replace(/\/$/, ""));
 	return at < 0 ? undefined : origin + pathname.slice(0, at);
@@ -115,23 +123,27 @@ async function openRoute(address: string, settings: ConnectionSettings): Promise
 	if (address.startsWith("unix://")) {
 		return { ...plain, options: { agent: new http.Agent(pool), socketPath: address.slice("unix://".length) } };
 	}
+
 	const url = URL.canParse(address) ? new URL(address) : undefined;
 	if (url === undefined || !/^https?:$/.test(url.protocol) || url.username !== "") {
-		const wanted = "write https://HOST:PORT, http://HOST:PORT or unix://PATH, without a user";
+		const wanted = "expected https://HOST:PORT, http://HOST:PORT or unix://PATH, without a user name";
 		throw new DiscoError("ADDRESS_INVALID", `the address of ${settings.name} is invalid; ${wanted}`);
 	}
+
 	const protocol = url.protocol === "https:" ? "https" : "http";
 	const host = url.hostname.replace(/^\[|\]$/g, "");
 	const port = Number(url.port || (protocol === "https" ? 443 : 80));
 	const target: ProxyTarget = { protocol, host, port };
 	const prefix = url.pathname.replace(/\/+$/, "");
 	const proxy = proxyFor(target, settings.variables);
+
 	if (protocol === "https") {
 		const [https, { tlsOptions }] = await Promise.all([import("node:https"), import("../tls/client-files.ts")]);
 		const agent = new https.Agent({ ...pool, ...tlsOptions(settings.tls) });
 		if (proxy !== undefined) connectThrough(agent, proxy, target, connectMs);
 		return { ...plain, start: https.request, prefix, options: { agent, host, port } };
 	}
+
 	if (proxy === undefined) return { ...plain, prefix, options: { agent: new http.Agent(pool), host, port } };
 	const { Agent, request } = proxy.protocol === "https" ? await import("node:https") : http;
 	return {
@@ -161,30 +173,33 @@ async function exchange(route: Route, request: Request, settings: ConnectionSett
 		headers: { ...route.headers, ...request.headers },
 		...(signal === undefined ? {} : { signal }),
 	});
+
 	const timers: NodeJS.Timeout[] = [];
 	let late: Error | undefined;
 	const limit = (ms: number, what: string) => {
 		const end = () => {
-			late = new Error(`no ${what} in time`);
+			late = new Error(`timed out waiting for a ${what}`);
 			outgoing.destroy(late);
 		};
 		const timer = setTimeout(end, ms);
 		timers.push(timer);
 		return timer;
 	};
-	// The time in the queue for a free connection does not count.
+
+	// Time spent waiting for a free connection does not count toward the timeouts.
 	outgoing.once("socket", (socket) => {
-		limit(timeoutMs, "answer");
+		limit(timeoutMs, "response");
 		const connecting = socket.connecting ? limit(settings.connectMs, "connection") : undefined;
 		if (connecting !== undefined) socket.once("connect", () => clearTimeout(connecting));
 	});
+
 	try {
 		return await new Promise<Response>((resolve, reject) => {
 			outgoing.on("error", reject).once("response", (incoming) => readResponse(incoming, resolve, reject));
 			outgoing.end(body);
 		});
 	} catch (error) {
-		// The server may close a kept connection just when it is used again.
+		// The server may close a keep-alive connection just as we reuse it.
 		const isStale = late === undefined && outgoing.reusedSocket && errorCode(error) === "ECONNRESET";
 		if (isStale && method === "GET") return exchange(route, request, settings);
 		throw late ?? error;
@@ -203,14 +218,14 @@ function readResponse(
 	incoming.on("error", reject).on("data", (chunk: Buffer) => {
 		chunks.push(chunk);
 		bytes += chunk.length;
-		if (bytes > responseBytesMax) incoming.destroy(new Error(`the answer has more than ${responseBytesMax} bytes`));
+		if (bytes > responseBytesMax) incoming.destroy(new Error(`the response is larger than ${responseBytesMax} bytes`));
 	});
 	incoming.once("end", () => {
 		resolve({ status: incoming.statusCode ?? 0, headers: incoming.headers, text: Buffer.concat(chunks).toString() });
 	});
 }
 
-/** Encodes the parts of a path, and keeps its slashes. */
+/** URL-encodes each segment of a path and keeps the slashes. */
 export function encodePath(path: string): string {
 	return path.split("/").map(encodeURIComponent).join("/");
 }

@@ -1,4 +1,7 @@
-/** A JSON number whose text would change as a JavaScript number, such as `123456789012345678` or `1.50`. */
+/**
+ * A JSON number that would not survive a round trip through a JavaScript number, such as `123456789012345678` or
+ * `1.50`.
+ */
 export class ExactNumber {
 	readonly text: string;
 
@@ -12,10 +15,13 @@ export class ExactNumber {
 }
 
 const stringsAndNumbers = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
-/** Marks numbers while they are strings. Go writes no lone surrogates, so no text of Vault begins with one. */
+/**
+ * Marks numbers that are temporarily encoded as strings. Go never writes lone surrogates, so no string from Vault
+ * starts with one.
+ */
 const mark = "\udead";
 
-/** Parses JSON and keeps the text of all numbers. Throws a SyntaxError, which may quote the text. */
+/** Parses JSON and preserves the exact text of every number. Throws a SyntaxError, which may quote the input. */
 export function parseExactJson(text: string): unknown {
 	const marked = text.replace(stringsAndNumbers, (token) =>
 		token[0] === '"' || String(Number(token)) === token ? token : `"${mark}${token}"`,
@@ -26,7 +32,7 @@ export function parseExactJson(text: string): unknown {
 	);
 }
 
-/** Returns the JSON text of a value from `parseExactJson`. */
+/** Serializes a value from `parseExactJson` as JSON. */
 export function exactJson(value: unknown): string {
 	if (value instanceof ExactNumber) return value.text;
 	if (Array.isArray(value)) return `[${value.map(exactJson).join(",")}]`;

@@ -8,15 +8,15 @@ import { Redactor } from "./redactor.ts";
 import type { Secret, SecretRequest } from "./request.ts";
 import type { VaultSettings } from "./settings.ts";
 
-/** The answer to a request, and how long it lasts. */
+/** The result of a request, and how long it stays valid. */
 export interface Fetched {
-	/** A `Secret`, the names of a list, a certificate, or null. */
+	/** A `Secret`, a list of names, a certificate, or null. */
 	readonly value: unknown;
-	/** When to renew or replace it; undefined: never. */
+	/** When to renew or replace the value, or undefined for never. */
 	readonly lease: Lease | undefined;
-	/** `static` secrets do not end: their `lease` only says when to read them again. */
+	/** `static` secrets do not expire. Their `lease` only determines when to read them again. */
 	readonly kind: "static" | "lease" | "certificate";
-	/** The lease or the token that Vault has created. Vault revokes it together with the token of the request. */
+	/** The lease or token that Vault created. Vault revokes it together with the token that made the request. */
 	readonly created?: { readonly leaseId: string } | { readonly token: string } | undefined;
 	readonly warnings?: readonly string[] | null | undefined;
 }
@@ -29,52 +29,60 @@ export interface FetchDependencies {
 	readonly random: Pick<Random, "next">;
 }
 
-/** Asks Vault for a secret. Errors: `VAULT_SECRET_MISSING`, `VAULT_ANSWER_INVALID`, and those of the API. */
+/** Fetches a secret from Vault. Errors: `VAULT_SECRET_MISSING`, `VAULT_ANSWER_INVALID`, and any error from the API. */
 export async function fetchSecret(request: SecretRequest, token: string, deps: FetchDependencies): Promise<Fetched> {
 	const { api, mounts, clock, settings } = deps;
 	const { kind, data } = request;
 	const mount = kind === "certificate" ? undefined : await mounts.of(request.path, token);
 	const path = enginePath(request.path, mount, kind === "list" ? "metadata" : "data");
+
 	const askedAtMs = clock.monotonicMs();
 	const polled = (value: unknown): Fetched => ({
 		value,
 		kind: "static",
 		lease: leaseOf({ seconds: settings.defaultLeaseMs / 1000, renewable: false }, askedAtMs, shareOf(deps)),
 	});
+
 	let response: VaultResponse | undefined;
 	try {
 		const query = kind === "list" ? "list=true" : request.query;
 		response = await api(path, { token, query, data: data && mount?.kv === 2 ? { data } : data });
 	} catch (error) {
-		// An upgraded engine answers 404, too, although the secret exists.
+		// An upgraded engine also returns 404, even though the secret exists.
 		const isAbsent = hasStatus(error, 404) && !/versioned K\/V/.test(error.reason);
 		const isExpected = isAbsent && (kind === "list" || request.optional === true);
 		if (hasStatus(error, 403, 404) && !isExpected) mounts.doubt(mount);
 		if (data !== undefined) throw withoutArguments(error, request);
 		if (!isAbsent) throw error;
 	}
+
 	if (kind === "list") return polled(namesIn(response));
 	if (response === undefined && kind === "read") {
 		if (request.optional === true) return polled(null);
 		throw new DiscoError("VAULT_SECRET_MISSING", `no secret exists at ${path}`);
 	}
+
 	const shared = { created: createdBy(response), warnings: response?.warnings };
 	if (kind === "certificate") {
 		const { issuedCertificate } = await import("./certificate.ts");
 		return { ...fetchedCertificate(issuedCertificate(response?.data ?? {}, path), deps, true), ...shared };
 	}
+
 	const value = response === undefined ? null : secretOf(response);
 	if (kind === "write" && mount?.kv && !settings.compat) return { value, kind: "static", lease: undefined };
 	return { ...polled(value), ...shared, ...lifetimeOf(response ?? {}, mount, askedAtMs, deps) };
 }
 
-/** Returns the share of a lifetime after which a secret is replaced. The jitter keeps programs from asking at the same time. */
+/**
+ * Returns the fraction of its lifetime after which a secret is replaced. The jitter keeps programs from all fetching at
+ * the same time.
+ */
 function shareOf({ settings: { threshold }, random }: FetchDependencies): number {
 	const share = threshold + (random.next() - 0.5) / 10;
 	return share > 0 && share < 1 ? share : threshold;
 }
 
-/** Returns how long an answer lasts; undefined if it does not say. */
+/** Determines how long a response stays valid. Returns undefined if the response does not specify that. */
 function lifetimeOf(
 	response: VaultResponse,
 	mount: Mount | undefined,
@@ -85,12 +93,14 @@ function lifetimeOf(
 	const { lease_duration: seconds = 0, renewable = false } = response.auth ?? response;
 	const lasting = (kind: Fetched["kind"], lifetime: number, share = shareOf(deps)) =>
 		lifetime > 0 ? { kind, lease: leaseOf({ seconds: lifetime, renewable: false }, askedAtMs, share) } : undefined;
+
 	if (createdBy(response) !== undefined) {
-		// A token without a duration never ends.
+		// A token without a duration never expires.
 		if (seconds <= 0) return response.auth ? { kind: "lease", lease: undefined } : undefined;
 		return { kind: "lease", lease: leaseOf({ seconds, renewable }, askedAtMs, shareOf(deps)) };
 	}
-	// The names in a KV secret are the user's, so they mean nothing here.
+
+	// The field names in a KV secret are chosen by the user, so they have no special meaning here.
 	const data: Data = (mount?.kv ? undefined : response.data) ?? {};
 	if ("rotation_period" in data || "rotation_schedule" in data) {
 		if (data["ttl"] === 0) throw new DiscoError("VAULT_ANSWER_INVALID", "Vault is rotating the secret (its ttl is 0)");
@@ -100,11 +110,15 @@ function lifetimeOf(
 		return lasting("certificate", data["expiration"] - clock.nowMs() / 1000);
 	}
 	if ("secret_id" in data && typeof data["secret_id_ttl"] === "number") return lasting("lease", data["secret_id_ttl"]);
+
 	const isLimited = !settings.compat && mount?.kv !== 0;
 	return lasting("static", isLimited ? Math.min(seconds, settings.defaultLeaseMs / 1000) : seconds);
 }
 
-/** Plans the replacement of a certificate. Vault backdates certificates, so a new one is kept for at least half of its remaining time. */
+/**
+ * Determines when to replace a certificate. Vault backdates certificates, so a new one is kept for at least half of its
+ * remaining lifetime.
+ */
 export function fetchedCertificate(
 	{ value, fromMs, untilMs }: Certificate,
 	deps: FetchDependencies,
@@ -114,6 +128,7 @@ export function fetchedCertificate(
 	const leftMs = Math.max(untilMs - clock.nowMs(), 1);
 	const share = 1 - ((untilMs - fromMs) * (1 - settings.threshold)) / leftMs;
 	const grant = { seconds: leftMs / 1000, renewable: false };
+
 	return {
 		value,
 		kind: "certificate",
@@ -131,7 +146,7 @@ function namesIn(response: VaultResponse | undefined): readonly string[] {
 	return Array.isArray(keys) ? keys.map(String).sort((a, b) => Buffer.compare(Buffer.from(a), Buffer.from(b))) : [];
 }
 
-/** Removes the arguments of a write from Vault's error, except those that a certificate makes public. */
+/** Redacts the arguments of a write from Vault's error, except for those that appear in a certificate anyway. */
 function withoutArguments(error: unknown, { data = {}, path }: SecretRequest): unknown {
 	if (!(error instanceof VaultError)) return error;
 	const redactor = new Redactor();

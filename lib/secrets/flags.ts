@@ -9,32 +9,35 @@ const hidden = <Kind extends "bool" | "int" | "duration">(kind: Kind) => ({ kind
 /** The options for Vault, which disco-template and disco-env share. */
 export const vaultFlags = {
 	"vault-addr": text("Address of Vault (default: $VAULT_ADDR or https://127.0.0.1:8200)", "url"),
-	"vault-namespace": text("Namespace in Vault (default: $VAULT_NAMESPACE)", "name"),
-	"vault-token": text("Vault token; other users can see it, so prefer $VAULT_TOKEN or ~/.vault-token", "token"),
-	"vault-agent-token-file": text("File with the Vault token, which is read again when it changes", "path"),
+	"vault-namespace": text("Vault namespace (default: $VAULT_NAMESPACE)", "name"),
+	"vault-token": text(
+		"Vault token; other users can see it in the process list, so prefer $VAULT_TOKEN or ~/.vault-token",
+		"token",
+	),
+	"vault-agent-token-file": text("File containing the Vault token; reloaded when it changes", "path"),
 	"vault-unwrap-token": bool("Unwrap the Vault token before using it"),
-	"vault-renew-token": bool("Renew the Vault token (default: true, unless it is from -vault-agent-token-file)"),
+	"vault-renew-token": bool("Renew the Vault token (default: true, unless it comes from -vault-agent-token-file)"),
 	"vault-k8s-auth-role-name": text("Log in to Vault with this role and the pod's service account", "role"),
-	"vault-k8s-service-account-token": text("Token of the service account, instead of its file", "token"),
-	"vault-k8s-service-account-token-path": text("File with the token of the service account", "path"),
-	"vault-k8s-service-mount-path": text("Mount of the Kubernetes method (default: kubernetes)", "path"),
-	"vault-default-lease-duration": duration("Read secrets without a lease again within this time (default: 5m)"),
+	"vault-k8s-service-account-token": text("Service account token to use instead of the token file", "token"),
+	"vault-k8s-service-account-token-path": text("File containing the service account token", "path"),
+	"vault-k8s-service-mount-path": text("Mount path of the Kubernetes auth method (default: kubernetes)", "path"),
+	"vault-default-lease-duration": duration("Maximum time between reads of a secret that has no lease (default: 5m)"),
 	"vault-revoke-on-exit": bool("Revoke the leases of secrets before exiting"),
-	"vault-client-user-agent": text("User-Agent header of requests to Vault", "text"),
+	"vault-client-user-agent": text("User-Agent header for requests to Vault", "text"),
 	"vault-retry": bool("Retry failed requests to Vault (default: true)"),
 	"vault-retry-attempts": {
 		kind: "int",
-		usage: "Retries of a secret's first read; 0 means no limit (default: 0, with -once 12)",
+		usage: "Maximum retries for a secret's first read; 0 means no limit (default: 0, or 12 with -once)",
 	},
-	"vault-retry-backoff": duration("Time before the first retry; doubles with each one (default: 250ms)"),
-	"vault-retry-max-backoff": duration("Longest time before a retry (default: 1m)"),
-	"vault-ssl": bool("Use TLS for an address of Vault without a scheme (default: true)"),
-	"vault-ssl-verify": bool("Verify the certificate of Vault (default: true)"),
-	"vault-ssl-ca-cert": text("Certificate of Vault's CA (PEM)", "path"),
+	"vault-retry-backoff": duration("Delay before the first retry; doubles after each retry (default: 250ms)"),
+	"vault-retry-max-backoff": duration("Maximum delay between retries (default: 1m)"),
+	"vault-ssl": bool("Use TLS if the Vault address has no scheme (default: true)"),
+	"vault-ssl-verify": bool("Verify Vault's certificate (default: true)"),
+	"vault-ssl-ca-cert": text("CA certificate for Vault (PEM)", "path"),
 	"vault-ssl-ca-path": text("Directory of CA certificates", "path"),
 	"vault-ssl-cert": text("Client certificate for Vault (PEM)", "path"),
-	"vault-ssl-key": text("Key of the client certificate (PEM)", "path"),
-	"vault-ssl-server-name": text("Name in the certificate of Vault", "name"),
+	"vault-ssl-key": text("Private key for the client certificate (PEM)", "path"),
+	"vault-ssl-server-name": text("Server name to expect in Vault's certificate", "name"),
 	"vault-transport-dial-keep-alive": hidden("duration"),
 	"vault-transport-dial-timeout": hidden("duration"),
 	"vault-transport-disable-keep-alives": hidden("bool"),
@@ -43,10 +46,10 @@ export const vaultFlags = {
 	"vault-transport-tls-handshake-timeout": hidden("duration"),
 } as const satisfies FlagSpecs;
 
-/** The options whose key has another name. */
+/** The options whose configuration key has a different name. */
 const otherKeys: Readonly<Record<string, string>> = { addr: "address", agent_token_file: "vault_agent_token_file" };
 
-/** Returns the options as the `vault` block that means the same: `-vault-ssl-ca-cert` is `ssl { ca_cert }`. */
+/** Converts the options into the equivalent `vault` block: `-vault-ssl-ca-cert` becomes `ssl { ca_cert }`. */
 export function vaultLayerOf(values: ParsedFlags<typeof vaultFlags>["values"]): VaultLayer | undefined {
 	const layer: Record<string, unknown> = {};
 	for (const [flag, value] of Object.entries(values)) {

@@ -1,3 +1,3 @@
-/** The client for Vault: its token, secrets and leases. Programs load it through `ProcessSecrets` when they first need it. */
+/** The Vault client, which manages the token, secrets and leases. Programs load it lazily through `ProcessSecrets`. */
 export { vaultSettings } from "./settings.ts";
 export { Vault } from "./vault.ts";

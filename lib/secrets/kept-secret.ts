@@ -10,11 +10,11 @@ import type { TokenKeeper } from "./token.ts";
 
 /** Receives the values of a secret. */
 export interface SecretListener {
-	/** `previousEndMs` is the monotonic time at which the previous value stops working, if it does. */
+	/** `previousEndMs` is the monotonic time at which the previous value expires, if it does. */
 	onValue(value: unknown, previousEndMs: number | undefined): void;
-	/** Called after a failure that is retried. It has already been logged. */
+	/** Called after a failure that will be retried. The failure has already been logged. */
 	onTrouble(error: DiscoError): void;
-	/** Called when the secret is given up. */
+	/** Called when we give up on the secret. */
 	onFailure(error: DiscoError): void;
 }
 
@@ -24,7 +24,7 @@ export interface SecretDependencies extends FetchDependencies {
 	readonly log: Logger;
 }
 
-/** Errors that only another configuration can mend. */
+/** Errors that only a configuration change can fix. */
 const hopeless: ReadonlySet<string> = new Set(["ADDRESS_INVALID", "PROXY_INVALID"]);
 /** Errors after which `-once` does not retry. */
 const refusedLogins: ReadonlySet<string> = new Set([
@@ -32,21 +32,24 @@ const refusedLogins: ReadonlySet<string> = new Set([
 	"VAULT_TOKEN_INVALID",
 	"TLS_FILE_UNREADABLE",
 ]);
-/** The shortest time between two answers, whatever lifetime Vault reports. */
+/** The minimum time between two fetches, regardless of the lifetime that Vault reports. */
 const fetchGapMs = 500;
 
-/** One secret: fetches it, renews its lease, and replaces it in time. Without listeners it is only renewed. */
+/**
+ * Manages one secret: fetches it, renews its lease, and replaces it before it expires. Without listeners, it is renewed
+ * but not replaced.
+ */
 export class KeptSecret {
 	readonly request: SecretRequest;
 	readonly listeners = new Set<SecretListener>();
 	readonly #deps: SecretDependencies;
 	readonly #onFetched: (fetched: Fetched) => void;
-	/** The listeners that have a value. */
+	/** The listeners that have already received a value. */
 	readonly #served = new WeakSet<SecretListener>();
 	#fetched: Fetched | undefined;
 	#fetchedAtMs = Number.NEGATIVE_INFINITY;
 	#lease: LeaseKeeper | undefined;
-	/** The end of the token that has created the lease, once another token has replaced it. */
+	/** When the token that created the lease expires. Set once another token has replaced it. */
 	#tokenEndMs: number | undefined;
 	#isDue = true;
 	#loading: Promise<void> | undefined;
@@ -54,7 +57,7 @@ export class KeptSecret {
 	#timer: Timer | undefined;
 	#isClosed = false;
 
-	/** `onFetched` is called with each answer before the listeners. */
+	/** `onFetched` is called with each result before the listeners are notified. */
 	constructor(request: SecretRequest, deps: SecretDependencies, onFetched: (fetched: Fetched) => void) {
 		this.request = request;
 		this.#deps = deps;
@@ -65,7 +68,7 @@ export class KeptSecret {
 		return this.#fetched;
 	}
 
-	/** The monotonic time at which the secret stops working; undefined if it does not. */
+	/** The monotonic time at which the secret expires, or undefined if it does not. */
 	get endMs(): number | undefined {
 		return this.#fetched?.kind === "static" ? undefined : (this.#lease?.endMs ?? this.#fetched?.lease?.endMs);
 	}
@@ -81,13 +84,13 @@ export class KeptSecret {
 		listener.onValue(this.#fetched?.value, previousEndMs);
 	}
 
-	/** Makes the next listener wait for a new answer, if reading again creates nothing. */
+	/** Makes the next listener wait for a fresh value, provided that reading again has no side effects. */
 	outdate(): void {
 		const { kind } = this.request;
 		if (this.#fetched?.kind === "static" && (kind === "read" || kind === "list")) this.#isDue = true;
 	}
 
-	/** Fetches the secret again if it ends with the previous token, or if that token could not read it. */
+	/** Fetches the secret again if it expires together with the previous token, or if that token could not read it. */
 	tokenChanged(previousEndMs: number | undefined): void {
 		if (this.#fetched?.created !== undefined && !this.#deps.settings.once) {
 			this.#tokenEndMs ??= previousEndMs;
@@ -105,12 +108,13 @@ export class KeptSecret {
 		await this.#loading;
 	}
 
-	/** Uses an answer. */
+	/** Stores a fetched result, schedules its renewal and notifies the listeners. */
 	accept(fetched: Fetched): void {
 		const { clock, settings, causes, log } = this.#deps;
 		const { id } = this.request;
 		const ends = [this.endMs, this.#tokenEndMs].filter((end) => end !== undefined);
 		const isFirst = this.#fetched === undefined;
+
 		this.#lease?.stop();
 		this.#lease = undefined;
 		this.#tokenEndMs = undefined;
@@ -118,10 +122,13 @@ export class KeptSecret {
 		this.#fetchedAtMs = clock.monotonicMs();
 		this.#isDue = false;
 		this.#failures = 0;
+
 		this.#onFetched(fetched);
 		if (this.#isClosed) return;
+
 		causes.succeeded(id);
-		for (const warning of fetched.warnings ?? []) log[isFirst ? "warn" : "debug"](`${id}: Vault warns: ${warning}`);
+		for (const warning of fetched.warnings ?? [])
+			log[isFirst ? "warn" : "debug"](`${id}: warning from Vault: ${warning}`);
 		if (fetched.lease !== undefined && settings.lasts) this.#keep(fetched, fetched.lease);
 		for (const listener of this.listeners) this.#serve(listener, ends.length > 0 ? Math.min(...ends) : undefined);
 	}
@@ -129,6 +136,7 @@ export class KeptSecret {
 	#keep({ created, kind }: Fetched, lease: Lease): void {
 		const { clock, settings, causes, log } = this.#deps;
 		const { id } = this.request;
+
 		this.#lease = new LeaseKeeper(lease, {
 			clock,
 			canReplace: !settings.once,
@@ -139,7 +147,7 @@ export class KeptSecret {
 			},
 			onEnding: () => {
 				if (settings.once) {
-					if (kind !== "static") log.warn(`${id}: the secret ends soon, and -once does not replace it`);
+					if (kind !== "static") log.warn(`${id}: the secret expires soon and will not be replaced, because of -once`);
 					return;
 				}
 				this.#isDue = true;
@@ -169,12 +177,13 @@ export class KeptSecret {
 	#load(): void {
 		if (this.#loading !== undefined || this.listeners.size === 0 || this.#isClosed || !this.#isDue) return;
 		this.#timer?.cancel();
-		// The first token calls `tokenChanged` immediately, which must find this read in progress.
+		// Acquiring the first token calls `tokenChanged` synchronously, so `#loading` must already be set by then.
 		this.#loading = Promise.resolve().then(() => this.#fetch());
 	}
 
 	async #fetch(): Promise<void> {
 		const keeper = this.#deps.token;
+
 		let token: string | undefined;
 		let fetched: Fetched;
 		try {
@@ -189,6 +198,7 @@ export class KeptSecret {
 			else this.#failed(error instanceof DiscoError ? error : new DiscoError("VAULT_FAILED", errorMessage(error)));
 			return;
 		}
+
 		this.#loading = undefined;
 		this.accept(fetched);
 		if (keeper.known !== token) this.tokenChanged(undefined);
@@ -199,7 +209,8 @@ export class KeptSecret {
 		const { id } = this.request;
 		const { retriesMax, firstMs, maxMs } = settings.retry;
 		const retries = this.#failures++;
-		// After the first value the program has files or a child that must outlast any outage.
+
+		// Once the first value has arrived, the program has files or a child that must survive any outage.
 		const mayGiveUp = this.#fetched === undefined || settings.compat;
 		if (mayGiveUp && (retries >= retriesMax || this.#isHopeless(error))) {
 			const suffix = retries > 0 ? ` (exceeded maximum retries: ${retries})` : "";
@@ -209,12 +220,14 @@ export class KeptSecret {
 			this.listeners.clear();
 			return;
 		}
+
 		causes.failed(id, error, "retrying");
 		const leftMs = (this.endMs ?? 0) - clock.monotonicMs();
 		const limitMs = leftMs > 0 ? Math.min(maxMs, Math.max(firstMs, leftMs / 2)) : maxMs;
 		this.#later(withJitter(backoffMs({ firstMs, maxMs: limitMs }, retries + 1), 1 / 4, random));
+
 		for (const listener of this.listeners) {
-			// A listener that came with a reload has no value yet.
+			// A listener that was added by a reload has no value yet.
 			if (this.#fetched !== undefined && !this.#served.has(listener)) this.#serve(listener, undefined);
 			listener.onTrouble(error);
 		}

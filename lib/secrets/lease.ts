@@ -4,15 +4,15 @@ import { hasStatus, requestMsMax } from "./api.ts";
 
 /** The lifetime of a token or a secret. Times are monotonic. */
 export interface Lease {
-	/** When Vault was asked for the last grant, and when that grant ends. */
+	/** When the last grant was requested from Vault, and when that grant expires. */
 	readonly grantedAtMs: number;
 	readonly endMs: number;
 	/** The longest grant so far. Grants become shorter near the maximum lifetime. */
 	readonly fullMs: number;
 	readonly renewable: boolean;
-	/** The share of a lifetime that cannot be renewed after which the secret is replaced. */
+	/** For a lease that cannot be renewed: the fraction of its lifetime after which the secret is replaced. */
 	readonly share: number;
-	/** The renewals that have failed in a row. */
+	/** The number of consecutive failed renewals, and the time of the last one. */
 	readonly failed?: { readonly count: number; readonly atMs: number } | undefined;
 }
 
@@ -24,22 +24,25 @@ export interface Step {
 const retryDelay = { firstMs: 250, maxMs: 60_000 };
 
 /**
- * Returns the next step of a lease. It is renewed after two thirds of each grant, and failed renewals are repeated. It is replaced
- * when only a fifth of a full grant is left. If nothing can replace it, failed renewals are repeated until its end.
+ * Returns the next step for a lease. A lease is renewed after two thirds of each grant, and failed renewals are
+ * retried. It is replaced when only a fifth of a full grant is left. If it cannot be replaced, failed renewals are
+ * retried until it expires.
  */
 export function nextStep(lease: Lease, canReplace: boolean): Step {
 	const { grantedAtMs, endMs, fullMs, failed } = lease;
 	if (!lease.renewable) return { action: "replace", atMs: grantedAtMs + (endMs - grantedAtMs) * lease.share };
+
 	const replaceAtMs = failed !== undefined && !canReplace ? endMs : endMs - fullMs / 5;
 	let renewAtMs = grantedAtMs + ((endMs - grantedAtMs) * 2) / 3;
 	if (failed !== undefined) {
 		const pauseMs = Math.min(backoffMs(retryDelay, failed.count), (replaceAtMs - failed.atMs) / 2);
 		renewAtMs = failed.atMs + Math.max(pauseMs, retryDelay.firstMs);
 	}
+
 	return renewAtMs < replaceAtMs ? { action: "renew", atMs: renewAtMs } : { action: "replace", atMs: replaceAtMs };
 }
 
-/** Vault's answer to a renewal. */
+/** Vault's response to a renewal. */
 export interface Grant {
 	readonly seconds: number;
 	readonly renewable: boolean;
@@ -53,13 +56,13 @@ export interface KeeperOptions {
 	readonly clock: Clock;
 	readonly canReplace: boolean;
 	readonly renew: (lease: Lease, timeoutMs: number) => Promise<Grant>;
-	/** Called after each renewal, with its error if it has failed. */
+	/** Called after each renewal, with the error if it failed. */
 	readonly onRenewal: (error?: unknown) => void;
 	/** Called once, when the lease must be replaced. */
 	readonly onEnding: () => void;
 }
 
-/** Takes the steps of one lease until it must be replaced. */
+/** Keeps renewing one lease until it must be replaced. */
 export class LeaseKeeper {
 	#lease: Lease;
 	#timer: Timer | undefined;
@@ -92,10 +95,12 @@ export class LeaseKeeper {
 		const { clock, renew, onRenewal } = this.#options;
 		const lease = this.#lease;
 		const askedAtMs = clock.monotonicMs();
+
 		let failure: unknown;
 		try {
-			// A Vault that hangs must leave time for the replacement.
-			const grant = await renew(lease, Math.min(requestMsMax, Math.max(1_000, (lease.endMs - askedAtMs) / 3)));
+			// Limit the timeout so that there is still time to replace the lease if Vault hangs.
+			const timeoutMs = Math.min(requestMsMax, Math.max(1_000, (lease.endMs - askedAtMs) / 3));
+			const grant = await renew(lease, timeoutMs);
 			const next = leaseOf(grant, askedAtMs, lease.share);
 			this.#lease = { ...next, fullMs: Math.max(lease.fullMs, next.fullMs) };
 		} catch (error) {
@@ -103,13 +108,14 @@ export class LeaseKeeper {
 			const failed = { count: (lease.failed?.count ?? 0) + 1, atMs: clock.monotonicMs() };
 			this.#lease = isGone(error) ? { ...lease, endMs: askedAtMs, renewable: false } : { ...lease, failed };
 		}
+
 		if (this.#isStopped) return;
 		this.#plan();
 		onRenewal(failure);
 	}
 }
 
-/** Returns whether Vault says that a lease or a token no longer exists. */
+/** Returns whether Vault reports that a lease or token no longer exists. */
 export function isGone(error: unknown): boolean {
 	return (
 		hasStatus(error, 400, 403, 404) &&

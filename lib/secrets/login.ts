@@ -8,7 +8,7 @@ export type Auth = NonNullable<VaultResponse["auth"]>;
 
 const serviceAccountPath = "/var/run/secrets/kubernetes.io/serviceaccount/token";
 
-/** Returns the text of a file with a token or another credential. Error: `CREDENTIAL_UNREADABLE`, also for an empty file. */
+/** Reads a token or other credential from a file. Throws `CREDENTIAL_UNREADABLE` if the file is unreadable or empty. */
 export function readCredential(path: string): string {
 	let reason = "it is empty";
 	try {
@@ -20,14 +20,21 @@ export function readCredential(path: string): string {
 	throw new DiscoError("CREDENTIAL_UNREADABLE", `cannot read ${path} to authenticate with Vault: ${reason}`);
 }
 
-/** Returns the token in a text, which may also be Vault's JSON description of a wrapped token. Error: `VAULT_TOKEN_INVALID`. */
+/**
+ * Parses a token, which may also be given as Vault's JSON description of a wrapped token. Error: `VAULT_TOKEN_INVALID`.
+ */
 export function tokenIn(text: string): string {
 	const token = (text.trimStart().startsWith("{") ? /"token"\s*:\s*"([^"]+)"/.exec(text)?.[1] : text)?.trim();
 	if (token !== undefined && /^[\x21-\x7e]*$/.test(token)) return token;
-	throw new DiscoError("VAULT_TOKEN_INVALID", "the Vault token is invalid; give only the token, or JSON with `token`");
+	throw new DiscoError(
+		"VAULT_TOKEN_INVALID",
+		"the Vault token is invalid; expected just the token, or JSON with a `token` field",
+	);
 }
 
-/** Exchanges a wrapping token for its content, which works only once. Error: `VAULT_TOKEN_INVALID` if Vault refuses. */
+/**
+ * Exchanges a wrapping token for its content, which works only once. Throws `VAULT_TOKEN_INVALID` if Vault rejects it.
+ */
 export async function unwrap(api: Api, token: string): Promise<VaultResponse | undefined> {
 	return api("sys/wrapping/unwrap", { token, data: {} }).catch((error: unknown) => {
 		if (!hasStatus(error, 400, 403)) throw error;
@@ -36,12 +43,15 @@ export async function unwrap(api: Api, token: string): Promise<VaultResponse | u
 	});
 }
 
-/** Logs in with one method, as often as necessary. Each login reads the files again, because their credentials are replaced. */
+/**
+ * Logs in with one auth method, as often as necessary. Each login reads the credential files again, because they may
+ * have been rotated.
+ */
 export class Login {
 	readonly #method: AuthMethod;
 	readonly #jwt: string | undefined;
 	readonly #removesFiles: boolean;
-	/** The last text of a file that is removed after the login, and the credential that it stands for. */
+	/** The last content of a file that is removed after login, and the credential that was derived from it. */
 	#kept: { readonly text: string; readonly credential: string } | undefined;
 
 	constructor(method: AuthMethod, jwt: string | undefined, removesFiles: boolean) {
@@ -50,24 +60,26 @@ export class Login {
 		this.#removesFiles = removesFiles;
 	}
 
-	/** Errors: `VAULT_LOGIN_REFUSED`, `CREDENTIAL_UNREADABLE`, and those of the API. */
+	/** Errors: `VAULT_LOGIN_REFUSED`, `CREDENTIAL_UNREADABLE`, and any error from the API. */
 	async logIn(api: Api): Promise<Auth> {
 		const { type = "", mount_path, namespace, config = {} } = this.#method;
 		const path = `auth/${(mount_path || type).replace(/^\/?auth\/|^\/|\/$/g, "")}/login`;
 		const { data, used } = await this.#credentials(api);
+
 		const refused = (reason: string) => {
-			const role = config.role === undefined ? "" : ` with the role "${config.role}"`;
+			const role = config.role === undefined ? "" : ` with role "${config.role}"`;
 			return new DiscoError("VAULT_LOGIN_REFUSED", `failed to log in to Vault at ${path}${role}: ${reason}`);
 		};
 		const response = await api(path, { token: "", data, namespace }).catch((error: unknown) => {
 			throw hasStatus(error, 400, 403, 404) ? refused(error.reason) : error;
 		});
-		if (!response?.auth?.client_token) throw refused("the answer has no token");
+		if (!response?.auth?.client_token) throw refused("the response contains no token");
+
 		if (used !== undefined && this.#removesFiles) removeIfAllowed(used);
 		return response.auth;
 	}
 
-	/** Returns the body of the login, and the file that Vault Agent would remove after it. */
+	/** Returns the body of the login request, and the file that Vault Agent would remove afterwards. */
 	async #credentials(api: Api): Promise<{ readonly data: Data; readonly used?: string | undefined }> {
 		const { type, config = {} } = this.#method;
 		const { role, path = "", secret_id_file_path: secretPath } = config;
@@ -79,6 +91,7 @@ export class Login {
 			const jwt = await this.#keep(path, async (text) => text);
 			return { data: { role, jwt }, used: config.remove_jwt_after_reading === false ? undefined : path };
 		}
+
 		const role_id = readCredential(config.role_id_file_path ?? "");
 		if (!secretPath) return { data: { role_id } };
 		const secret_id = await this.#keep(secretPath, (text) =>
@@ -96,14 +109,19 @@ export class Login {
 			if (this.#kept === undefined) throw error;
 			return this.#kept.credential;
 		}
+
 		if (this.#kept?.text !== text) this.#kept = { text, credential: await convert(text) };
 		return this.#kept.credential;
 	}
 }
 
-/** Returns the secret ID in a text. A wrapped one is accepted only from the expected path, because anybody can wrap any data. */
+/**
+ * Returns the secret ID, unwrapping it if necessary. A wrapped ID is accepted only if it was created at the expected
+ * path, because anyone can wrap arbitrary data.
+ */
 async function secretId(api: Api, text: string, wrappingPath: string | undefined): Promise<string> {
 	if (!wrappingPath) return text;
+
 	const token = tokenIn(text);
 	const found = (await api("sys/wrapping/lookup", { token, data: { token } }))?.data?.["creation_path"];
 	if (found !== wrappingPath) {
@@ -112,6 +130,7 @@ async function secretId(api: Api, text: string, wrappingPath: string | undefined
 			`the secret ID was wrapped at ${String(found)}, not at ${wrappingPath}`,
 		);
 	}
+
 	return String((await unwrap(api, token))?.data?.["secret_id"]);
 }
 
@@ -119,7 +138,7 @@ function removeIfAllowed(path: string): void {
 	try {
 		rmSync(path, { force: true });
 	} catch (error) {
-		// Containers get such files on read-only mounts.
+		// In containers, these files are often on read-only mounts.
 		if (!["EROFS", "EACCES", "EPERM", "EBUSY"].includes(errorCode(error) ?? "")) throw error;
 	}
 }

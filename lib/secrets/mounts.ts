@@ -2,24 +2,27 @@ import { type Api, hasStatus } from "./api.ts";
 
 /** A secrets engine. */
 export interface Mount {
-	/** The start of the paths in it, with a final slash. */
+	/** The path prefix of the mount, with a trailing slash. */
 	readonly path: string;
 	/** The version of a KV engine; 0 for other engines. */
 	readonly kv: 0 | 1 | 2;
 }
 
-/** Asks Vault once for each mount which engine it has. Only real answers are remembered. */
+/** Looks up which engine serves a path, querying Vault once per mount. Only successful lookups are cached. */
 export class Mounts {
 	readonly #api: Api;
 	readonly #known = new Set<Mount>(["sys/", "auth/", "identity/"].map((path) => ({ path, kv: 0 })));
-	/** The questions in progress, by the first part of their path. */
+	/** The lookups in progress, by the first segment of their path. */
 	readonly #asking = new Map<string, Promise<Mount | undefined>>();
 
 	constructor(api: Api) {
 		this.#api = api;
 	}
 
-	/** Returns undefined if Vault does not say, so that the path must be used as it was written. */
+	/**
+	 * Returns the mount that contains a path, or undefined if Vault does not report one. In that case the path must be
+	 * used as written.
+	 */
 	async of(path: string, token: string): Promise<Mount | undefined> {
 		const [first = ""] = path.split("/");
 		for (;;) {
@@ -28,6 +31,7 @@ export class Mounts {
 			if (other === undefined) break;
 			if ((await other) === undefined) return this.#ask(path, token);
 		}
+
 		const asking = this.#ask(path, token).finally(() => this.#asking.delete(first));
 		this.#asking.set(first, asking);
 		return asking;
@@ -42,17 +46,23 @@ export class Mounts {
 		const response = await this.#api(`sys/internal/ui/mounts/${path}`, { token }).catch((error: unknown) => {
 			if (!hasStatus(error, 400, 403, 404, 405)) throw error;
 		});
+
 		const { path: named, type, options } = response?.data ?? {};
 		const start = typeof named === "string" ? startIn(`${path}/`, named) : undefined;
 		if (start === undefined) return undefined;
-		const isSecond = (options as { readonly version?: unknown } | null | undefined)?.version === "2";
-		const mount: Mount = { path: start, kv: type !== "kv" && type !== "generic" ? 0 : isSecond ? 2 : 1 };
+
+		const isKv = type === "kv" || type === "generic";
+		const kvVersion = (options as { readonly version?: unknown } | null | undefined)?.version === "2" ? 2 : 1;
+		const mount: Mount = { path: start, kv: isKv ? kvVersion : 0 };
 		this.#known.add(mount);
 		return mount;
 	}
 }
 
-/** Returns the part of a path up to the end of its mount. Either of them may begin with a namespace that the other lacks. */
+/**
+ * Returns the part of a path up to the end of its mount. Either the path or the mount may start with a namespace that
+ * the other lacks.
+ */
 function startIn(path: string, mount: string): string | undefined {
 	for (let rest = mount; rest.includes("/"); rest = rest.slice(rest.indexOf("/") + 1)) {
 		if (path.startsWith(rest)) return rest;
@@ -61,7 +71,7 @@ function startIn(path: string, mount: string): string | undefined {
 	return at < 0 ? undefined : path.slice(0, at + 1) + mount;
 }
 
-/** Returns the path for a request. A KV engine of version 2 needs `data/` or `metadata/` after its mount. */
+/** Returns the API path for a request. A KV version 2 engine needs `data/` or `metadata/` after its mount. */
 export function enginePath(path: string, mount: Mount | undefined, part: "data" | "metadata"): string {
 	if (mount?.kv !== 2) return path;
 	const rest = path.slice(mount.path.length);

@@ -15,16 +15,16 @@ interface Options {
 	readonly variables: Variables;
 }
 
-/** The secrets of a process. The code for Vault is loaded when the first secret is needed. */
+/** Manages the secrets of a process. The Vault client is loaded only when the first secret is needed. */
 export class ProcessSecrets {
 	readonly redactor = new Redactor();
-	/** The program's log, which never shows a secret. */
+	/** The program's logger, wrapped so that it never shows a secret. */
 	readonly log: Logger;
 	readonly #options: Options;
 	#config: VaultConfig;
-	/** The Vault for `#config`, once something needs it. */
+	/** The Vault client for `#config`, created on first use. */
 	#opening: Promise<Vault> | undefined;
-	/** The Vault of each token so far; the last one is in use. */
+	/** One Vault client for each token used so far. The last one is active. */
 	readonly #vaults: Vault[] = [];
 
 	constructor(config: VaultConfig, options: Options) {
@@ -33,13 +33,18 @@ export class ProcessSecrets {
 		this.log = this.redactor.guard(options.log);
 	}
 
-	/** Uses the configuration of a reload. The token and the leases stay, unless it names another Vault or token. */
+	/**
+	 * Applies a reloaded configuration. The token and leases are kept, unless it specifies a different Vault or token.
+	 */
 	configure(config: VaultConfig): void {
 		this.#config = config;
 		this.#opening = undefined;
 	}
 
-	/** Starts to renew the token if the configuration itself names a Vault or a login. Variables alone do not start anything. */
+	/**
+	 * Starts renewing the token if the configuration itself specifies a Vault or a login. Environment variables alone do
+	 * not start anything.
+	 */
 	keepToken(): void {
 		const { vault, autoAuth, lasts, dry } = this.#config;
 		const isNamed = autoAuth !== undefined || (vault.renew_token ?? Boolean(vault.address || vault.token));
@@ -49,7 +54,10 @@ export class ProcessSecrets {
 			.catch((error: unknown) => this.log.warn(`vault.token: ${errorMessage(error)}`));
 	}
 
-	/** Passes the values of a secret to the listener until the signal is aborted. The listener is never called immediately. */
+	/**
+	 * Passes the values of a secret to the listener until the signal is aborted. The listener is never called
+	 * synchronously.
+	 */
 	follow(request: SecretRequest, listener: SecretListener, signal: AbortSignal): void {
 		this.#open()
 			.then((vault) => vault.follow(request, listener, signal))
@@ -62,7 +70,7 @@ export class ProcessSecrets {
 		return (this.#vaults.at(-1)?.expiries() ?? []).map((one) => ({ ...one, Name: this.redactor.redact(one.Name) }));
 	}
 
-	/** Stops the renewals, and revokes the leases if that is configured. Call it after the child has ended. */
+	/** Stops the renewals, and revokes the leases if that is configured. Call it after the child has exited. */
 	async close(): Promise<void> {
 		await Promise.all(this.#vaults.splice(0).map((vault) => vault.close()));
 	}
@@ -72,6 +80,7 @@ export class ProcessSecrets {
 			const settings = vaultSettings(this.#config, this.#options.variables);
 			const last = this.#vaults.at(-1);
 			if (last?.reconfigure(settings) === true) return last;
+
 			void last?.stop();
 			const vault = new Vault(settings, { ...this.#options, log: this.log, redactor: this.redactor });
 			this.#vaults.push(vault);

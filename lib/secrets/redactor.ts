@@ -3,18 +3,23 @@ import { ExactNumber } from "./exact-json.ts";
 
 export const redacted = "[redacted]";
 
-/** Shorter texts occur in every message, so they are hidden only where an error quotes them. */
+/** Shorter strings occur in almost every message, so they are hidden only where an error quotes them. */
 const lengthMin = 4;
-/** Shorter texts are replaced only as whole words. */
+/** Shorter strings are replaced only as whole words. */
 const partLengthMin = 8;
 
-/** Knows the secrets of a process, and removes them from texts. */
+/** Tracks the secrets of a process and removes them from messages. */
 export class Redactor {
-	/** The present and the previous value of each source, because files and children may still have the previous one. */
+	/**
+	 * The current and previous value of each source, because files and child processes may still hold the previous one.
+	 */
 	readonly #values = new Map<string, readonly unknown[]>();
 	#texts: readonly string[] | undefined = [];
 
-	/** Adds the texts and numbers in a value, at every depth. `members` selects parts of it, such as `Auth.ClientToken`. */
+	/**
+	 * Registers all strings and numbers in a value, at any depth. `members` selects parts of it, such as
+	 * `Auth.ClientToken`.
+	 */
 	add(id: string, value: unknown, members?: readonly string[]): void {
 		const parts = members?.map((member) => member.split(".").reduce(memberOf, value)) ?? value;
 		const [present] = this.#values.get(id) ?? [];
@@ -31,6 +36,7 @@ export class Redactor {
 		this.#texts ??= [...new Set(textsIn([...this.#values.values()]).flatMap(formsOf))]
 			.filter((text) => text.length >= lengthMin)
 			.sort((a, b) => b.length - a.length);
+
 		let result = message;
 		for (const text of this.#texts) {
 			if (!result.includes(text)) continue;
@@ -65,11 +71,12 @@ function textsIn(value: unknown): readonly string[] {
 	return typeof value === "object" && value !== null ? Object.values(value).flatMap(textsIn) : [];
 }
 
-/** Returns the forms in which messages quote a text: as it is, line by line, escaped, and encoded. */
+/** Returns the forms in which a secret can appear in a message: verbatim, line by line, escaped and encoded. */
 function formsOf(text: string): readonly string[] {
 	const lines = text.split("\n").map((line) => line.trim());
 	const encoded = text.length < lengthMin ? [] : [Buffer.from(text).toString("base64")];
 	const inUrl = /^[\w.-]*$/.test(text) ? text : new URLSearchParams({ "": text }).toString().slice(1);
+
 	return [
 		text,
 		JSON.stringify(text).slice(1, -1),
@@ -79,7 +86,7 @@ function formsOf(text: string): readonly string[] {
 	];
 }
 
-/** Returns a copy of a value in which the texts and numbers of these members are replaced. */
+/** Returns a copy of a value in which the strings and numbers under these members are redacted. */
 export function withoutMembers(value: unknown, members: readonly string[], path = ""): unknown {
 	const isSecret = members.some((member) => `${path}.`.startsWith(`.${member}.`));
 	if (typeof value === "string") return isSecret ? redacted : value;

@@ -1,30 +1,33 @@
 import { DiscoError } from "../errors.ts";
 import type { Data } from "./api.ts";
 
-/** A file that gets parts of a certificate, and the parts that its template needs. */
+/** A file that receives parts of a certificate, and which parts its template needs. */
 export interface CertificateFile {
 	readonly path: string;
 	readonly needsKey: boolean;
 	readonly needsAuthority: boolean;
 }
 
-/** A request for a secret. Requests with the same `id` share one answer. */
+/** A request for a secret. Requests with the same `id` share one result. */
 export interface SecretRequest {
-	/** The name in logs, which contains the arguments only as a hash. */
+	/** The name used in logs. It includes the arguments only as a hash. */
 	readonly id: string;
 	readonly kind: "read" | "list" | "write" | "certificate";
 	readonly path: string;
 	readonly query?: string;
 	readonly data?: Readonly<Record<string, string>>;
-	/** A missing secret has the value null, and is not an error. */
+	/** If set, a missing secret yields null instead of an error. */
 	readonly optional?: boolean;
-	/** Files that may already have the certificate. */
+	/** Files that may already contain the certificate. */
 	readonly files?: readonly CertificateFile[];
-	/** The files of all templates with certificates. One that has not reached this call yet may have the key or the authority. */
+	/**
+	 * The output files of all templates that use certificates. A template that has not reached this call yet may hold the
+	 * key or the CA.
+	 */
 	readonly otherPaths?: readonly string[];
 }
 
-/** The value of a read or a write, with consul-template's names. */
+/** The result of a read or write, with consul-template's field names. */
 export interface Secret {
 	readonly RequestID: string;
 	readonly LeaseID: string;
@@ -39,7 +42,7 @@ export interface Secret {
 /** The members of a `Secret` that must not be shown. */
 export const secretMembers = ["Data", "Auth.ClientToken", "WrapInfo.Token"] as const;
 
-/** Returns a path without slashes at its ends. Error: `DEPENDENCY_FORMAT`. */
+/** Returns a path without leading or trailing slashes. Error: `DEPENDENCY_FORMAT`. */
 export function secretPath(text: string, kind: string): string {
 	const parts = text
 		.trim()
@@ -58,12 +61,13 @@ export function readRequest(text: string, optional: boolean): SecretRequest {
 		Buffer.from(run.replaceAll("%", ""), "hex").toString(),
 	);
 	const path = secretPath(decoded, "vault.read");
+
 	const encoded = query && new URLSearchParams(query).toString();
 	const suffix = encoded === "" ? "" : /^version=\d+$/.test(encoded) ? `.v${encoded.slice(8)}` : `?${encoded}`;
 	return { id: `vault.${optional ? "get" : "read"}(${path}${suffix})`, kind: "read", path, query: encoded, optional };
 }
 
-/** Returns the values of a secret of a KV engine of version 2; undefined for other secrets. */
+/** Returns the data and version of a KV version 2 secret, or undefined for any other secret. */
 export function versionedData({ Data }: Secret): { readonly data: Data; readonly version: unknown } | undefined {
 	const version = (Data?.["metadata"] as Data | null | undefined)?.["version"];
 	const data = Data?.["data"];

@@ -5,11 +5,11 @@ import { isGone } from "./lease.ts";
 const probedPaths = ["auth/token/lookup-self", "sys/internal/ui/mounts"];
 
 /**
- * Returns an API whose errors say when a token no longer exists. Vault does that itself, but OpenBao answers only "permission denied", as it
- * does when a policy lacks a path.
+ * Wraps an API so that its errors state when a token no longer exists. Vault does that itself, but OpenBao returns only
+ * "permission denied", just as when a policy does not cover a path.
  */
 export function namingRevokedTokens(api: Api): Api {
-	/** The checks in progress, by their token. */
+	/** The checks in progress, by token. */
 	const checks = new Map<string, Promise<boolean>>();
 
 	async function isRevoked(token: string, timeoutMs: number | undefined): Promise<boolean> {
@@ -22,6 +22,7 @@ export function namingRevokedTokens(api: Api): Api {
 		api(path, call).catch(async (error: unknown) => {
 			const { token, timeoutMs, data } = call;
 			if (token === "" || !isDenied(error) || isGone(error)) throw error;
+
 			const check = checks.get(token) ?? isRevoked(token, timeoutMs).finally(() => checks.delete(token));
 			checks.set(token, check);
 			if (!(await check)) throw error;

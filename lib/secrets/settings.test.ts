@@ -39,7 +39,7 @@ it.each([
 });
 
 it("names what an auto_auth block lacks", () => {
-	expect(() => autoAuth('auto_auth { method "aws" { } }')).toThrow("one method of approle, kubernetes");
+	expect(() => autoAuth('auto_auth { method "aws" { } }')).toThrow("one of the methods approle, kubernetes");
 	expect(() => autoAuth('auto_auth { method "approle" { } }')).toThrow("config.role_id_file_path");
 });
 

@@ -10,7 +10,7 @@ export interface VaultConfig {
 	readonly autoAuth: AutoAuth | undefined;
 	/** Secrets are read once and never replaced. */
 	readonly once: boolean;
-	/** The program runs on after it has the secrets, so tokens and leases must be renewed. */
+	/** The program keeps running after it has fetched the secrets, so tokens and leases must be renewed. */
 	readonly lasts: boolean;
 	/** The program only shows what it would do, so it revokes its leases and leaves files alone. */
 	readonly dry: boolean;
@@ -37,13 +37,18 @@ export interface VaultSettings extends Omit<VaultConfig, "vault" | "autoAuth"> {
 	readonly retry: { readonly retriesMax: number; readonly firstMs: number; readonly maxMs: number };
 }
 
-/** Completes a configuration with variables and defaults. OpenBao's variables apply where those of Vault are not set. */
+/**
+ * Fills in a configuration from environment variables and defaults. OpenBao's variables apply where Vault's are not
+ * set.
+ */
 export function vaultSettings({ vault, autoAuth, ...mode }: VaultConfig, variables: Variables): VaultSettings {
 	const variable = (name: string) => (variables[`VAULT_${name}`] || variables[`BAO_${name}`])?.trim() || undefined;
 	const flag = (name: string) => parseBool(variable(name) ?? "");
+
 	const source = tokenSource(vault, autoAuth, variable, variables["HOME"]);
 	const address = vault.address || (variable("AGENT_ADDR") ?? variable("ADDR") ?? "https://127.0.0.1:8200");
 	const { enabled = true, attempts = mode.once || mode.compat ? 12 : 0, backoff, max_backoff } = vault.retry ?? {};
+
 	return {
 		...mode,
 		connection: {
@@ -69,7 +74,10 @@ export function vaultSettings({ vault, autoAuth, ...mode }: VaultConfig, variabl
 
 type Variable = (name: string) => string | undefined;
 
-/** Returns how to reach a server. `variable` reads the server's own variables without their prefix. */
+/**
+ * Returns the settings for connecting to a server. `variable` looks up the server's environment variables by their name
+ * without the prefix.
+ */
 export function connectionSettings(
 	name: string,
 	{ address = "", ssl = {}, transport = {} }: ServerLayer,
@@ -78,6 +86,7 @@ export function connectionSettings(
 ): ConnectionSettings {
 	const scheme = (ssl.enabled ?? Object.keys(ssl).length > 0) ? "https" : "http";
 	const certFile = ssl.cert || variable("CLIENT_CERT");
+
 	return {
 		name,
 		address: address.includes("://") ? address : `${scheme}://${address}`,
@@ -88,7 +97,7 @@ export function connectionSettings(
 			certFile,
 			keyFile: ssl.key || (variable("CLIENT_KEY") ?? certFile),
 			serverName: ssl.server_name || variable("TLS_SERVER_NAME"),
-			// Example files have `enabled = false` together with `verify = false`, which must not turn the check off.
+			// Example files combine `enabled = false` with `verify = false`, which must not disable verification.
 			verify: ssl.enabled === false || (ssl.verify ?? parseBool(variable("SKIP_VERIFY") ?? "") !== true),
 		},
 		connectMs: transport.dial_timeout || 10_000,
@@ -111,9 +120,11 @@ function tokenSource(
 		if (method.type !== "token_file") return { kind: "login", method };
 		return { kind: "file", path: method.config?.token_file_path ?? "" };
 	}
+
 	const text = variable("TOKEN") ?? (home ? homeToken(home) : "");
 	const role = vault.k8s_auth_role_name || variable("K8S_AUTH_ROLE_NAME");
 	if (text !== "" || role === undefined) return { kind: "text", text };
+
 	const path = vault.k8s_service_account_token_path || variable("K8S_SERVICE_ACCOUNT_TOKEN_PATH");
 	const mount = vault.k8s_service_mount_path || (variable("K8S_SERVICE_MOUNT_PATH") ?? "kubernetes");
 	return {
@@ -127,7 +138,7 @@ function homeToken(home: string): string {
 	try {
 		return readCredential(join(home, ".vault-token"));
 	} catch {
-		// The file is optional. Without any token, the error of the first request says where to set one.
+		// The file is optional. If there is no token at all, the first request's error explains where to set one.
 		return "";
 	}
 }

@@ -10,7 +10,7 @@ import { type Auth, Login, readCredential, tokenIn, unwrap } from "./login.ts";
 import type { VaultSettings } from "./settings.ts";
 
 const subject = "vault.token";
-/** How often to look at the token file. */
+/** How often to check the token file. */
 const filePollMs = 1_000;
 const examineAfterMs = 1_000;
 const retryDelay = { firstMs: 250, maxMs: 15_000 };
@@ -23,16 +23,16 @@ export interface TokenOptions {
 	readonly clock: Clock;
 	readonly log: Logger;
 	readonly causes: Causes;
-	/** Called with each new token, and with the end of the previous one if that is known. */
+	/** Called with each new token, and with the expiry time of the previous one if that is known. */
 	readonly onChange: (token: string, previousEndMs: number | undefined) => void;
 }
 
-/** Gets the token from its source, renews it, and replaces it if the source has another one. */
+/** Obtains the token from its source, renews it, and replaces it when the source provides a new one. */
 export class TokenKeeper {
 	readonly #options: TokenOptions;
 	readonly #login: Login | undefined;
 	#token: string | undefined;
-	/** The last text of the source, which may be a wrapper, and why it is useless if it is. */
+	/** The text last read from the source, which may be a wrapping token, and the error if it was unusable. */
 	#given: { readonly text: string; readonly error?: unknown } | undefined;
 	#acquiring: Promise<string> | undefined;
 	#lease: LeaseKeeper | undefined;
@@ -47,17 +47,17 @@ export class TokenKeeper {
 		if (source.kind === "file" && lasts) this.#pollFile();
 	}
 
-	/** The monotonic time at which the token ends; undefined if it never does or that is not known. */
+	/** The monotonic time at which the token expires, or undefined if it never does or that is unknown. */
 	get endMs(): number | undefined {
 		return this.#lease?.endMs;
 	}
 
-	/** The token if this program has created it. */
+	/** The token, if this program created it by logging in. */
 	get own(): string | undefined {
 		return this.#login === undefined ? undefined : this.#token;
 	}
 
-	/** The token as far as it is known now. */
+	/** The current token, if one has been acquired. */
 	get known(): string | undefined {
 		return this.#token;
 	}
@@ -66,7 +66,7 @@ export class TokenKeeper {
 		return this.#token ?? this.#acquire();
 	}
 
-	/** Reports a failed request. If Vault no longer knows the token, another one is fetched. */
+	/** Handles a failed request. If Vault no longer recognizes the token, a new one is acquired. */
 	refused(token: string, error: unknown): void {
 		if (token !== this.#token || !hasStatus(error, 403)) return;
 		if (this.#options.settings.source.kind === "file") this.#readFileAgain();
@@ -91,7 +91,7 @@ export class TokenKeeper {
 		const { causes } = this.#options;
 		this.#acquire().then(
 			() => causes.forget("vault.token-file"),
-			(error: unknown) => causes.failed("vault.token-file", error, "waiting for a new token in it"),
+			(error: unknown) => causes.failed("vault.token-file", error, "waiting for a new token in the file"),
 		);
 	}
 
@@ -110,16 +110,18 @@ export class TokenKeeper {
 			const auth = await (this.#login as Login).logIn(loginApi);
 			return this.#use(auth.client_token, { auth, askedAtMs });
 		}
+
 		const text = source.kind === "file" ? readCredential(source.path) : source.text;
 		if (text === this.#given?.text) {
 			if (this.#given.error !== undefined) throw this.#given.error;
 			return this.#token ?? "";
 		}
+
 		try {
 			const given = tokenIn(text);
 			const token = settings.unwraps && given !== "" ? (await unwrap(api, given))?.auth?.client_token : given;
 			if (token === undefined)
-				throw new DiscoError("VAULT_TOKEN_INVALID", "the wrapped Vault token has no token in it");
+				throw new DiscoError("VAULT_TOKEN_INVALID", "unwrapping the Vault token did not return a token");
 			this.#given = { text };
 			return token === this.#token ? token : this.#use(token);
 		} catch (error) {
@@ -135,6 +137,7 @@ export class TokenKeeper {
 		this.#lease = undefined;
 		this.#retry?.cancel();
 		this.#token = token;
+
 		if (settings.lasts && token !== "" && !this.#isClosed) {
 			const { renewsToken, compat, source } = settings;
 			if (login !== undefined) {
@@ -142,16 +145,17 @@ export class TokenKeeper {
 				this.#keep(token, { seconds, renewable: renewable && renewsToken }, login.askedAtMs);
 			} else if (renewsToken || (source.kind === "text" && !compat)) {
 				const examine = () => this.#persist(() => this.#examine(token));
-				// A command that ends immediately needs no renewal, and the secrets come first.
+				// A command that exits immediately needs no renewal, and fetching the secrets takes priority.
 				if (renewsToken && !settings.once) examine();
 				else this.#retry = this.#options.clock.after(examineAfterMs, examine);
 			}
 		}
+
 		onChange(token, previousEndMs);
 		return token;
 	}
 
-	/** Repeats a task until it succeeds or the token is replaced. */
+	/** Retries a task until it succeeds or the token is replaced. */
 	#persist(task: () => Promise<unknown>, backoff = new Backoff(retryDelay)): void {
 		const { clock, causes } = this.#options;
 		const token = this.#token;
@@ -165,7 +169,7 @@ export class TokenKeeper {
 		);
 	}
 
-	/** Finds out how long a token lasts that was given to us. */
+	/** Determines the lifetime of a token that was given to us, and starts tracking its lease. */
 	async #examine(token: string): Promise<void> {
 		const { clock, settings, log } = this.#options;
 		const askedAtMs = clock.monotonicMs();
@@ -174,20 +178,24 @@ export class TokenKeeper {
 			if (token === this.#token && !this.#isClosed) this.#keep(token, grant, askedAtMs);
 		} catch (error) {
 			if (!hasStatus(error, 400, 403, 404)) throw error;
-			log[settings.renewsToken ? "warn" : "debug"](`${subject}: ${error.message}; the token is not renewed`);
+			log[settings.renewsToken ? "warn" : "debug"](`${subject}: ${error.message}; the token will not be renewed`);
 		}
 	}
 
-	/** Renews the token. If that is not wanted or not possible, returns how long it lasts, because another program may renew it. */
+	/**
+	 * Renews the token. If renewal is disabled or impossible, looks up its remaining lifetime instead, because another
+	 * program may be renewing it.
+	 */
 	async #renew(token: string, timeoutMs?: number): Promise<Grant> {
 		const { api, settings } = this.#options;
 		if (settings.renewsToken) {
 			const response = await api("auth/token/renew-self", { token, data: {}, timeoutMs }).catch((error: unknown) => {
-				// Root tokens, batch tokens and others that cannot be renewed get this status.
+				// Vault returns this status for root tokens, batch tokens and other non-renewable tokens.
 				if (!hasStatus(error, 400)) throw error;
 			});
 			if (response?.auth) return { seconds: response.auth.lease_duration, renewable: response.auth.renewable };
 		}
+
 		const { ttl = 0, renewable } = (await api("auth/token/lookup-self", { token, timeoutMs }))?.data ?? {};
 		return { seconds: Number(ttl), renewable: renewable === true };
 	}
@@ -195,6 +203,7 @@ export class TokenKeeper {
 	#keep(token: string, grant: Grant, askedAtMs: number): void {
 		const { clock, causes, log, settings } = this.#options;
 		if (!(grant.seconds > 0)) return;
+
 		this.#lease = new LeaseKeeper(leaseOf(grant, askedAtMs, 0.8), {
 			clock,
 			canReplace: this.#login !== undefined,
@@ -206,12 +215,13 @@ export class TokenKeeper {
 					this.#persist(() => this.#acquire());
 					return;
 				}
+
 				const leftMs = Math.round(((this.endMs ?? 0) - clock.monotonicMs()) / 1000) * 1000;
-				const end = leftMs > 0 ? `ends in ${formatDuration(leftMs)}, together with its leases` : "has ended";
+				const end = leftMs > 0 ? `expires in ${formatDuration(leftMs)}, together with its leases` : "has expired";
 				const advice =
 					settings.source.kind === "file"
-						? "write a new one into its file"
-						: "restart with a new one, or use auto_auth";
+						? "write a new token to the token file"
+						: "restart with a new token, or use auto_auth";
 				log.warn(`${subject}: the Vault token ${end}, and it cannot be extended; ${advice}`);
 			},
 		});

@@ -61,7 +61,7 @@ describe("a lease", () => {
 		const { values } = await server.follow(server.open({ once: true }), leased);
 		await server.clock.advanceAsync(9.9 * hourMs);
 		expect(values.map(({ LeaseID }) => server.isValid(LeaseID))).toEqual([true]);
-		expect(warnings()).toEqual([expect.stringContaining("-once does not replace it")]);
+		expect(warnings()).toEqual([expect.stringContaining("will not be replaced, because of -once")]);
 	});
 
 	it("outlasts a reload, which reads static secrets again", async () => {
@@ -123,7 +123,7 @@ describe("a Vault that fails", () => {
 		server.override = (path) => (path === "old/closed" ? [403, { errors: ["permission denied"] }] : undefined);
 		expect((await server.follow(vault, readRequest("old/none", true))).values).toEqual([null]);
 		const closed = await server.follow(vault, readRequest("old/closed", true));
-		expect(closed).toMatchObject({ values: [], failures: [expect.stringContaining("403 to GET old/closed")] });
+		expect(closed).toMatchObject({ values: [], failures: [expect.stringContaining("403 for GET old/closed")] });
 	});
 });
 
@@ -212,7 +212,7 @@ describe("the token", () => {
 		server.override = (path) => (path === "auth/token/lookup-self" ? [200, { data: { ttl: 3_600 } }] : undefined);
 		await server.open().keepToken();
 		await server.clock.advanceAsync(50 * minuteMs);
-		expect(warnings()).toEqual([expect.stringContaining("token ends in 12m")]);
+		expect(warnings()).toEqual([expect.stringContaining("token expires in 12m")]);
 	});
 });
 

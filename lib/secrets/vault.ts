@@ -14,7 +14,7 @@ import { namingRevokedTokens } from "./revoked-token.ts";
 import type { VaultSettings } from "./settings.ts";
 import { TokenKeeper } from "./token.ts";
 
-/** When a token, a lease or a certificate ends. */
+/** When a token, lease or certificate expires. */
 export interface Expiry {
 	readonly Name: string;
 	readonly Kind: "token" | "lease" | "certificate";
@@ -30,14 +30,14 @@ export interface VaultOptions {
 	readonly connect?: (settings: ConnectionSettings) => Connection;
 }
 
-/** How long a secret is kept and renewed after its last use, so that it outlasts a reload. */
+/** How long a secret is kept and renewed after its last use, so that it survives a reload. */
 const unusedMsMax = 300_000;
-/** Time-out of each request at the exit. */
+/** Timeout for each revocation request at exit. */
 const revokeMs = 5_000;
-/** Maximum number of leases that are remembered for their revocation; older ones have been replaced long ago. */
+/** Maximum number of leases to remember for revocation. Older ones were replaced long ago. */
 const createdMax = 10_000;
 
-/** The token and the secrets of a process. They outlast reloads of its configuration. */
+/** Holds the Vault token and secrets of a process, so that they survive configuration reloads. */
 export class Vault {
 	readonly #options: VaultOptions;
 	readonly #world: { -readonly [Name in keyof SecretDependencies]: SecretDependencies[Name] };
@@ -50,8 +50,10 @@ export class Vault {
 		const { clock, random, log } = options;
 		this.#options = options;
 		this.#connection = this.#connect(mainConnection(settings));
+
 		const plain: Api = (path, call) => vaultApi(this.#connection, this.#world.settings)(path, call);
 		const api = settings.source.kind === "login" ? namingRevokedTokens(plain) : plain;
+
 		const causes = new Causes(log);
 		const token = new TokenKeeper({
 			settings,
@@ -62,21 +64,26 @@ export class Vault {
 			causes,
 			onChange: (next, previousEndMs) => this.#tokenChanged(next, previousEndMs),
 		});
+
 		this.#world = { settings, api, mounts: new Mounts(api), clock, random, log, causes, token };
 	}
 
-	/** Uses the settings of a reload, and returns true, unless they need another token. Static secrets are then read again. */
+	/**
+	 * Applies reloaded settings and marks static secrets to be read again. If the settings require a different token,
+	 * changes nothing and returns false.
+	 */
 	reconfigure(settings: VaultSettings): boolean {
 		const identity = ({ connection, namespace, source, unwraps, renewsToken }: VaultSettings) =>
 			JSON.stringify([connection.address, namespace, source, unwraps, renewsToken]);
 		if (identity(settings) !== identity(this.#world.settings)) return false;
+
 		this.#world.settings = settings;
 		this.#reconnect();
 		for (const { secret } of this.#secrets.values()) secret.outdate();
 		return true;
 	}
 
-	/** Renews a token from the configuration although no secret needs it, because commands may use it. */
+	/** Keeps a configured token renewed even if no secret needs it, because commands may use it. */
 	async keepToken(): Promise<void> {
 		const { settings, token, log } = this.#world;
 		if (settings.source.kind === "text" && !settings.renewsToken) return;
@@ -87,6 +94,7 @@ export class Vault {
 	async follow(request: SecretRequest, listener: SecretListener, signal: AbortSignal): Promise<void> {
 		const certificates = request.kind === "certificate" ? await import("./certificate.ts") : undefined;
 		if (signal.aborted) return;
+
 		const { id } = request;
 		const { clock, settings } = this.#world;
 		const kept = this.#secrets.get(id) ?? {
@@ -95,14 +103,18 @@ export class Vault {
 		const { secret } = kept;
 		this.#secrets.set(id, kept);
 		kept.unused?.cancel();
+
 		if (certificates !== undefined && secret.fetched === undefined) {
-			const stored = certificates.storedCertificates(request).map((one) => fetchedCertificate(one, this.#world, false));
+			const stored = certificates
+				.storedCertificates(request)
+				.map((cert) => fetchedCertificate(cert, this.#world, false));
 			const fresh = stored.find((one) => (one.lease?.share ?? 0) > 0 && !this.#isTaken(one));
 			if (fresh !== undefined) secret.accept(fresh);
 		}
+
 		signal.addEventListener("abort", () => {
 			secret.listeners.delete(listener);
-			// With -once, the child uses the secret until it ends.
+			// With -once, the child keeps using the secret until it exits.
 			if (secret.listeners.size > 0 || settings.once) return;
 			kept.unused?.cancel();
 			kept.unused = clock.after(unusedMsMax, () => {
@@ -111,6 +123,7 @@ export class Vault {
 				void secret.close();
 			});
 		});
+
 		secret.listen(listener);
 	}
 
@@ -120,6 +133,7 @@ export class Vault {
 			endMs === undefined
 				? []
 				: [{ Name, Kind, EndsAt: new Date(clock.nowMs() + endMs - clock.monotonicMs()).toISOString() }];
+
 		const secrets = [...this.#secrets].flatMap(([id, { secret }]) =>
 			expiry(id, secret.fetched?.kind === "certificate" ? "certificate" : "lease", secret.endMs),
 		);
@@ -134,17 +148,20 @@ export class Vault {
 		await Promise.all(all.map(({ secret }) => secret.close()));
 	}
 
-	/** Stops, and revokes the leases if the settings say so. Failures are logged. */
+	/** Stops all renewals, and revokes the leases if that is configured. Failures are logged. */
 	async close(): Promise<void> {
 		const { settings, token, clock, log } = this.#world;
 		const stopped = this.stop();
+
 		if (settings.revokes) {
 			// A read in progress may still create a lease.
 			await new Promise<void>((resolve) => {
 				const timer = clock.after(revokeMs, resolve);
 				void stopped.then(() => timer.cancel()).then(resolve);
 			});
-			// Vault revokes the leases of a token together with it. Other programs use the token in a sink.
+
+			// Revoking a token also revokes its leases. A token that was written to a sink is kept, because other programs
+			// use it.
 			const own = settings.sinks.length === 0 ? token.own : undefined;
 			const isDone = own !== undefined && (await this.#revoke({ token: own })) === undefined;
 			const results = isDone ? [] : await Promise.all(this.#created.map((created) => this.#revoke(created)));
@@ -152,18 +169,19 @@ export class Vault {
 			if (failures.length > 0)
 				log.warn(`failed to revoke ${failures.length} of ${results.length} leases: ${failures[0]}`);
 		}
+
 		await this.#sinking;
 		this.#connection.close();
 	}
 
-	/** Returns why a lease was not revoked; undefined if it was. */
+	/** Revokes a lease or token. Returns the reason if that fails, and undefined on success. */
 	async #revoke(created: NonNullable<Fetched["created"]>): Promise<string | undefined> {
 		const { api, token } = this.#world;
 		const call = { token: "token" in created ? created.token : (token.known ?? ""), data: {}, timeoutMs: revokeMs };
 		try {
 			if ("token" in created) await api("auth/token/revoke-self", call);
 			else {
-				// Policies allow one of the two forms.
+				// A policy may allow only one of the two forms of this request.
 				await api(`sys/leases/revoke/${created.leaseId}`, call).catch((error: unknown) => {
 					if (!hasStatus(error, 403)) throw error;
 					return api("sys/leases/revoke", { ...call, data: { lease_id: created.leaseId } });
@@ -184,11 +202,11 @@ export class Vault {
 		this.#connection = this.#connect(mainConnection(this.#world.settings));
 	}
 
-	/** Runs a login on a connection of its own, which reads the client certificate again. */
+	/** Runs a login on a separate connection, so that the client certificate is read again. */
 	async #withLoginCertificate<T>(run: (api: Api) => Promise<T>): Promise<T> {
 		const { settings } = this.#world;
 		const connection = this.#connect({ ...loginConnection(settings), idleMs: 0 });
-		// The file may have another certificate now, which the renewals of the new token must show, too.
+		// The file may now hold a different certificate, which must also be presented when the new token is renewed.
 		if (methodConfig(settings).client_cert) this.#reconnect();
 		return run(vaultApi(connection, settings)).finally(() => connection.close());
 	}
@@ -199,16 +217,20 @@ export class Vault {
 		if (created !== undefined && this.#created.push(created) > createdMax) this.#created.shift();
 	}
 
-	/** Returns whether another call already has this certificate, such as one for the same names with another kind of key. */
+	/**
+	 * Returns whether another secret already uses this certificate, such as a request for the same names with a different
+	 * key type.
+	 */
 	#isTaken({ value }: Fetched): boolean {
-		const textOf = (one: unknown) => (one as { readonly Cert?: string } | null | undefined)?.Cert;
-		return [...this.#secrets.values()].some(({ secret }) => textOf(secret.fetched?.value) === textOf(value));
+		const certPem = (secretValue: unknown) => (secretValue as { readonly Cert?: string } | null | undefined)?.Cert;
+		return [...this.#secrets.values()].some(({ secret }) => certPem(secret.fetched?.value) === certPem(value));
 	}
 
 	#tokenChanged(token: string, previousEndMs: number | undefined): void {
 		const { settings, log } = this.#world;
 		this.#options.redactor.add("vault.token", token);
 		for (const { secret } of this.#secrets.values()) secret.tokenChanged(previousEndMs);
+
 		for (const { path, mode } of settings.sinks) {
 			this.#sinking = this.#sinking
 				.then(async () => (await import("../node/atomic-file.ts")).writeFileAtomic(path, token, { mode }))
@@ -231,7 +253,10 @@ function loginConnection(settings: VaultSettings): ConnectionSettings {
 	return { ...settings.connection, tls };
 }
 
-/** Returns the settings for all other requests. Vault renews the token of a certificate only for a client that shows the same certificate. */
+/**
+ * Returns the connection settings for everything except logins. Vault renews a token from a certificate login only if
+ * the client presents the same certificate.
+ */
 function mainConnection(settings: VaultSettings): ConnectionSettings {
 	return methodConfig(settings).client_cert ? loginConnection(settings) : settings.connection;
 }

@@ -1,6 +1,7 @@
 /**
- * Stores compiled functions next to the built programs, so that they start faster: `node dist/disco.compile.js [PROGRAM ...]`. V8 can use them
- * only in the version of Node that has stored them. So run this with the Node that will run the programs; it does nothing if they fit.
+ * Stores V8's compiled code next to the built programs, so that they start faster:
+ * `node dist/disco.compile.js [PROGRAM ...]`. V8 can use that code only in the Node version that stored it, so run this
+ * with the Node that will run the programs. It does nothing if the stored code is already usable.
  */
 import { spawn } from "node:child_process";
 import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from "node:fs";
@@ -15,12 +16,12 @@ import { compile, compiledName, type runParts } from "./parts.ts";
 import { answerTo, programs, runsOf } from "./sample-runs.ts";
 import { storedForm } from "./stored.ts";
 
-/** The longest time of one run. */
+/** Timeout for one sample run. */
 const runMs = 60_000;
 
-/** The exports of dist/NAME.js, which it has only if another script loads it. */
+/** The exports of dist/NAME.js, which exist only when another script loads it. */
 interface Starter {
-	/** Name of the file with the program's first part. */
+	/** The name of the file that holds the program's first part. */
 	readonly main: string;
 	readonly run: (onCompiled: Parameters<typeof runParts>[3]) => void;
 }
@@ -43,15 +44,17 @@ function isStored(program: string): boolean {
 	return compile(__dirname, starterOf(program).main).cachedDataRejected === false;
 }
 
-/** Runs a program in this process, and stores at its end which functions it has compiled. */
+/** Runs a program in this process and, when it exits, stores the functions that it has compiled. */
 function record([program = "", ...args]: readonly string[]): void {
 	const path = join(__dirname, `${program}.js`);
-	// V8 refuses functions that were stored with other flags than those of the next start.
+
+	// V8 rejects functions that were stored under different flags than the next start uses.
 	v8.setFlagsFromString = () => {};
 	const scripts = new Map<string, Script>();
 	process.argv.splice(1, process.argv.length, path, ...args);
+
 	process.on("exit", () => {
-		// The main part is the last, because `isStored` looks only at it.
+		// Write the main part last, because `isStored` checks only that one.
 		for (const [part, script] of [...scripts].reverse()) {
 			const file = join(__dirname, compiledName(part));
 			const unfinished = `${file}.${process.pid}.new`;
@@ -59,6 +62,7 @@ function record([program = "", ...args]: readonly string[]): void {
 			renameSync(unfinished, file);
 		}
 	});
+
 	starterOf(program).run((part, script) => scripts.set(part, script));
 }
 
@@ -66,6 +70,7 @@ async function storeAll(wanted: readonly string[]): Promise<void> {
 	const isDue = (program: string) => existsSync(join(__dirname, `${program}.js`)) && !isStored(program);
 	const due = (wanted.length > 0 ? wanted : programs).filter(isDue);
 	if (due.length === 0) return;
+
 	const dir = mkdtempSync(join(tmpdir(), "disco-compile-"));
 	const agent = createServer((request, response) => {
 		const { status, text } = answerTo(request.url ?? "");
@@ -76,6 +81,7 @@ async function storeAll(wanted: readonly string[]): Promise<void> {
 		});
 		response.end(text);
 	});
+
 	try {
 		await new Promise<void>((resolve, reject) => agent.once("error", reject).listen(0, "127.0.0.1", resolve));
 		const address = `127.0.0.1:${(agent.address() as AddressInfo).port}`;

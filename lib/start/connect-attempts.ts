@@ -1,11 +1,12 @@
-/** Covers a satellite link, or one lost SYN, which Linux repeats after a second. */
+/** Long enough for a satellite link, or for one lost SYN, which Linux retransmits after a second. */
 export const attemptMs = 1_500;
 
 const networkModule = /^(?:node:)?(?:net|tls|https?|http2)$/;
 
 /**
- * Gives each address of a host more time, for all clients in this process. Node abandons every address but the last after 250 ms, so a distant server
- * with an A and an AAAA record would be unreachable without IPv6. It waits for the first network module, which many short commands never load.
+ * Gives all clients in this process more time to connect to each address of a host. Node abandons every address but the
+ * last after 250 ms, so a distant server with both an A and an AAAA record would be unreachable without IPv6. Does
+ * nothing until `loading` is a network module, because many short commands never load one.
  */
 export function allowDistantServers(loading: string, nodeRequire: (name: string) => unknown): void {
 	if (!networkModule.test(loading)) return;

@@ -1,28 +1,29 @@
-/** Matches the options with which a user asks Node for its debugger. */
+/** Matches the options that enable Node's debugger. */
 const inspectOption = /(?:^|[\s"])--inspect(?:[-_](?:brk|wait))?(?:[=\s"]|$)/;
 
-/** Node opens the debugger from another thread, which has had its turn after this time. */
+/** Node opens the debugger from another thread, which will have run within this time. */
 const openedWithinMs = 250;
 
 function ignore(): void {}
 
 /**
- * Keeps SIGUSR1 from opening Node's debugger, through which every local user could run code in this process. The signal then has no effect,
- * as in Go programs, unless the program adds a listener of its own. This listener stays, because the signal would end the process after the
- * last one was removed.
+ * Prevents SIGUSR1 from opening Node's debugger, through which any local user could run code in this process. The
+ * signal then has no effect, as in Go programs, unless the program adds its own listener. This listener is never
+ * removed, because without any listener the signal would kill the process.
  */
 export function keepDebuggerClosed(): void {
 	if (process.listeners("SIGUSR1").includes(ignore)) return;
 	process.on("SIGUSR1", ignore);
 	if (inspectOption.test([...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].join(" "))) return;
+
 	// A signal that arrived while Node itself was starting has already opened the debugger, or is about to.
 	closeDebugger();
-	// Node opens it once more in the first turn of the event loop.
+	// Node opens it again in the first iteration of the event loop.
 	setImmediate(closeDebugger);
 	setTimeout(closeDebugger, openedWithinMs).unref();
 }
 
-/** Does what `close` of `node:inspector` does. Loading that module would add 3 ms to every start. */
+/** Does the same as `close` in `node:inspector`, because loading that module would add 3 ms to every start. */
 function closeDebugger(): void {
 	(process as { _debugEnd?: () => void })._debugEnd?.();
 }

@@ -3,7 +3,7 @@
 const mebibyte = 1024 ** 2;
 const heapOption = /--max[-_]old[-_]space[-_]size=(\d+)/g;
 
-/** Exists in Node 22.15 and later. Replaces this process with another program, which keeps the process ID. */
+/** Replaces this process with another program, keeping the process ID. Available in Node 22.15 and later. */
 type Execve = (file: string, args: readonly string[], env: NodeJS.ProcessEnv) => never;
 
 export interface Memory {
@@ -23,19 +23,22 @@ export function ownMemory(): Memory {
 	return { totalBytes, heapBytes: Math.min(heapBytes, limitBytes) };
 }
 
-/** Returns the limit in Node's options, of which the last one counts. */
+/** Returns the heap limit that is set in Node's options. If there are several, the last one wins. */
 function givenHeapBytes(): number | undefined {
 	const options = [process.env["NODE_OPTIONS"] ?? "", ...process.execArgv].join(" ");
 	return Number([...options.matchAll(heapOption)].at(-1)?.[1]) * mebibyte || undefined;
 }
 
-/** Returns the heap in MiB that an agent should get, or undefined if it has about that much. Node's own limit ends at 2 or 4 GiB. */
+/**
+ * Returns the heap size in MiB that an agent should have, or undefined if it already has about that much. Node's
+ * default limit is capped at 2 or 4 GiB.
+ */
 export function largerHeap({ totalBytes, heapBytes }: Memory): number | undefined {
 	const wantedBytes = totalBytes / 2;
 	return wantedBytes > 1.25 * heapBytes ? Math.floor(wantedBytes / mebibyte) : undefined;
 }
 
-/** Returns whether a command line of `disco` may run a server with stored data. */
+/** Returns whether a `disco` command line may run a server with persistent data. */
 export function mayRunServer(args: readonly string[]): boolean {
 	const [command, subcommand = ""] = args;
 	if (command === "cluster") return ["init", "join", "recover"].includes(subcommand);
@@ -43,19 +46,22 @@ export function mayRunServer(args: readonly string[]): boolean {
 }
 
 /**
- * Starts this program again with half of the memory as its heap, unless the user has chosen a size. Returns if that is not needed or not
- * possible; the quota of the state then follows Node's own limit.
+ * Restarts this program with half of the memory as its heap, unless the user has chosen a size. Returns only if a
+ * restart is unnecessary or impossible, in which case the state quota is based on Node's own limit.
  */
 export function sizeHeap(): void {
 	if (givenHeapBytes() !== undefined) {
-		// The heap keeps its size. V8 uses the stored compiled functions only if all flags have their defaults.
+		// This does not change the heap size. It resets the flag, because V8 uses the stored compiled functions only if all
+		// flags have their default values.
 		process.getBuiltinModule("node:v8").setFlagsFromString("--max-old-space-size=0");
 		return;
 	}
+
 	const { execve } = process as { readonly execve?: Execve };
 	// The new program inherits only the standard streams.
 	const hasDescriptors = process.connected === true || process.argv.some((each) => /\/(?:dev|self)\/fd\//.test(each));
 	if (execve === undefined || hasDescriptors || process.platform === "win32") return;
+
 	const size = largerHeap(ownMemory());
 	if (size === undefined) return;
 	const args = [process.execPath, ...process.execArgv, `--max-old-space-size=${size}`, ...process.argv.slice(1)];

@@ -7,7 +7,7 @@ import { keepDebuggerClosed } from "./debugger.ts";
 import { compiledOf } from "./stored.ts";
 
 type Require = (name: string) => unknown;
-/** A part is a script with this function, which `scripts/build.mjs` writes. */
+/** A part of a built program: a script, written by `scripts/build.mjs`, that evaluates to this function. */
 type Part = (
 	exports: object,
 	require: Require,
@@ -17,12 +17,13 @@ type Part = (
 	url: string,
 ) => void;
 
-/** A part's compiled functions are next to it. */
+/** Returns the name of the file, next to a part, that holds its compiled functions. */
 export const compiledName = (part: string) => part.replace(/\.js$/, ".compiled");
 
 /**
- * Runs a built program: `main` and the other parts that it loads from `dir`. Reading compiled functions takes much less time than compiling
- * them, which is most of the work of a program that runs for a moment. Whoever can change them can also change the program next to them.
+ * Runs a built program: `main` and the other parts that it loads from `dir`. Reading compiled functions is much faster
+ * than compiling them, and compiling is most of the work in a short-lived program. This adds no risk, because anyone
+ * who can modify the compiled functions can also modify the program next to them.
  */
 export function runParts(
 	dir: string,
@@ -31,35 +32,45 @@ export function runParts(
 	onCompiled?: (part: string, script: Script) => void,
 ): void {
 	keepDebuggerClosed();
+
 	const dirUrl = pathToFileURL(dir).href;
 	const loaded = new Map<string, { exports: object }>();
 	const load: Require = (name) => {
 		allowDistantServers(name, nodeRequire);
 		if (!name.startsWith("./")) return nodeRequire(name);
+
 		const part = name.slice(2);
 		const known = loaded.get(part);
 		if (known !== undefined) return known.exports;
+
 		const module = { exports: {} };
 		loaded.set(part, module);
+
 		const path = dir + sep + part;
 		const script = compile(dir, part);
 		onCompiled?.(part, script);
 		(script.runInThisContext() as Part)(module.exports, load, module, path, dir, `${dirUrl}/${part}`);
 		return module.exports;
 	};
+
 	load(`./${main}`);
 }
 
-/** Returns a part with its compiled functions, if they are stored and fit. V8 ignores them if Node runs with other options. */
+/**
+ * Compiles a part, using its stored compiled functions if they exist and are usable. V8 ignores them if Node runs with
+ * different options.
+ */
 export function compile(dir: string, part: string): Script {
 	const filename = dir + sep + part;
 	// esbuild writes only ASCII characters.
 	const source = readFileSync(filename, "latin1");
+
 	let cachedData: Buffer | undefined;
 	try {
 		cachedData = compiledOf(readFileSync(compiledName(filename)));
 	} catch {
-		// Optional: without this file, V8 compiles each function when it is first called.
+		// The file is optional. Without it, V8 compiles each function when it is first called.
 	}
+
 	return new Script(source, { filename, cachedData });
 }

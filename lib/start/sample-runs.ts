@@ -6,12 +6,13 @@ const template = `{{ range services }}{{ range service .Name }}{{ .Node }} {{ .A
 
 export const programs: readonly string[] = ["disco", "disco-template", "disco-env", "disco-registrator"];
 
-/** Returns command lines that use the most common functions of each program. */
+/** Writes sample templates to `dir`, and returns command lines that exercise each program's most common functions. */
 export function runsOf(address: string, dir: string): Readonly<Record<string, readonly (readonly string[])[]>> {
 	const source = join(dir, "a.ctmpl");
 	writeFileSync(source, template);
 	const secrets = join(dir, "secrets.ctmpl");
 	writeFileSync(secrets, '{{ with secret "secret/a" }}{{ .Data.data.a | sprig_quote }}{{ end }}');
+
 	const vault = ["-vault-addr", `http://${address}`, "-vault-token=sample", "-vault-retry=false"];
 	const agent = `-http-addr=${address}`;
 	return {
@@ -41,7 +42,7 @@ const service = {
 	Weights: { Passing: 1, Warning: 1 },
 };
 
-/** Answers like an agent with one key and one service, and like a Vault with one secret. */
+/** Responds like an agent with one key and one service, and like a Vault with one secret. */
 export function answerTo(target: string): { readonly status: number; readonly text: string } {
 	const [path = ""] = target.split("?");
 	const responses: Readonly<Record<string, unknown>> = {
@@ -52,6 +53,7 @@ export function answerTo(target: string): { readonly status: number; readonly te
 		"catalog/services": { a: [] },
 		"health/service": [{ Node: node, Service: service, Checks: [] }],
 	};
+
 	const found = Object.entries(responses).find(([start]) => path.startsWith(`/v1/${start}`));
 	return found === undefined ? { status: 404, text: "" } : { status: 200, text: JSON.stringify(found[1]) };
 }

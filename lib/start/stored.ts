@@ -1,13 +1,19 @@
-/** Bytes in front of the compiled functions: the checksum, and zeros so that V8 finds its data at a multiple of eight. */
+/**
+ * Size of the header before the compiled functions: the checksum, padded with zeros so that V8's data is aligned to
+ * eight bytes.
+ */
 const headerBytes = 8;
 
-/** Builds of Node with the same V8 can differ in what compiled functions refer to, so the checksum begins with this. */
+/**
+ * The checksum's seed. It identifies the Node build, because builds with the same V8 can differ in what compiled
+ * functions refer to.
+ */
 const buildSum = checksum(
 	new TextEncoder().encode([process.platform, process.arch, ...Object.values(process.versions)].join()),
 	0,
 );
 
-/** Returns the content of a file with compiled functions. */
+/** Adds the checksum header to compiled functions, so that they can be written to a file. */
 export function storedForm(compiled: Buffer): Buffer {
 	const header = Buffer.alloc(headerBytes);
 	header.writeInt32LE(checksum(compiled));
@@ -15,23 +21,26 @@ export function storedForm(compiled: Buffer): Buffer {
 }
 
 /**
- * Returns the compiled functions of such a file, or undefined if it is damaged or was written by another build of Node. V8 itself checks little: it
- * runs damaged functions, which then return wrong results or end the process.
+ * Extracts the compiled functions from a stored file. Returns undefined if the file is corrupt or was written by a
+ * different Node build. V8 itself checks very little: it runs corrupt functions, which then return wrong results or
+ * crash the process.
  */
 export function compiledOf(stored: Buffer): Buffer | undefined {
 	const compiled = stored.subarray(headerBytes);
 	return compiled.length > 0 && stored.readInt32LE() === checksum(compiled) ? compiled : undefined;
 }
 
-/** Loading `node:zlib` for its checksum would take longer than this. */
+/** A simple checksum. Loading `node:zlib` for its checksum would take longer than computing this one. */
 function checksum(bytes: Uint8Array, start = buildSum): number {
 	let sum = start ^ bytes.length;
+
 	const wordCount = bytes.length >>> 2;
 	const words = new Int32Array(bytes.buffer, bytes.byteOffset, wordCount);
 	for (let at = 0; at < wordCount; at++) {
 		sum = Math.imul(sum ^ (words[at] as number), 0x01000193);
 		sum ^= sum >>> 15;
 	}
+
 	for (let at = wordCount * 4; at < bytes.length; at++) sum = Math.imul(sum ^ (bytes[at] as number), 0x01000193);
 	return sum;
 }

@@ -1,24 +1,24 @@
 import { DiscoError, errorMessage } from "../errors.ts";
 
-/** A program that gets metrics, and over OTLP also traces. */
+/** A receiver of metrics and, over OTLP, of traces. */
 export type Destination = StatsdDestination | OtlpDestination;
 
 export interface StatsdDestination {
 	readonly kind: "statsd" | "dogstatsd";
 	readonly host: string;
 	readonly port: number;
-	/** Added to each metric by DogStatsD: `env:prod`. */
+	/** The tags that are added to each metric for DogStatsD, such as `env:prod`. */
 	readonly tags: readonly string[];
-	/** Host name in the names of gauges, as in Consul (default: they have none). */
+	/** The host name to include in gauge names, as in Consul (default: none). */
 	readonly gaugeHost?: string;
 }
 
 export interface OtlpDestination {
 	readonly kind: "otlp";
-	/** The address without `/v1/metrics`. It may contain a path, but no user and password. */
+	/** The URL without `/v1/metrics`. It may contain a path, but no credentials. */
 	readonly url: string;
 	readonly encoding: "protobuf" | "json";
-	/** Added to each request, for example for a login. They never appear in logs. */
+	/** Sent with each request, for example for authentication. They never appear in logs. */
 	readonly headers: Readonly<Record<string, string>>;
 }
 
@@ -28,26 +28,28 @@ const headerValue = /^[\t\x20-\x7e\x80-\xff]*$/;
 const example = "statsd://HOST:8125, dogstatsd://HOST:8125 or http://HOST:4318 (OTLP)";
 
 /**
- * Reads destinations as the variable `DISCO_TELEMETRY` has them, separated by spaces: `statsd://HOST:PORT`, `dogstatsd://HOST:PORT?tag=env:prod`, and the
- * `http://` or `https://` address of an OTLP receiver, with `?encoding=json` if it does not read protobuf. `headers` are for OTLP: `name=value,name=value`.
- * Fails with `TELEMETRY_INVALID`.
+ * Parses space-separated destinations in the format of `DISCO_TELEMETRY`: `statsd://HOST:PORT`,
+ * `dogstatsd://HOST:PORT?tag=env:prod`, or the `http://` or `https://` address of an OTLP receiver, with
+ * `?encoding=json` if it does not accept protobuf. `headers` apply to OTLP, in the form `name=value,name=value`. Fails
+ * with `TELEMETRY_INVALID`.
  */
 export function parseDestinations(
 	text: string,
 	headers: string | Readonly<Record<string, string>> = "",
 ): readonly Destination[] {
 	const parsed = typeof headers === "string" ? parseHeaders(headers) : headers;
-	// Values are not repeated, because they are usually secret.
+	// The error does not quote the value, because header values are usually secret.
 	for (const [name, value] of Object.entries(parsed))
 		if (!headerName.test(name) || !headerValue.test(value))
-			throw invalid(`${JSON.stringify(name)} is not a valid header for OTLP, or its value has invalid characters`);
+			throw invalid(`${JSON.stringify(name)} is not a valid OTLP header name, or its value has invalid characters`);
+
 	return text
 		.split(/\s+/)
 		.filter((word) => word !== "")
 		.map((word) => parseDestination(word, parsed));
 }
 
-/** The variables that switch on sending for every program. */
+/** The environment variables that enable telemetry in any of the programs. */
 export interface TelemetryVariables {
 	readonly DISCO_TELEMETRY?: string | undefined;
 	readonly DISCO_TELEMETRY_HEADERS?: string | undefined;
@@ -69,37 +71,44 @@ export function destinationsIn({
 
 function parseDestination(text: string, headers: Readonly<Record<string, string>>): Destination {
 	const url = URL.canParse(text) ? new URL(text) : undefined;
-	// The text is not repeated, because it may contain a password.
-	if (url === undefined || url.hostname === "") throw invalid(`an address for metrics is not ${example}`);
+	// The error does not quote the text, because it may contain a password.
+	if (url === undefined || url.hostname === "") throw invalid(`invalid metrics address; expected ${example}`);
 	if (url.username !== "" || url.password !== "")
 		throw invalid(
-			"the address for metrics contains a user or a password; use DISCO_TELEMETRY_HEADERS or telemetry.otlp_headers",
+			"the metrics address must not contain a user name or password; use DISCO_TELEMETRY_HEADERS or telemetry.otlp_headers",
 		);
+
 	const kind = url.protocol.slice(0, -1);
 	if (kind === "statsd" || kind === "dogstatsd") {
 		const host = url.hostname.replace(/^\[(.*)\]$/, "$1");
 		return { kind, host, port: Number(url.port || statsdPort), tags: url.searchParams.getAll("tag") };
 	}
-	if (kind !== "http" && kind !== "https") throw invalid(`metrics cannot be sent to ${kind}://; write ${example}`);
+
+	if (kind !== "http" && kind !== "https") throw invalid(`metrics cannot be sent to ${kind}://; use ${example}`);
 	for (const name of url.searchParams.keys())
 		if (name !== "encoding")
-			throw invalid("the address for metrics has another parameter than encoding; send it as a header");
+			throw invalid("the metrics address has a query parameter other than encoding; send it as a header instead");
 	const encoding = url.searchParams.get("encoding") ?? "protobuf";
-	if (encoding !== "protobuf" && encoding !== "json")
-		throw invalid("the encoding of metrics is neither protobuf nor json");
-	// Many receivers document the complete address.
+	if (encoding !== "protobuf" && encoding !== "json") throw invalid("the metrics encoding must be protobuf or json");
+
+	// Many receivers document their full URL, so strip the endpoint path.
 	const path = url.pathname.replace(/(?:\/v1\/(?:metrics|traces))?\/*$/, "");
 	return { kind: "otlp", url: `${url.origin}${path}`, encoding, headers };
 }
 
-/** Reads headers as OpenTelemetry's own variables have them: `name=value,name=value`, with percent-encoded values. */
+/**
+ * Parses headers in the format of OpenTelemetry's own variables: `name=value,name=value`, with percent-encoded values.
+ */
 function parseHeaders(text: string): Readonly<Record<string, string>> {
 	const pairs = text.split(",").filter((pair) => pair.trim() !== "");
+
 	return Object.fromEntries(
 		pairs.map((pair) => {
 			const at = pair.indexOf("=");
 			const name = pair.slice(0, at).trim();
-			if (at < 1 || !/^[\w-]+$/.test(name)) throw invalid("DISCO_TELEMETRY_HEADERS is not name=value,name=value");
+			if (at < 1 || !/^[\w-]+$/.test(name))
+				throw invalid("DISCO_TELEMETRY_HEADERS must have the form name=value,name=value");
+
 			const value = pair.slice(at + 1).trim();
 			try {
 				return [name, decodeURIComponent(value)];
@@ -111,5 +120,5 @@ function parseHeaders(text: string): Readonly<Record<string, string>> {
 }
 
 function invalid(message: string): DiscoError {
-	return new DiscoError("TELEMETRY_INVALID", `${message}`);
+	return new DiscoError("TELEMETRY_INVALID", message);
 }

@@ -1,6 +1,6 @@
 import type { Message } from "./protobuf.ts";
 
-// The messages of OTLP 1.x that we send, with the field numbers of its protocol files.
+// The OTLP 1.x messages that we send, with the field numbers from its .proto files.
 
 const keyValue = { key: [1, "string"], value: [2, { stringValue: [1, "string"] }] } satisfies Message;
 const resource = { attributes: [1, keyValue, "repeated"] } satisfies Message;
@@ -8,6 +8,7 @@ const scope = { name: [1, "string"], version: [2, "string"] } satisfies Message;
 const times = { startTimeUnixNano: [2, "fixed64"], timeUnixNano: [3, "fixed64"] } satisfies Message;
 const numberPoint = { ...times, asDouble: [4, "double"], attributes: [7, keyValue, "repeated"] } satisfies Message;
 const quantile = { quantile: [1, "double"], value: [2, "double"] } satisfies Message;
+
 const summaryPoint = {
 	...times,
 	count: [4, "fixed64"],
@@ -15,6 +16,7 @@ const summaryPoint = {
 	quantileValues: [6, quantile, "repeated"],
 	attributes: [7, keyValue, "repeated"],
 } satisfies Message;
+
 const histogramPoint = {
 	...times,
 	count: [4, "fixed64"],
@@ -23,6 +25,7 @@ const histogramPoint = {
 	explicitBounds: [7, "double", "repeated"],
 	attributes: [9, keyValue, "repeated"],
 } satisfies Message;
+
 const metric = {
 	name: [1, "string"],
 	description: [2, "string"],
@@ -32,6 +35,7 @@ const metric = {
 	histogram: [9, { dataPoints: [1, histogramPoint, "repeated"], aggregationTemporality: [2, "enum"] }],
 	summary: [11, { dataPoints: [1, summaryPoint, "repeated"] }],
 } satisfies Message;
+
 const span = {
 	traceId: [1, "hex"],
 	spanId: [2, "hex"],

@@ -2,11 +2,11 @@ import { histogramLimits, type Labels, type MetricFamily, type MetricPoint } fro
 import type { Resource } from "./resource.ts";
 
 const units = { seconds: "s", milliseconds: "ms", bytes: "By" } as const;
-/** Totals since the start. */
+/** `AGGREGATION_TEMPORALITY_CUMULATIVE`: values are totals since the start. */
 const cumulative = 2;
 const quantiles = [0.5, 0.9, 0.99] as const;
 
-/** Returns the metrics in the JSON form of OTLP. Times are in milliseconds since the Unix epoch. */
+/** Converts metrics to OTLP's JSON form. Times are in milliseconds since the Unix epoch. */
 export function otlpMetrics(
 	families: readonly MetricFamily[],
 	{ resource, startMs, nowMs }: { readonly resource: Resource; readonly startMs: number; readonly nowMs: number },
@@ -21,6 +21,7 @@ export function otlpMetrics(
 			family.points.map((point) => ({ ...times, attributes: attributes(point.labels), ...numberOf(point) })),
 		),
 	}));
+
 	return {
 		resourceMetrics: [
 			{ resource: { attributes: attributes(resource) }, scopeMetrics: [{ scope: { name: "disco" }, metrics }] },
@@ -43,23 +44,28 @@ function dataOf({ type }: MetricFamily, dataPoints: readonly object[]): object {
 
 function numberOf({ value }: MetricPoint): object {
 	if (typeof value === "number") return { asDouble: value };
+
 	const { count, sum, recent, buckets } = value;
 	const common = { count: String(count), sum };
 	if (buckets !== undefined) {
-		// Ours are cumulative, those of OTLP are not.
+		// Our buckets are cumulative, but OTLP's are not.
 		const counts = [...buckets, count].map((total, at) => String(total - (buckets[at - 1] ?? 0)));
 		return { ...common, bucketCounts: counts, explicitBounds: histogramLimits };
 	}
+
 	const sorted = [...recent].sort((a, b) => a - b);
-	const at = (quantile: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * quantile))] ?? 0;
-	return { ...common, quantileValues: quantiles.map((quantile) => ({ quantile, value: at(quantile) })) };
+	const valueAt = (quantile: number) => sorted[Math.min(sorted.length - 1, Math.floor(sorted.length * quantile))] ?? 0;
+	return { ...common, quantileValues: quantiles.map((quantile) => ({ quantile, value: valueAt(quantile) })) };
 }
 
 export function attributes(labels: Labels): readonly object[] {
 	return Object.entries(labels).map(([key, value]) => ({ key, value: { stringValue: value } }));
 }
 
-/** Returns a time in OTLP's form. Microseconds are kept, which a number of nanoseconds could not hold. */
+/**
+ * Converts a time to OTLP's nanosecond string. It keeps microseconds, which would be lost in a JavaScript number of
+ * nanoseconds.
+ */
 export function nanoseconds(ms: number): string {
 	return `${BigInt(Math.round(ms * 1000)) * 1000n}`;
 }

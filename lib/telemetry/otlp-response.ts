@@ -1,20 +1,26 @@
 import { quoteShort } from "../text/index.ts";
 import { decodeFields } from "./protobuf.ts";
 
-/** The body of a receiver's answer. */
+/** The body of a receiver's response. */
 export interface OtlpResponse {
 	readonly contentType: string;
 	readonly body: Buffer;
 }
 
-/** Returns what a receiver says about data that it did not accept in a successful request, or undefined if it accepted all. */
+/**
+ * Describes the data that a receiver rejected in an otherwise successful request. Returns undefined if it accepted
+ * everything.
+ */
 export function partialSuccessOf(response: OtlpResponse): string | undefined {
 	const { rejected, message } = isProtobuf(response) ? partialOfProtobuf(response.body) : partialOfJson(response.body);
 	if (!(rejected > 0) && message === "") return undefined;
 	return `${rejected} rejected${message === "" ? "" : `: ${quoteShort(message)}`}`;
 }
 
-/** Returns the explanation of a refusal: the message of a `google.rpc.Status`, or the text of a proxy. It can be empty. */
+/**
+ * Returns the explanation for a rejected request: the message of a `google.rpc.Status`, or a proxy's error text. It can
+ * be empty.
+ */
 export function explanationOf(response: OtlpResponse): string {
 	const { body } = response;
 	const message = isProtobuf(response) ? decodeFields(body).get(2) : (jsonOf(body)["message"] ?? body);
@@ -22,7 +28,7 @@ export function explanationOf(response: OtlpResponse): string {
 	return text === "" ? "" : quoteShort(text);
 }
 
-/** Returns the wait that a header `Retry-After` asks for, which has seconds or a date. Returns 0 if it has neither. */
+/** Parses a `Retry-After` header, which holds seconds or a date, into a delay. Returns 0 if it holds neither. */
 export function retryAfterMs(header: string | undefined, nowMs: number): number {
 	const text = header?.trim() ?? "";
 	const waitMs = /^\d+$/.test(text) ? Number(text) * 1000 : Date.parse(text) - nowMs;
@@ -50,7 +56,7 @@ function jsonOf(body: Buffer): Fields {
 	try {
 		return Object(JSON.parse(body.toString())) as Fields;
 	} catch {
-		// Empty bodies and the pages of proxies have no fields.
+		// Empty bodies and proxy error pages have no fields.
 		return {};
 	}
 }

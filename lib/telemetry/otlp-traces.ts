@@ -8,16 +8,19 @@ import { attributes, nanoseconds } from "./otlp-metrics.ts";
 import { reportingFailures } from "./report-failures.ts";
 import { createOtlpSender, type OtlpSender } from "./send-otlp.ts";
 
-/** `SPAN_KIND_INTERNAL` of OTLP. */
+/** OTLP's `SPAN_KIND_INTERNAL`. */
 const internal = 1;
-/** Maximum number of steps in a request, except those of a single trace. */
+/** Maximum number of steps per request, unless a single trace has more. */
 const stepsMax = 1_000;
-/** The pauses before a request is repeated. They are short, because the next traces wait meanwhile. */
+/** The delays before each retry. They are short, because later traces have to wait in the meantime. */
 const pausesMs = [500, 1_000, 2_000];
 /** Traces are dropped if the receiver asks for a longer wait. */
 const waitMsMax = 5_000;
 
-/** Returns the ways of changes in the JSON form of OTLP: one trace for each change, and a span for each step at the program that made it. */
+/**
+ * Converts change traces to OTLP's JSON form: one trace per change, with a span for each step, attributed to the
+ * program that performed it.
+ */
 export function otlpTraces(traces: readonly Trace[]): object {
 	const spans = new Map<string, { readonly program: Pick<TraceStep, "Program" | "Host">; readonly spans: object[] }>();
 	const add = (program: Pick<TraceStep, "Program" | "Host">, span: object) => {
@@ -26,6 +29,7 @@ export function otlpTraces(traces: readonly Trace[]): object {
 		spans.set(key, known);
 		known.spans.push(span);
 	};
+
 	for (const trace of traces) {
 		const root = spanId(trace, "");
 		const startMs = Date.parse(trace.Time);
@@ -37,6 +41,7 @@ export function otlpTraces(traces: readonly Trace[]): object {
 			startTimeUnixNano: nanoseconds(startMs + fromMs),
 			endTimeUnixNano: nanoseconds(startMs + fromMs + forMs),
 		});
+
 		const { Service, Instance, Node, Check, Index } = trace;
 		add(
 			{ Program: "disco", Host: trace.Steps.find(({ Name }) => Name === "raft")?.Host ?? Node },
@@ -51,6 +56,7 @@ export function otlpTraces(traces: readonly Trace[]): object {
 				}),
 			},
 		);
+
 		for (const [at, step] of trace.Steps.entries()) {
 			add(step, {
 				...span(step.Name, spanId(trace, String(at)), [step.StartMs, step.DurationMs]),
@@ -59,6 +65,7 @@ export function otlpTraces(traces: readonly Trace[]): object {
 			});
 		}
 	}
+
 	return {
 		resourceSpans: [...spans.values()].map(({ program, spans: own }) => ({
 			resource: { attributes: attributes({ "service.name": program.Program, "host.name": program.Host }) },
@@ -68,9 +75,9 @@ export function otlpTraces(traces: readonly Trace[]): object {
 }
 
 /**
- * Returns a function that sends traces to all OTLP receivers. Many traces are divided into several requests, so that encoding them does
- * not block the program. A receiver that still fails after a few attempts gets no more of these traces, which is logged once until it
- * works again. `signal` ends all attempts.
+ * Returns a function that sends traces to all OTLP receivers. Large batches are split into several requests, so that
+ * encoding them does not block the program. If a receiver still fails after a few attempts, the rest of the batch is
+ * dropped for that receiver. The failure is logged only once until the receiver recovers. `signal` aborts all attempts.
  */
 export function createTraceSender(
 	destinations: readonly Destination[],
@@ -87,6 +94,7 @@ export function createTraceSender(
 			});
 		};
 	});
+
 	return async (traces) => void (await Promise.all(senders.map((send) => send(traces))));
 }
 
@@ -104,13 +112,15 @@ async function sendRepeatedly(
 			await pause(Math.max(pauseMs, sender.waitMs()), clock, signal);
 		}
 	}
+
 	await sender.send(body, signal);
 }
 
-/** Divides traces into parts with a limited number of steps. */
+/** Splits traces into batches with a limited number of steps. */
 function* parts(traces: readonly Trace[]): Generator<readonly Trace[]> {
 	let part: Trace[] = [];
 	let stepCount = 0;
+
 	for (const trace of traces) {
 		if (part.length > 0 && stepCount + trace.Steps.length > stepsMax) {
 			yield part;
@@ -120,6 +130,7 @@ function* parts(traces: readonly Trace[]): Generator<readonly Trace[]> {
 		part.push(trace);
 		stepCount += trace.Steps.length;
 	}
+
 	if (part.length > 0) yield part;
 }
 

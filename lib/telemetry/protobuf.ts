@@ -3,14 +3,14 @@ export type Message = Readonly<Record<string, Field>>;
 
 type Field = readonly [number: number, type: Scalar | Message, repeated?: "repeated"];
 
-/** `hex` is bytes, which JSON writes as hexadecimal text. 64-bit numbers are texts, as in JSON. */
+/** `hex` means bytes, which the JSON form writes as hexadecimal. 64-bit numbers are strings, as in the JSON form. */
 type Scalar = "string" | "hex" | "bool" | "enum" | "fixed64" | "double";
 
 const varint = 0;
 const eightBytes = 1;
 const withLength = 2;
 
-/** Encodes the JSON form of a message as protobuf. Absent fields are left out. */
+/** Encodes the JSON form of a message as protobuf. Absent fields are omitted. */
 export function encodeMessage(message: Message, value: object): Buffer {
 	const parts: Buffer[] = [];
 	for (const [name, field] of Object.entries(message)) {
@@ -20,10 +20,14 @@ export function encodeMessage(message: Message, value: object): Buffer {
 	return Buffer.concat(parts);
 }
 
-/** Returns the numbers and the fields with a length at the top of a message, by their numbers. It stops at anything else. */
+/**
+ * Decodes the top-level varint and length-delimited fields of a message, keyed by field number. Stops at any other wire
+ * type.
+ */
 export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer> {
 	const fields = new Map<number, number | Buffer>();
 	let at = 0;
+
 	const readVarint = () => {
 		let value = 0;
 		for (let factor = 1, byte = 128; byte > 127; factor *= 128) {
@@ -32,6 +36,7 @@ export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer
 		}
 		return value;
 	};
+
 	while (at < bytes.length) {
 		const key = readVarint();
 		const wireType = key % 8;
@@ -40,6 +45,7 @@ export function decodeFields(bytes: Buffer): ReadonlyMap<number, number | Buffer
 		fields.set(Math.floor(key / 8), wireType === varint ? value : bytes.subarray(at, at + value));
 		if (wireType === withLength) at += value;
 	}
+
 	return fields;
 }
 
@@ -47,7 +53,8 @@ function encodeField([number, type, repeated]: Field, given: unknown): readonly 
 	if (repeated === undefined) return [encodeOne(number, type, given)];
 	const values = given as readonly unknown[];
 	if (type !== "fixed64" && type !== "double") return values.map((value) => encodeOne(number, type, value));
-	// Repeated numbers have one common length.
+
+	// Repeated numbers are packed into a single length-delimited field.
 	const bytes = Buffer.concat(values.map((value) => encodeNumber(type, value)));
 	return [Buffer.concat([tag(number, withLength), encodeVarint(bytes.length), bytes])];
 }
@@ -56,6 +63,7 @@ function encodeOne(number: number, type: Scalar | Message, value: unknown): Buff
 	if (type === "bool" || type === "enum") return Buffer.concat([tag(number, varint), encodeVarint(Number(value))]);
 	if (type === "fixed64" || type === "double")
 		return Buffer.concat([tag(number, eightBytes), encodeNumber(type, value)]);
+
 	const bytes =
 		type === "string" || type === "hex"
 			? Buffer.from(String(value), type === "hex" ? "hex" : "utf8")

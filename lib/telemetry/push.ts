@@ -11,14 +11,14 @@ import { createOtlpSender } from "./send-otlp.ts";
 import { createStatsdEncoder } from "./statsd.ts";
 
 const intervalMs = 10_000;
-/** Time limit of the last push, which delays the end of the program. */
+/** Time limit for the final push, which delays the program's exit. */
 const lastPushMsMax = 2_000;
 
 type Send = (families: readonly MetricFamily[], signal: AbortSignal) => Promise<void>;
 
 /**
- * Sends the program's metrics to all destinations every ten seconds. Failures are logged once until the destination works again, and nothing else is
- * affected. Returns a function that sends them a last time and stops.
+ * Sends the program's metrics to all destinations every ten seconds. A failure is logged only once until the
+ * destination recovers, and has no other effect. Returns a function that sends the metrics one last time and stops.
  */
 export function pushMetrics(options: {
 	readonly destinations: readonly Destination[];
@@ -29,19 +29,22 @@ export function pushMetrics(options: {
 }): () => Promise<void> {
 	const { destinations, resource, families, clock, logger } = options;
 	const startMs = clock.nowMs();
+
 	const senders = destinations.map((destination): Send => {
 		const attempt = reportingFailures("metrics", nameOf(destination), logger);
 		if (destination.kind !== "otlp") {
 			const send = toStatsd(destination);
 			return (now, signal) => attempt(signal, () => send(now));
 		}
+
 		const sender = createOtlpSender(destination, "metrics", options);
 		return async (now, signal) => {
-			// Nothing is lost meanwhile, because the values are totals since the start.
+			// Skipping a push loses nothing, because the values are totals since the start.
 			if (sender.waitMs() > 0) return;
 			await attempt(signal, () => sender.send(otlpMetrics(now, { resource, startMs, nowMs: clock.nowMs() }), signal));
 		};
 	});
+
 	const regular = new AbortController();
 	let timer = clock.after(intervalMs, next);
 
@@ -72,6 +75,7 @@ export function pushMetrics(options: {
 function toStatsd(destination: StatsdDestination): (families: readonly MetricFamily[]) => Promise<void> {
 	const encode = createStatsdEncoder(destination);
 	const { host, port } = destination;
+
 	return async (families) => {
 		const socket = createSocket(host.includes(":") ? "udp6" : "udp4");
 		try {

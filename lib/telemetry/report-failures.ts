@@ -1,9 +1,13 @@
 import { errorMessage } from "../errors.ts";
 import type { Logger } from "../log/index.ts";
 
-/** Returns a function that runs an attempt to send. It logs a failure once until sending works again, and ignores aborted attempts. */
+/**
+ * Returns a function that runs one send attempt. It logs a failure only once until sending works again, and ignores
+ * aborted attempts.
+ */
 export function reportingFailures(kind: "metrics" | "traces", to: string, logger: Logger) {
 	let hasFailed = false;
+
 	return async (signal: AbortSignal, send: () => Promise<void>): Promise<void> => {
 		try {
 			await send();

@@ -1,6 +1,6 @@
 import { hostname } from "node:os";
 
-/** The program that sends, as attributes of OpenTelemetry: `service.name` and others. */
+/** Identifies the sending program with OpenTelemetry attributes such as `service.name`. */
 export type Resource = Readonly<Record<string, string>>;
 
 export function resourceOf(name: string, version: string): Resource {

@@ -8,29 +8,29 @@ import { explanationOf, partialSuccessOf, retryAfterMs } from "./otlp-response.t
 import { encodeMessage } from "./protobuf.ts";
 
 const timeoutMs = 10_000;
-/** The rest of a longer answer is not read. */
+/** Responses are truncated at this size. */
 const responseBytesMax = 64 * 1024;
-/** A wrong `Retry-After` must not end all sending. */
+/** A bogus `Retry-After` must not stop us from ever sending again. */
 const waitMsMax = 3_600_000;
-/** The statuses after which OTLP allows to repeat a request. */
+/** The statuses after which OTLP allows a retry. */
 const temporary: ReadonlySet<number> = new Set([429, 502, 503, 504]);
 const messages = { metrics: metricsRequest, traces: tracesRequest } as const;
 
 /** Sends one kind of data to one receiver. */
 export interface OtlpSender {
 	/**
-	 * Sends a request; `body` is in the JSON form. If the receiver rejects a part of it, that is logged once. Fails with
-	 * `TELEMETRY_REFUSED`, which is retryable if the receiver is only busy, or with the error of the connection.
+	 * Sends a request whose `body` is in the JSON form. If the receiver rejects part of it, that is logged once. Fails
+	 * with a connection error or with `TELEMETRY_REFUSED`, which is retryable if the receiver is merely busy.
 	 */
 	send(body: object, signal: AbortSignal): Promise<void>;
-	/** Returns how much longer the receiver wants no requests (`Retry-After`). */
+	/** Returns how much longer the receiver has asked us to wait (`Retry-After`). */
 	waitMs(): number;
 }
 
 interface OtlpDependencies {
 	readonly clock: Clock;
 	readonly logger: Logger;
-	/** The variables that can name a proxy for HTTPS (default: those of this process). */
+	/** The environment variables that can configure an HTTPS proxy (default: those of this process). */
 	readonly variables?: Readonly<Record<string, string | undefined>>;
 }
 
@@ -42,9 +42,10 @@ export function createOtlpSender(
 	const url = new URL(`${destination.url}/v1/${kind}`);
 	const isJson = destination.encoding === "json";
 	const headers = { ...destination.headers, "content-type": isJson ? "application/json" : "application/x-protobuf" };
-	// A receiver without TLS is usually next to the program, where the proxy could not reach it.
+	// A receiver without TLS usually runs next to the program, where a proxy could not reach it.
 	const proxy = url.protocol === "https:" ? { variables } : {};
 	const request = { method: "POST", headers, timeoutMs, bytesMax: responseBytesMax, ...proxy };
+
 	let untilMs = Number.NEGATIVE_INFINITY;
 	let hasWarned = false;
 	return {
@@ -53,18 +54,20 @@ export function createOtlpSender(
 			const bytes = isJson ? Buffer.from(JSON.stringify(body)) : encodeMessage(messages[kind], body);
 			const incoming = await exchange(url, { ...request, body: bytes, signal });
 			const response = { contentType: incoming.headers["content-type"] ?? "", body: incoming.body };
+
 			const { status: statusCode } = incoming;
 			if (statusCode >= 300) {
 				const retryable = temporary.has(statusCode);
 				const waitMs = retryable ? retryAfterMs(incoming.headers["retry-after"], clock.nowMs()) : 0;
 				untilMs = clock.monotonicMs() + Math.min(waitMs, waitMsMax);
-				const parts = [`${url.host} answered with status ${statusCode}`, explanationOf(response)];
+				const parts = [`${url.host} returned status ${statusCode}`, explanationOf(response)];
 				throw new DiscoError("TELEMETRY_REFUSED", parts.filter((part) => part !== "").join(": "), { retryable });
 			}
+
 			const partial = partialSuccessOf(response);
 			if (partial === undefined || hasWarned) return;
 			hasWarned = true;
-			logger.warn(`the receiver has objections to some ${kind}`, { to: destination.url, answer: partial });
+			logger.warn(`the receiver reported problems with some ${kind}`, { to: destination.url, answer: partial });
 		},
 	};
 }

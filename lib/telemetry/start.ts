@@ -4,8 +4,9 @@ import type { MetricFamily } from "../metrics/index.ts";
 import type { Destination, TelemetryVariables } from "./destinations.ts";
 
 /**
- * Sends the program's metrics to the destinations in `DISCO_TELEMETRY` and in its configuration, and offers them to disco-edge. Unused code is not
- * loaded. Returns a function that sends them a last time and stops. Fails with `TELEMETRY_INVALID`.
+ * Sends the program's metrics to the destinations in `DISCO_TELEMETRY` and in its configuration, and exposes them to
+ * disco-edge. Code that is not needed is not loaded. Returns a function that sends the metrics one last time and stops.
+ * Fails with `TELEMETRY_INVALID`.
  */
 export async function startTelemetry(
 	environment: TelemetryVariables,
@@ -13,7 +14,9 @@ export async function startTelemetry(
 		readonly name: string;
 		/** Destinations from the program's configuration (default: none). */
 		readonly configured?: readonly Destination[];
-		/** Loads the function that returns the current metrics. A page also lists the counters that are still 0. */
+		/**
+		 * Loads the function that returns the current metrics. For a metrics page, it also lists counters that are still 0.
+		 */
 		readonly load: (isForPage: boolean) => Promise<() => readonly MetricFamily[]>;
 		readonly clock: Clock;
 		readonly logger: Logger;
@@ -21,17 +24,21 @@ export async function startTelemetry(
 ): Promise<() => Promise<void>> {
 	const { configured = [] } = program;
 	const { DISCO_METRICS_SOCKETS: prefix } = environment;
+
 	let stopOffer = () => {};
 	if (prefix) {
 		const { metricsSocket, offerMetrics } = await import("../metrics/socket.ts");
 		stopOffer = await offerMetrics(metricsSocket(prefix, program.name), await program.load(true), program.logger);
 	}
+
 	if ((environment.DISCO_TELEMETRY ?? "").trim() === "" && configured.length === 0) return async () => stopOffer();
+
 	const [{ destinationsIn }, { pushMetrics, resourceOf }, { version }] = await Promise.all([
 		import("./destinations.ts"),
 		import("./index.ts"),
 		import("../version.ts"),
 	]);
+
 	const resource = resourceOf(program.name, version);
 	const destinations = [...configured, ...destinationsIn(environment)];
 	const stopPush = pushMetrics({ ...program, destinations, resource, families: await program.load(false) });

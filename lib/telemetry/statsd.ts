@@ -1,20 +1,21 @@
 import type { Distribution, Labels, MetricFamily } from "../metrics/index.ts";
 import type { StatsdDestination } from "./destinations.ts";
 
-/** Packets of this size reach their destination in one piece in every usual network. */
+/** Packets up to this size are not fragmented on any common network. */
 const packetBytesMax = 1_400;
-/** Maximum number of values of one series in a push. Further ones are represented by these. */
+/** Maximum number of values per series in one push. If there are more, these are sent as a sample of them. */
 const valuesMax = 100;
 
 /**
- * Returns a function that makes packets for StatsD or DogStatsD from the current metrics. Counters contain what was added since the last call,
- * and distributions the values that were measured since then. Plain StatsD has no labels, so their values become parts of the name, as in Consul.
+ * Returns a function that encodes the current metrics as StatsD or DogStatsD packets. Counters carry the increase since
+ * the last call, and distributions carry the values measured since then. Plain StatsD has no labels, so label values
+ * become part of the name, as in Consul.
  */
 export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdDestination, "host" | "port">) {
 	const isDog = kind === "dogstatsd";
 	const sent = new Map<string, number>();
 
-	/** Returns by how much a total has grown since the last call. */
+	/** Returns how much a total has grown since the last call. */
 	function growth(key: string, total: number): number {
 		const before = sent.get(key) ?? 0;
 		sent.set(key, total);
@@ -27,15 +28,18 @@ export function createStatsdEncoder({ kind, tags, gaugeHost = "" }: Omit<StatsdD
 		const plain = isNamed ? path.replace(".", `.${gaugeHost}.`) : path;
 		const values = Object.values(labels);
 		const name = (isDog ? plain : [plain, ...values].join(".")).replaceAll(/[:|@#\s]/g, "_");
+
 		const all = isDog ? [...tags, ...Object.entries(labels).map(([label, text]) => `${label}:${text}`)] : [];
 		const suffix = all.length === 0 ? "" : `|#${all.map((tag) => tag.replaceAll(/[,|\s]/g, "_")).join(",")}`;
 		const key = `${name}${suffix}`;
+
 		if (typeof value !== "number") return timerLines({ name, suffix, family }, value, growth(key, value.count));
 		if (family.type === "counter") {
 			const added = growth(key, value);
 			return added > 0 ? [`${name}:${number(added)}|c${suffix}`] : [];
 		}
-		// StatsD adds a number with a sign to the gauge.
+
+		// StatsD treats a signed number as a change to the gauge, so reset the gauge first.
 		const reset = value < 0 && !isDog ? [`${name}:0|g`] : [];
 		return [...reset, `${name}:${number(value)}|g${suffix}`];
 	}
@@ -51,12 +55,13 @@ function timerLines(
 ): readonly string[] {
 	const count = Math.min(added, recent.length, valuesMax);
 	if (count <= 0) return [];
+
 	const rate = count < added ? `|@${number(count / added)}` : "";
 	const factor = family.unit === "seconds" ? 1000 : 1;
 	return recent.slice(-count).map((value) => `${name}:${number(value * factor)}|ms${rate}${suffix}`);
 }
 
-/** Returns a number without an exponent. */
+/** Formats a number without an exponent. */
 function number(value: number): string {
 	return Number.isInteger(value) && Math.abs(value) < 1e21 ? String(value) : value.toFixed(6);
 }
@@ -64,6 +69,7 @@ function number(value: number): string {
 function packets(lines: readonly string[]): readonly string[] {
 	const full: string[] = [];
 	let packet = "";
+
 	for (const line of lines) {
 		if (packet !== "" && Buffer.byteLength(packet) + Buffer.byteLength(line) + 1 > packetBytesMax) {
 			full.push(packet);
@@ -71,5 +77,6 @@ function packets(lines: readonly string[]): readonly string[] {
 		}
 		packet += packet === "" ? line : `\n${line}`;
 	}
+
 	return packet === "" ? full : [...full, packet];
 }

@@ -2,21 +2,22 @@ import { DiscoError } from "../errors.ts";
 
 /** Options of `decodeText`. */
 export interface DecodeOptions {
-	/** `lf` (default) converts the line ends of Windows and of old Macs to `\n`; `keep` leaves them unchanged. */
+	/** `lf` (default) converts Windows and classic Mac line endings to `\n`; `keep` leaves them unchanged. */
 	readonly lineEnds?: "lf" | "keep";
 }
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
 /**
- * Returns the text of a file that a user wrote, in UTF-8 or UTF-16, without its byte-order mark. For any other content it throws
- * an error with the code `TEXT_ENCODING` that says what to do. `name` is the file's name in the error.
+ * Decodes a user-written file in UTF-8 or UTF-16, and strips its byte-order mark. For any other content, it throws a
+ * `TEXT_ENCODING` error that says what to do. `name` is the file name to use in the error.
  */
 export function decodeText(bytes: Uint8Array, name: string, options: DecodeOptions = {}): string {
 	const text = withoutMark(charactersOf(bytes, name));
 	refuseZero(text, name);
+
 	if (options.lineEnds === "keep" || !text.includes("\r")) return text;
-	// A carriage return alone ends a line only if the text has no other line ends.
+	// A lone carriage return counts as a line ending only if the text has no other line endings.
 	return text.replaceAll(text.includes("\n") ? "\r\n" : "\r", "\n");
 }
 
@@ -37,7 +38,7 @@ function charactersOf(bytes: Uint8Array, name: string): string {
 
 type ByteOrder = "little" | "big";
 
-/** Returns the byte order of a text in UTF-16; undefined if the bytes are something else. */
+/** Returns the byte order of UTF-16 text, or undefined if the bytes are not UTF-16. */
 export function utf16Order(bytes: Uint8Array): ByteOrder | undefined {
 	if (bytes[0] === 0xff && bytes[1] === 0xfe) return "little";
 	if (bytes[0] === 0xfe && bytes[1] === 0xff) return "big";
@@ -46,8 +47,8 @@ export function utf16Order(bytes: Uint8Array): ByteOrder | undefined {
 }
 
 /**
- * Guesses the byte order of a text without a mark. Most characters of a configuration are ASCII, whose upper byte is zero, and no
- * character has two zero bytes.
+ * Guesses the byte order of text without a byte-order mark. Most characters in a configuration file are ASCII, whose
+ * high byte is zero, and no character has two zero bytes.
  */
 function unmarkedOrder(bytes: Uint8Array): ByteOrder | undefined {
 	const place = bytes.indexOf(0) % 2;
@@ -56,6 +57,7 @@ function unmarkedOrder(bytes: Uint8Array): ByteOrder | undefined {
 		if (bytes[at + 1 - place] === 0) return undefined;
 		if (bytes[at + place] === 0) zeros++;
 	}
+
 	if (zeros <= bytes.length / 4) return undefined;
 	return place === 1 ? "little" : "big";
 }
@@ -68,7 +70,8 @@ function fromUtf16(bytes: Uint8Array, order: ByteOrder, name: string): string {
 	} catch {
 		// The error is thrown below.
 	}
-	const found = isUtf32 ? "the file is in UTF-32" : "the file begins like UTF-16 but is damaged";
+
+	const found = isUtf32 ? "the file is in UTF-32" : "the file looks like UTF-16 but is damaged";
 	throw new DiscoError("TEXT_ENCODING", `${name}: not UTF-8 text (${found}); save it as UTF-8`);
 }
 
@@ -80,8 +83,8 @@ function notUtf8(bytes: Uint8Array, name: string): DiscoError {
 }
 
 /**
- * Returns the position of the first byte that is not part of valid UTF-8. It uses a binary search, because each part before that
- * position is valid as the start of a stream.
+ * Returns the position of the first byte that is not valid UTF-8. A binary search works, because every prefix before
+ * that position is a valid start of a stream.
  */
 function firstInvalid(bytes: Uint8Array): number {
 	let [valid, invalid] = [0, bytes.length];
@@ -93,7 +96,7 @@ function firstInvalid(bytes: Uint8Array): number {
 	return unfinishedStart(bytes, valid);
 }
 
-/** Returns the start of the character that is cut off at `end`; `end` itself if the last character is complete. */
+/** Returns the start of the character that is cut off at `end`, or `end` itself if the last character is complete. */
 function unfinishedStart(bytes: Uint8Array, end: number): number {
 	let start = end - 1;
 	while (start > end - 4 && (bytes[start] ?? 0) >> 6 === 0b10) start--;
@@ -114,10 +117,12 @@ function startsValid(bytes: Uint8Array): boolean {
 function refuseZero(text: string, name: string): void {
 	const at = text.indexOf("\0");
 	if (at === -1) return;
+
 	if (/^\0*$/.test(text)) {
-		const cause = "the file holds only zero bytes, as after a power failure";
+		const cause = "the file contains only zero bytes, which can happen after a power failure";
 		throw new DiscoError("TEXT_ENCODING", `${name}: ${cause}; restore or delete it`);
 	}
+
 	const line = text.slice(0, at).split("\n").length;
 	throw new DiscoError("TEXT_ENCODING", `${name}, line ${line}: zero byte; the file is damaged or not a text file`);
 }

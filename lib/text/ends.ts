@@ -1,6 +1,7 @@
 /**
- * Removes the characters that `removed` matches from both ends of a text. An expression that ends with `+$` would do the same, but try
- * again at every character of a long run inside the text, which takes seconds for 100,000 blanks.
+ * Trims the characters that `removed` matches from both ends of a string. A regular expression ending in `+$` would do
+ * the same, but it backtracks at every character of a long run inside the string, which takes seconds for 100,000
+ * spaces.
  */
 export function withoutEnds(text: string, removed: RegExp): string {
 	let start = 0;
@@ -8,7 +9,7 @@ export function withoutEnds(text: string, removed: RegExp): string {
 	return withoutEnd(text.slice(start), removed);
 }
 
-/** Like `withoutEnds`, but only at the end. */
+/** Like `trimMatching`, but only at the end. */
 export function withoutEnd(text: string, removed: RegExp): string {
 	let end = text.length;
 	while (end > 0 && removed.test(text.charAt(end - 1))) end--;

@@ -1,4 +1,4 @@
-/** The control characters that C, Go and shells write as a backslash with a letter. */
+/** The control characters that C, Go and shells write as a backslash followed by a letter. */
 export const controlEscapes: Readonly<Record<string, string>> = {
 	a: "\x07",
 	b: "\b",

@@ -7,7 +7,7 @@
  */
 export type GlobDialect = "stars" | "shell" | "go";
 
-/** Returns an expression that matches a whole text like the glob. */
+/** Converts a glob to a regular expression that must match the whole string. */
 export function globExpression(glob: string, dialect: GlobDialect): RegExp {
 	const any = dialect === "go" ? "[^/]" : ".";
 	const parts = dialect === "stars" ? /[\s\S]/g : /\[\^?(?:\\.|[^\]\\])+\]|[\s\S]/g;

@@ -1,6 +1,6 @@
 /**
- * Characters that a terminal does not show, shows as a space, or obeys: control characters, byte-order marks, zero-width
- * characters, marks of the writing direction, unusual spaces, and halves of surrogate pairs.
+ * Characters that a terminal hides, shows as a space, or interprets: control characters, byte-order marks, zero-width
+ * characters, text direction marks, unusual spaces, and lone surrogates.
  */
 const invisible =
 	/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}\p{Cs}\u00a0\u1680\u2000-\u200a\u202f\u205f\u3000\u115f\u1160\u3164\uffa0]/gu;
@@ -8,23 +8,25 @@ const invisible =
 const short: Readonly<Record<string, string>> = { "\n": "\\n", "\r": "\\r", "\t": "\\t" };
 
 /**
- * Returns a message in which every invisible character is replaced by an escape such as `\ufeff`. Line feeds and tabs are kept,
- * because they are part of the layout; use `quoteText` for a value inside a message.
+ * Returns a message in which every invisible character is replaced by an escape such as `\ufeff`. Line feeds and tabs
+ * are kept, because they are part of the layout; use `quoteText` for a value inside a message.
  */
 export function showInvisible(text: string): string {
 	return text.replace(invisible, (character) => (/[\n\t]/.test(character) ? character : escaped(character)));
 }
 
-/** Returns a value between double quotes, with every invisible character, quote and backslash escaped: `"8080\r"`. */
+/** Returns a value in double quotes, with every invisible character, quote and backslash escaped: `"8080\r"`. */
 export function quoteText(text: string): string {
 	const inside = text.replaceAll("\\", "\\\\").replaceAll('"', '\\"');
 	return `"${inside.replace(invisible, escaped)}"`;
 }
 
-/** Longer names and values are cut in messages. */
+/** Longer names and values are truncated in messages. */
 const shownLengthMax = 512;
 
-/** Works like `quoteText` for a part of a file, which can be as long as the file. */
+/**
+ * Like `quoteText`, but truncates the value. Use it for excerpts from a file, which can be as long as the file itself.
+ */
 export function quoteShort(text: string): string {
 	return text.length <= shownLengthMax ? quoteText(text) : `${quoteText(text.slice(0, shownLengthMax))}...`;
 }

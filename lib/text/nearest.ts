@@ -1,10 +1,14 @@
-/** Returns the entry of `known` that a mistyped `word` was probably meant to be: the nearest one within two edits, or undefined. */
+/**
+ * Returns the entry in `known` that a mistyped `word` most likely refers to: the nearest one within two edits, or
+ * undefined.
+ */
 export function nearest(word: string, known: Iterable<string>): string | undefined {
 	let best: string | undefined;
-	// In a word of one or two letters, not all letters can be wrong.
+	// For a word of one or two letters, at least one letter must match.
 	let bestDistance = Math.min(3, word.length);
+
 	for (const each of known) {
-		// The distance is at least the difference of the lengths, so very long words need no comparison.
+		// The distance is at least the difference in length, so very long words need no comparison.
 		if (Math.abs(word.length - each.length) >= bestDistance) continue;
 		const distance = editDistance(word, each);
 		if (distance < bestDistance) {
@@ -12,6 +16,7 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
 			bestDistance = distance;
 		}
 	}
+
 	return best;
 }
 

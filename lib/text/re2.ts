@@ -1,10 +1,10 @@
 import { RE2JS } from "re2js";
 import { withTimeLimit } from "../async/time-limit.ts";
 
-/** Maximum size of the regular expressions of one request. */
+/** Maximum combined size of the regular expressions in one request. */
 const sizeMax = 24_576;
 
-/** The size that further regular expressions of a request may have. */
+/** The size that is still available for additional regular expressions in a request. */
 export interface Re2Budget {
 	left: number;
 }
@@ -14,28 +14,29 @@ export function newRe2Budget(): Re2Budget {
 }
 
 /**
- * Compiles a regular expression in Go's syntax that a client or another agent has sent. Throws if it is invalid, or so large that compiling it would block the
- * event loop: a few characters can ask for thousands of steps.
+ * Compiles a regular expression in Go's syntax that a client or another agent has sent. Throws if it is invalid, or so
+ * large that compiling it would block the event loop: a few characters can expand to thousands of steps.
  */
 export function compileRe2(pattern: string, budget = newRe2Budget()): RE2JS {
 	budget.left -= pattern.length;
 	if (budget.left >= 0) budget.left -= repeatedSize(pattern) + classesSize(pattern);
 	if (budget.left < 0)
-		throw new Error(
-			`expression too large: more than ${sizeMax} characters when repetitions and classes are written out`,
-		);
+		throw new Error(`expression too large: more than ${sizeMax} characters when repetitions and classes are expanded`);
 	return RE2JS.compile(pattern);
 }
 
 /** Matching needs no time limit up to this number of comparisons, which take at most 40 ms. */
 export const quickWorkMax = 400_000;
 
-/** Returns the most comparisons that matching can need: each character with each instruction. */
+/** Returns the worst-case number of comparisons for a match: every character against every instruction. */
 export function matchingWork(pattern: RE2JS, text: string): number {
 	return pattern.programSize() * (text.length + 1);
 }
 
-/** Returns the first match and its groups, or undefined without one. Fails with `WORK_TOO_LONG`; the pattern must not be used afterwards. */
+/**
+ * Returns the first match and its groups, or undefined if there is no match. Fails with `WORK_TOO_LONG`, after which
+ * the pattern must not be used again.
+ */
 export function groupsOfMatch(pattern: RE2JS, text: string): string[] | undefined {
 	const find = () => {
 		const matcher = pattern.matcher(text);
@@ -49,10 +50,13 @@ export function groupsOfMatch(pattern: RE2JS, text: string): string[] | undefine
 /** Matches quoted text, an escape, a class in brackets, a repetition with its counts, or a single character. */
 const token =
 	/\\Q[\s\S]*?(?:\\E|$)|\\[pPx]\{[^{}]*\}|\\[\s\S]|\[\^?\]?(?:\[:\^?\w+:\]|\\[\s\S]|[^\]\\])*\]?|\{(\d+)(?:,(\d*))?\}|[\s\S]/g;
-/** RE2 refuses greater counts with an error of its own. */
+/** RE2 rejects larger counts with its own error. */
 const countMax = 1000;
 
-/** Compiling a repetition or a group takes as long as this many further characters. Alternatives are free, because real lists have hundreds. */
+/**
+ * Compiling a repetition or a group takes as long as compiling this many extra characters. Alternatives are not
+ * counted, because real-world lists have hundreds of them.
+ */
 const operatorSize = 6;
 const operator = /^[*+?({]/;
 
@@ -63,6 +67,7 @@ function repeatedSize(pattern: string): number {
 	let size = 0;
 	let last = 0;
 	let added = 0;
+
 	for (const [text, least, most] of pattern.matchAll(token)) {
 		if (operator.test(text)) added += operatorSize;
 		if (least !== undefined) {
@@ -79,18 +84,26 @@ function repeatedSize(pattern: string): number {
 			size += last;
 		}
 	}
+
 	return added;
 }
 
-/** A Unicode class such as `\pL` takes as long as this many characters, and four times as long if case is ignored. */
+/**
+ * Compiling a Unicode class such as `\pL` takes as long as this many characters, and four times as long if case is
+ * ignored.
+ */
 const unicodeClassSize = 16;
-/** If case is ignored, RE2 looks at each letter of a range. This many take as long as one character of an expression. */
+/**
+ * If case is ignored, RE2 visits every letter in a range. This many letters take as long as one character of an
+ * expression.
+ */
 const lettersPerCharacter = 64;
 const lastLetterWithCase = 0x1e943;
 
 function classesSize(pattern: string): number {
 	const unicodeSize = unicodeClassSize * [...pattern.matchAll(/\\[pP]/g)].length;
 	if (!/\(\?[msU]*i/.test(pattern)) return unicodeSize;
+
 	let size = 4 * unicodeSize;
 	for (const [, hex, letter = ""] of pattern.matchAll(/-(?:\\x\{([0-9a-fA-F]+)\}|(\P{ASCII}))/gu)) {
 		const end = hex === undefined ? (letter.codePointAt(0) ?? 0) : Number.parseInt(hex, 16);

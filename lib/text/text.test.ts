@@ -30,7 +30,7 @@ describe("decodeText", () => {
 		["Latin-1", bytes("a\nb\nZ\xfcrich"), "f.hcl, line 3: not UTF-8 text (byte 0xfc); save it as UTF-8"],
 		["Latin-1 that begins like UTF-8", bytes("\xc3\xa9 caf\xe9s"), "f.hcl, line 1: not UTF-8 text (byte 0xe9)"],
 		["a cut character", bytes("a\xc3"), "f.hcl, line 1: not UTF-8 text (byte 0xc3)"],
-		["zero bytes", new Uint8Array(512), "f.hcl: the file holds only zero bytes"],
+		["zero bytes", new Uint8Array(512), "f.hcl: the file contains only zero bytes"],
 		["a zero byte", bytes("abc\nabc\0abc"), "f.hcl, line 2: zero byte"],
 		["half of a UTF-16 character", bytes("\xff\xfea\0b"), "f.hcl: not UTF-8 text"],
 		["UTF-32", bytes("\xff\xfe\0\0a\0\0\0"), "UTF-32"],

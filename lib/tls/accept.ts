@@ -10,9 +10,9 @@ import { certificateFault, faultOf, handshakeFault } from "./reasons.ts";
 /** An accepted TLS connection, with information about the peer. */
 export interface AcceptedTls {
 	readonly connection: Connection;
-	/** The peer's certificate; undefined if it has none that our authority has signed. */
+	/** The peer's certificate, or undefined if it did not present one that our CA has signed. */
 	readonly certificate: X509Certificate | undefined;
-	/** Why `certificate` is undefined; empty if it is not. */
+	/** Why `certificate` is undefined. Empty if there is a certificate. */
 	readonly fault: string;
 	/** The protocol that was negotiated with ALPN. */
 	readonly protocol: string | undefined;
@@ -23,12 +23,12 @@ export interface AcceptedTls {
 /** The server side of TLS, for connections that were accepted by other code. */
 export interface TlsAcceptor {
 	/**
-	 * Completes the TLS handshake on a connection of `nodeNetwork` that was accepted with `halfOpen`. `skipBytes` bytes before
-	 * the handshake are skipped. Peers without a valid certificate are accepted, too: the caller decides about them. Fails with
-	 * `TLS_FAILED`; the connection is then closed.
+	 * Performs the TLS handshake on a `nodeNetwork` connection that was accepted with `halfOpen`, after skipping
+	 * `skipBytes` bytes. Peers without a valid certificate are accepted too, and the caller decides what to do with them.
+	 * On failure, closes the connection and throws `TLS_FAILED`.
 	 */
 	accept(connection: Connection, options: { readonly skipBytes: number }): Promise<AcceptedTls>;
-	/** Uses other files from the next handshake on. */
+	/** Switches to new files, starting with the next handshake. */
 	replace(files: TlsFiles): void;
 }
 
@@ -38,18 +38,21 @@ interface Waiting {
 }
 
 /**
- * Creates an acceptor. Sessions are never resumed, so every peer shows its certificate, which is checked against the current
- * authority. (Go's clients do not resume sessions, and agents keep their connections open.)
+ * Creates an acceptor. Sessions are never resumed, so every peer presents its certificate, which is checked against the
+ * current CA. (Go's clients do not resume sessions, and agents keep their connections open.)
  */
 export function createTlsAcceptor(
 	files: TlsFiles,
 	options: {
 		readonly protocols: readonly string[];
-		/** Time-out of a handshake; 0 means Node's default, 120 s. */
+		/** The handshake timeout. 0 selects Node's default of 120 s. */
 		readonly handshakeTimeoutMs: number;
 	},
 ): TlsAcceptor {
-	/** Handshakes in progress by the peer's host and port, because Node offers no other way to find the socket under a TLS socket. */
+	/**
+	 * The handshakes in progress, keyed by the peer's host and port, because Node offers no other way to find the raw
+	 * socket behind a TLS socket.
+	 */
 	const waiting = new Map<string, Waiting>();
 	const server = createServer({
 		...contextOptions(files),
@@ -58,6 +61,7 @@ export function createTlsAcceptor(
 		ALPNProtocols: [...options.protocols],
 		handshakeTimeout: options.handshakeTimeoutMs,
 	});
+
 	server.on("secureConnection", (socket) => waiting.get(keyOf(socket))?.done(socket));
 	server.on("tlsClientError", (error, socket) => {
 		waiting.get(keyOf(socket))?.fail(error);
@@ -70,14 +74,16 @@ export function createTlsAcceptor(
 			const under = socketOf(connection);
 			assert(under !== undefined, "a connection of nodeNetwork");
 			const key = keyOf(under);
+
 			if (skipBytes > 0) under.read(skipBytes);
 			// Do not wait for a peer that closes its side during the handshake.
 			under.allowHalfOpen = false;
+
 			try {
 				const socket = await new Promise<TLSSocket>((done, fail) => {
 					waiting.set(key, { done, fail });
 					under.once("close", () => fail(Object.assign(new Error("closed"), { code: "ECONNRESET" })));
-					// Node's documentation allows this way to pass a connection to a TLS server.
+					// This is Node's documented way to hand a connection to a TLS server.
 					server.emit("connection", under);
 				});
 				return accepted(socket);
@@ -94,10 +100,15 @@ function accepted(socket: TLSSocket): AcceptedTls {
 	const shown = socket.getPeerX509Certificate();
 	socket.allowHalfOpen = true;
 	const isGood = shown !== undefined && socket.authorized;
+
 	return {
 		connection: connectionOf(socket, true),
 		certificate: isGood ? shown : undefined,
-		fault: isGood ? "" : shown === undefined ? "it has shown no certificate" : certificateFault(faultOf(socket), shown),
+		fault: isGood
+			? ""
+			: shown === undefined
+				? "it did not present a certificate"
+				: certificateFault(faultOf(socket), shown),
 		protocol: socket.alpnProtocol || undefined,
 		exportKey: (sizeBytes, label) => socket.exportKeyingMaterial(sizeBytes, label, Buffer.alloc(0)),
 	};

@@ -53,7 +53,7 @@ test("a folder may contain other files, but must contain a certificate", () => {
 	const cas = join(dir, "cas");
 	mkdirSync(join(cas, "..data"), { recursive: true });
 	writeFileSync(join(cas, "README"), "text");
-	expect(() => tlsOptions({ caFolder: cas })).toThrow(`CA folder ${cas} has no file with a certificate`);
+	expect(() => tlsOptions({ caFolder: cas })).toThrow(`CA directory ${cas} contains no certificate files`);
 	writeFileSync(join(cas, "ca.crt"), cert);
 	expect(tlsOptions({ caFolder: cas }).ca).toHaveLength(1);
 });

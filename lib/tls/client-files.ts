@@ -5,13 +5,13 @@ import { keyFault, type PemFile } from "./key-fault.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
 import { systemCaCerts } from "./system-ca-certs.ts";
 
-/** The TLS settings of a client, as users give them. */
+/** The TLS settings of a client, as the user specified them. */
 export interface ClientFiles {
 	readonly caFile?: string | undefined;
 	/** The certificates (PEM) themselves, instead of `caFile`. */
 	readonly caText?: string | undefined;
 	readonly caFolder?: string | undefined;
-	/** Authorities to trust in addition to the system's, if no others are given. */
+	/** CAs to trust in addition to the system's. They are ignored if other CAs are configured. */
 	readonly moreAuthorities?: readonly string[] | undefined;
 	readonly certFile?: string | undefined;
 	readonly keyFile?: string | undefined;
@@ -19,11 +19,12 @@ export interface ClientFiles {
 	readonly verify?: boolean | undefined;
 }
 
-/** Reads the files that a client needs for TLS. Error: `TLS_FILE_UNREADABLE`, which names the file and the problem. */
+/** Reads the files that a client needs for TLS. Throws `TLS_FILE_UNREADABLE` with the file name and the problem. */
 export function tlsOptions(given: ClientFiles): AgentOptions {
 	if (given.caText?.includes("-----BEGIN CERTIFICATE-----") === false) {
 		throw unusable("ca_cert_bytes", "the setting", "has no certificate", "the text of a PEM file");
 	}
+
 	const caCerts = [
 		...(given.caText === undefined ? [] : [given.caText.replace(/^[ \t]+/gm, "")]),
 		...(given.caFile === undefined ? [] : [certificates(given.caFile, "CA file")]),
@@ -31,10 +32,12 @@ export function tlsOptions(given: ClientFiles): AgentOptions {
 	];
 	const { moreAuthorities = [] } = given;
 	if (caCerts.length === 0 && moreAuthorities.length > 0) caCerts.push(...systemCaCerts(), ...moreAuthorities);
+
 	const { certFile, keyFile } = given;
 	const cert =
 		certFile === undefined ? undefined : { path: certFile, text: certificates(certFile, "client certificate") };
 	const key = keyFile === undefined ? undefined : privateKey(keyFile, cert);
+
 	return {
 		...clientTls({ ca: caCerts, cert: cert?.text, key }),
 		...(given.serverName === undefined ? {} : { servername: given.serverName }),
@@ -48,12 +51,15 @@ function certificates(path: string, what: string): string {
 	throw unusable(path, what, "has no certificate", "a PEM file with -----BEGIN CERTIFICATE-----");
 }
 
-/** Reads the certificates in a folder and its subfolders. It may contain other files, but at least one certificate. */
+/**
+ * Reads the certificates in a directory and its subdirectories. Other files are allowed, but there must be at least one
+ * certificate.
+ */
 function certificatesOfDir(dir: string): string[] {
-	const what = "CA folder";
+	const what = "CA directory";
 	const found = attempt(dir, what, () => certificatesBelow(dir));
 	if (found.length > 0) return found;
-	throw unusable(dir, what, "has no file with a certificate", "a folder of PEM certificates");
+	throw unusable(dir, what, "contains no certificate files", "a directory of PEM certificates");
 }
 
 function privateKey(path: string, certificate: PemFile | undefined): string {
@@ -68,10 +74,10 @@ function attempt<T>(path: string, what: string, read: () => T): T {
 	try {
 		return read();
 	} catch (error) {
-		throw new DiscoError("TLS_FILE_UNREADABLE", `${what} ${path}: ${errorMessage(error)}; give a readable PEM file`);
+		throw new DiscoError("TLS_FILE_UNREADABLE", `${what} ${path}: ${errorMessage(error)}; specify a readable PEM file`);
 	}
 }
 
 function unusable(path: string, what: string, found: string, wanted: string): DiscoError {
-	return new DiscoError("TLS_FILE_UNREADABLE", `${what} ${path} ${found}; give ${wanted}`);
+	return new DiscoError("TLS_FILE_UNREADABLE", `${what} ${path} ${found}; specify ${wanted}`);
 }

@@ -7,31 +7,33 @@ import { certificateFault, faultOf, handshakeFault } from "./reasons.ts";
 
 export interface ConnectTlsOptions {
 	readonly context: SecureContext;
-	/** Name that the peer's certificate must have; if undefined, any name is accepted. */
+	/** The name that the peer's certificate must contain. If it is undefined, any name is accepted. */
 	readonly serverName: string | undefined;
 	readonly timeoutMs: number;
 	readonly halfOpen: boolean;
 	/**
-	 * See `connectionOf`. With TLS 1.3 the handshake succeeds on our side even if the server refuses our certificate; the server
-	 * then closes the connection.
+	 * See `wrapSocket`. With TLS 1.3, the handshake succeeds on our side even if the server rejects our certificate. The
+	 * server then closes the connection.
 	 */
 	readonly onSilentEnd: () => DiscoError;
 }
 
 /**
- * Starts TLS on a connection of `nodeNetwork` from which nothing was read. The authority in `context` must have signed the peer's
- * certificate. Fails with `CONNECTION_REFUSED` or `CONNECT_TIMEOUT`; the connection is then closed.
+ * Starts TLS on a `nodeNetwork` connection that has not been read from yet. The peer's certificate must be signed by
+ * the CA in `context`. On failure, closes the connection and throws `CONNECTION_REFUSED` or `CONNECT_TIMEOUT`.
  */
 export async function connectTls(connection: Connection, options: ConnectTlsOptions): Promise<Connection> {
 	const { context, serverName, timeoutMs, halfOpen, onSilentEnd } = options;
 	const under = socketOf(connection);
 	assert(under !== undefined, "a connection of nodeNetwork");
 	const { host, port } = connection.remote;
+
 	let nameFault: Error | undefined;
 	const socket = connect({
 		socket: under,
 		secureContext: context,
-		// Checked below: Node would close the connection before the certificate can be read for the error.
+		// We verify the certificate ourselves below, because Node would close the connection before we could read the
+		// certificate for the error message.
 		rejectUnauthorized: false,
 		...(serverName === undefined
 			? { checkServerIdentity: () => undefined }
@@ -43,6 +45,7 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 					},
 				}),
 	});
+
 	const timeout = AbortSignal.timeout(timeoutMs);
 	try {
 		await once(socket, "secureConnect", { signal: timeout });
@@ -53,9 +56,18 @@ export async function connectTls(connection: Connection, options: ConnectTlsOpti
 	} catch (error) {
 		socket.on("error", () => undefined);
 		socket.destroy();
+
 		const options = { cause: error, retryable: true };
 		if (timeout.aborted)
-			throw new DiscoError("CONNECT_TIMEOUT", `${host}:${port} did not finish TLS within ${timeoutMs} ms`, options);
-		throw new DiscoError("CONNECTION_REFUSED", `no TLS with ${host}:${port}: ${handshakeFault(error)}`, options);
+			throw new DiscoError(
+				"CONNECT_TIMEOUT",
+				`${host}:${port} did not complete the TLS handshake within ${timeoutMs} ms`,
+				options,
+			);
+		throw new DiscoError(
+			"CONNECTION_REFUSED",
+			`TLS handshake with ${host}:${port} failed: ${handshakeFault(error)}`,
+			options,
+		);
 	}
 }

@@ -7,26 +7,30 @@ import { keyFault } from "./key-fault.ts";
 import { certificatesBelow, certificatesIn, readPemText } from "./pem.ts";
 import { trustAnchors } from "./trust-anchors.ts";
 
-/** The settings and PEM texts of an interface. `ca` is absent if no authority is configured. */
+/** The settings and PEM contents for an interface. `ca` is absent if no CA is configured. */
 export interface TlsFiles extends SecureContextOptions {
 	readonly ca?: string[];
 	readonly cert?: string;
 	readonly key?: string;
 }
 
-/** Returns Node's options for a server. It accepts client certificates only from the configured authorities, never from the system's. */
+/**
+ * Returns Node's options for a server. The server accepts client certificates only from the configured CAs, never from
+ * the system's.
+ */
 export function serverOptions(files: TlsFiles): SecureContextOptions {
 	return { ...files, ca: trustAnchors(files.ca ?? []) };
 }
 
-/** Returns the options of the TLS context for connections between agents, which has no session tickets. */
+/** Returns the TLS context options for connections between agents, which do not use session tickets. */
 export function contextOptions(files: TlsFiles): SecureContextOptions {
 	return { ...serverOptions(files), secureOptions: constants.SSL_OP_NO_TICKET };
 }
 
 /**
- * Reads and checks the files of an interface: the certificates must be readable, and the key must belong to its certificate.
- * Fails with `TLS_FILE_INVALID`, which names the file and what would be right; errors never contain any text of a key.
+ * Reads and checks the files of an interface: the certificates must be readable, and the key must match its
+ * certificate. Fails with `TLS_FILE_INVALID`, which includes the file name and what was expected. Errors never contain
+ * key material.
  */
 export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 	const { texts } = tls;
@@ -34,6 +38,7 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		...(tls.caFile === "" ? [] : [readCertificates(tls.caFile)]),
 		...(tls.caFolder === "" ? [] : readDir(tls.caFolder)),
 	];
+
 	const ciphers = ciphersOf(tls);
 	const { curves = [] } = tls;
 	const settings = {
@@ -42,37 +47,40 @@ export function readTlsFiles(tls: InterfaceTls): TlsFiles {
 		...(curves.length === 0 ? {} : { ecdhCurve: curves.join(":") }),
 	};
 	if (texts !== undefined) return { ...settings, ca: [...texts.ca, ...ca], cert: texts.cert, key: texts.key };
-	// Without this, the system's authorities would be trusted instead.
+
+	// Otherwise the system's CAs would be trusted instead.
 	if (ca.length === 0 && tls.caFolder !== "")
-		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the authority's PEM file there, or set ca_file`);
+		throw invalid(`ca_path ${tls.caFolder} has no certificate; put the CA's PEM file there, or set ca_file`);
+
 	const cert = tls.certFile === "" ? undefined : readCertificates(tls.certFile);
 	const key = tls.keyFile === "" ? undefined : attempt(tls.keyFile, () => readPemText(tls.keyFile));
 	if ((cert === undefined) !== (key === undefined)) {
 		const [given, missing] = cert === undefined ? ["key_file", "cert_file"] : ["cert_file", "key_file"];
-		throw invalid(`${missing} is missing; ${given} needs it`);
+		throw invalid(`${missing} is missing; ${given} requires it`);
 	}
 	if (cert !== undefined && key !== undefined) {
 		const fault = keyFault({ path: tls.keyFile, text: key }, { path: tls.certFile, text: cert });
 		if (fault !== undefined) throw invalid(`key_file ${fault}`);
 	}
+
 	const files: TlsFiles = {
 		...settings,
 		...(ca.length === 0 ? {} : { ca }),
 		...(cert === undefined || key === undefined ? {} : { cert, key }),
 	};
 	try {
-		// Without `ca`, Node would parse its own list of authorities, which takes a tenth of an agent's start.
+		// Without `ca`, Node would parse its built-in CA list, which takes a tenth of an agent's startup time.
 		createSecureContext({ ca: [], ...files });
 	} catch (error) {
 		throw invalid(
-			`${tls.certFile} and ${tls.keyFile} cannot be used together: ${errorMessage(error)}; create another certificate and key`,
+			`${tls.certFile} and ${tls.keyFile} cannot be used together: ${errorMessage(error)}; create a new certificate and key`,
 			error,
 		);
 	}
 	return files;
 }
 
-/** Returns a warning for each of these interfaces' keys that every user can read. */
+/** Returns a warning for each key file of these interfaces that other users can access. */
 export function openKeyWarnings(interfaces: readonly InterfaceTls[]): readonly string[] {
 	const paths = new Set(interfaces.map(({ keyFile }) => keyFile).filter((path) => path !== ""));
 	return [...paths].flatMap((path) => {
@@ -86,7 +94,7 @@ export function openKeyWarnings(interfaces: readonly InterfaceTls[]): readonly s
 function ciphersOf({ suites, versionMin }: InterfaceTls): string | undefined {
 	const isOld = versionMin === "TLSv1" || versionMin === "TLSv1.1";
 	if (suites.length === 0) return isOld ? "DEFAULT:@SECLEVEL=0" : undefined;
-	// As in Consul, the suites of TLS 1.3 cannot be configured.
+	// As in Consul, the TLS 1.3 suites cannot be configured.
 	const all = ["TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256", "TLS_AES_128_GCM_SHA256", ...suites];
 	return [...all, ...(isOld ? ["@SECLEVEL=0"] : [])].join(":");
 }
@@ -95,21 +103,24 @@ function readDir(dir: string): string[] {
 	try {
 		return certificatesBelow(dir);
 	} catch (error) {
-		throw invalid(`failed to read ca_path ${dir}: ${errorMessage(error)}; set a folder of PEM certificates`, error);
+		throw invalid(
+			`failed to read ca_path ${dir}: ${errorMessage(error)}; specify a directory of PEM certificates`,
+			error,
+		);
 	}
 }
 
 function readCertificates(path: string): string {
 	const found = attempt(path, () => certificatesIn(path));
 	if (found !== undefined) return found;
-	throw invalid(`${path} has no certificate; set a PEM file with -----BEGIN CERTIFICATE-----`);
+	throw invalid(`${path} has no certificate; specify a PEM file with -----BEGIN CERTIFICATE-----`);
 }
 
 function attempt<T>(path: string, read: () => T): T {
 	try {
 		return read();
 	} catch (error) {
-		throw invalid(`failed to read ${path}: ${errorMessage(error).split(", ")[0]}; set a readable PEM file`, error);
+		throw invalid(`failed to read ${path}: ${errorMessage(error).split(", ")[0]}; specify a readable PEM file`, error);
 	}
 }
 

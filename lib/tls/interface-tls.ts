@@ -1,26 +1,35 @@
 export type TlsVersion = "TLSv1" | "TLSv1.1" | "TLSv1.2" | "TLSv1.3";
 
-/** TLS configuration of one interface (HTTPS, RPC, gRPC). Paths point to PEM files; an empty path is not configured. */
+/**
+ * The TLS configuration of one interface (HTTPS, RPC, gRPC). Paths point to PEM files, and an empty path means not
+ * configured.
+ */
 export interface InterfaceTls {
 	readonly caFile: string;
-	/** A folder of such files; all files in it are read. */
+	/** A directory of CA files. All files in it are read. */
 	readonly caFolder: string;
 	readonly certFile: string;
 	readonly keyFile: string;
-	/** The content of such files. Its certificate and key are used instead of theirs, and both authorities are trusted. */
+	/**
+	 * In-memory PEM contents. This certificate and key replace `certFile` and `keyFile`, and these CAs are trusted in
+	 * addition to those in the files.
+	 */
 	readonly texts?: { readonly ca: readonly string[]; readonly cert: string; readonly key: string };
 	readonly versionMin: TlsVersion;
-	/** Cipher suites for TLS 1.2 and older, with OpenSSL's names; if empty, Node decides. */
+	/** Cipher suites for TLS 1.2 and older, by their OpenSSL names. If empty, Node's defaults apply. */
 	readonly suites: readonly string[];
-	/** Curves for the key exchange, with OpenSSL's names and the preferred ones first; if absent or empty, Node decides. */
+	/** Key exchange curves by their OpenSSL names, in order of preference. If absent or empty, Node's defaults apply. */
 	readonly curves?: readonly string[];
-	/** Clients must have a certificate that the authority has signed. */
+	/** Clients must present a certificate signed by the CA. */
 	readonly verifyIncoming: boolean;
-	/** Servers to which we connect must have such a certificate. */
+	/** Servers that we connect to must present a certificate signed by the CA. */
 	readonly verifyOutgoing: boolean;
 }
 
-/** The cipher suites that Consul accepts, from their names in the configuration (RFC 5246, RFC 5289, RFC 7905) to OpenSSL's names. */
+/**
+ * Maps the cipher suites that Consul accepts in its configuration (RFC 5246, RFC 5289, RFC 7905) to their OpenSSL
+ * names.
+ */
 export const tlsSuites: Readonly<Record<string, string>> = Object.fromEntries(
 	["ECDSA", "RSA"].flatMap((key) =>
 		[

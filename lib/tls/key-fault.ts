@@ -7,27 +7,28 @@ export interface PemFile {
 }
 
 /**
- * Returns one line that says why a private key cannot be used, alone or with a certificate, and what to do. Returns undefined if it can be
- * used. The line contains nothing of the key. OpenSSL's own check is not enough, because it accepts a key of another type than the
- * certificate's, and then fails every handshake.
+ * Returns one line that says why a private key cannot be used, alone or with a certificate, and what to do. Returns
+ * undefined if the key is usable. The line never contains key material. OpenSSL's own check is not enough, because it
+ * accepts a key whose type differs from the certificate's, and then fails every handshake.
  */
 export function keyFault(key: PemFile, certificate?: PemFile): string | undefined {
 	if (!/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(key.text))
 		return `${key.path} has no private key; use a PEM file with -----BEGIN PRIVATE KEY-----`;
 	if (/-----BEGIN ENCRYPTED PRIVATE KEY-----|Proc-Type: *4,ENCRYPTED/.test(key.text))
 		return `${key.path} has a private key with a passphrase; remove the passphrase with openssl pkey -in ${key.path} -out NEW-FILE`;
+
 	const parsed = privateKeyIn(key.text);
 	if (parsed === undefined)
 		return `${key.path} has a private key that is damaged or of an unknown type; use an RSA, EC or Ed25519 key in PEM`;
 	if (certificate === undefined || new X509Certificate(certificate.text).checkPrivateKey(parsed)) return undefined;
-	return `${key.path} is not the private key of the first certificate in ${certificate.path}; use a certificate and its own key`;
+	return `${key.path} is not the private key of the first certificate in ${certificate.path}; use a matching certificate and key`;
 }
 
 function privateKeyIn(text: string): KeyObject | undefined {
 	try {
 		return createPrivateKey(text);
 	} catch {
-		// OpenSSL's texts are internal codes, which do not help users.
+		// OpenSSL's messages are internal codes that would not help users.
 		return undefined;
 	}
 }

@@ -6,12 +6,12 @@ import { readBytesSync } from "../node/read-text.ts";
 import { utf16Order, withoutMark } from "../text/index.ts";
 
 const fileBytesMax = 4 * 1024 * 1024;
-/** Limits the levels of subfolders in a folder of authorities. */
+/** Maximum depth of subdirectories in a CA directory. */
 const dirLevelsMax = 8;
 
 /**
- * Returns the certificates of a file as PEM; undefined if it has none. Other text around them is allowed. If the file or a
- * certificate cannot be read, it throws an error that says what to do, but does not contain the file's name.
+ * Returns the certificates in a file as PEM, or undefined if there are none. Other text around them is allowed. If the
+ * file or a certificate cannot be read, it throws an error that says what to do but does not include the file name.
  */
 export function certificatesIn(path: string): string | undefined {
 	const bytes = readBytesSync(path, { maxBytes: fileBytesMax });
@@ -20,6 +20,7 @@ export function certificatesIn(path: string): string | undefined {
 		throw new Error("it is in DER form; convert it with openssl x509 -inform DER");
 	}
 	if (blocks.length === 0) return undefined;
+
 	for (const block of blocks) {
 		try {
 			new X509Certificate(block);
@@ -27,6 +28,7 @@ export function certificatesIn(path: string): string | undefined {
 			throw new Error(`a certificate in it cannot be read: ${errorMessage(error)}`, { cause: error });
 		}
 	}
+
 	return `${blocks.join("\n")}\n`;
 }
 
@@ -36,8 +38,8 @@ export function certificateBlocks(text: string): string[] {
 }
 
 /**
- * Returns the certificates (PEM) of each file in a folder and its subfolders. Skips files without a certificate, as Consul does. Throws an
- * error that names the file if one cannot be read.
+ * Returns the certificates (PEM) of each file in a directory and its subdirectories. Skips files without a certificate,
+ * as Consul does. If a file cannot be read, throws an error that includes its name.
  */
 export function certificatesBelow(dir: string): string[] {
 	return filesBelow(dir, dirLevelsMax).flatMap((path) => {
@@ -49,16 +51,21 @@ export function certificatesBelow(dir: string): string[] {
 	});
 }
 
-/** Returns the real path of each file in a folder and in `levels` levels of subfolders, once. Skips links that lead nowhere. */
+/**
+ * Returns the real path of each file in a directory and up to `levels` levels of subdirectories, without duplicates.
+ * Skips dangling symlinks.
+ */
 export function filesBelow(dir: string, levels: number, seen = new Set<string>()): string[] {
 	return readdirSync(dir)
 		.sort()
 		.flatMap((name) => {
 			const stats = statSync(join(dir, name), { throwIfNoEntry: false });
 			if (stats === undefined) return [];
+
 			const path = realpathSync.native(join(dir, name));
 			if (seen.has(path)) return [];
 			seen.add(path);
+
 			if (stats.isDirectory() && levels > 0) return filesBelow(path, levels - 1, seen);
 			return stats.isFile() ? [path] : [];
 		});
@@ -70,14 +77,14 @@ export function readPemText(path: string): string {
 }
 
 function textOf(bytes: Buffer): string {
-	// Other programs that use the same file could not read it either.
+	// Reject UTF-16, because other programs that use the same file could not read it either.
 	if (utf16Order(bytes) !== undefined) throw new Error("it is UTF-16 text; save it as UTF-8");
 	return withoutMark(bytes.toString("utf8"));
 }
 
 function isDerCertificate(bytes: Buffer): boolean {
 	try {
-		// Every certificate in DER begins with this tag.
+		// Every DER certificate begins with this tag.
 		return bytes[0] === 0x30 && new X509Certificate(bytes).raw.length > 0;
 	} catch {
 		// The file contains something else in DER, such as a key or a PKCS#12 store.

@@ -2,11 +2,12 @@ import type { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { errorCode, errorMessage } from "../errors.ts";
 
-const otherCa = "no authority in ca_file or ca_path issued it; add the root certificate there";
+const otherCa = "it was not issued by any CA in ca_file or ca_path; add its root certificate there";
 const expired = "it has expired; create a new one with disco tls cert create";
-const forClients = "it is for the other role; create one with disco tls cert create -server or -client";
+const forClients =
+	"it was issued for the wrong role (server or client); create one with disco tls cert create -server or -client";
 
-/** Explanations of OpenSSL's codes for errors in the peer's certificate. */
+/** Explanations for OpenSSL's certificate verification error codes. */
 const faults: Readonly<Record<string, string>> = {
 	UNABLE_TO_VERIFY_LEAF_SIGNATURE: otherCa,
 	UNABLE_TO_GET_ISSUER_CERT: otherCa,
@@ -20,64 +21,74 @@ const faults: Readonly<Record<string, string>> = {
 	INVALID_PURPOSE: forClients,
 };
 
-/** Explanations of the alerts with which the peer refuses our certificate or settings. */
+/** Explanations for the handshake errors and alerts that occur when the peer rejects our certificate or settings. */
 const alerts: Readonly<Record<string, string>> = {
-	ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "the peer's ca_file lacks the authority of our certificate",
+	ERR_SSL_TLSV1_ALERT_UNKNOWN_CA: "the peer's ca_file does not contain the CA of our certificate",
 	ERR_SSL_SSLV3_ALERT_CERTIFICATE_EXPIRED: "our certificate has expired; create a new one with disco tls cert create",
-	ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: "the peer refuses our certificate",
-	ERR_SSL_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE: "the peer refuses our certificate, because it is for the other role",
+	ERR_SSL_SSLV3_ALERT_BAD_CERTIFICATE: "the peer rejected our certificate",
+	ERR_SSL_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
+		"the peer rejected our certificate, because it was issued for the wrong role (server or client)",
 	ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED: "the peer requires a certificate; set cert_file and key_file",
-	ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE: "the two have no common TLS settings, or the peer requires a certificate",
-	ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: "the two have no common TLS version; check tls_min_version",
-	ERR_SSL_UNSUPPORTED_PROTOCOL: "the two have no common TLS version; check tls_min_version",
-	ERR_SSL_VERSION_TOO_LOW: "the two have no common TLS version; check tls_min_version",
-	ERR_SSL_NO_SHARED_CIPHER: "the two have no common cipher suite; check tls_cipher_suites",
+	ERR_SSL_SSLV3_ALERT_HANDSHAKE_FAILURE:
+		"the two sides have no TLS settings in common, or the peer requires a certificate",
+	ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION: "the two sides have no TLS version in common; check tls_min_version",
+	ERR_SSL_UNSUPPORTED_PROTOCOL: "the two sides have no TLS version in common; check tls_min_version",
+	ERR_SSL_VERSION_TOO_LOW: "the two sides have no TLS version in common; check tls_min_version",
+	ERR_SSL_NO_SHARED_CIPHER: "the two sides have no cipher suite in common; check tls_cipher_suites",
 	ERR_SSL_WRONG_VERSION_NUMBER: "the peer does not use TLS",
-	ERR_SSL_NO_APPLICATION_PROTOCOL: "the peer supports none of the protocols of this port",
+	ERR_SSL_NO_APPLICATION_PROTOCOL: "the peer supports none of the protocols offered on this port",
 	ERR_TLS_HANDSHAKE_TIMEOUT: "the handshake took too long",
 	ECONNRESET:
-		"the peer ended the connection within the handshake, because it refuses our certificate, has none, or does not use TLS",
+		"the peer closed the connection during the handshake; it either rejected our certificate, has no certificate itself, or does not use TLS",
 };
 
-/** Limits the part of a peer's name that a message has. */
+/** A peer's name is truncated to this length in messages. */
 const nameLengthMax = 100;
 
-/** Returns what is wrong with a peer's certificate, and what to do, for a code of OpenSSL. */
+/** Explains what is wrong with a peer's certificate and what to do, given an OpenSSL error code. */
 export function certificateFault(code: string, certificate?: X509Certificate): string {
 	const dated = certificate === undefined ? undefined : dateFault(code, certificate);
 	const why = dated ?? (Object.hasOwn(faults, code) ? faults[code] : undefined);
 	return `its certificate is not accepted: ${why ?? code}`;
 }
 
-/** Returns the name and the date of a certificate that is refused because of its dates. This machine's clock is named, because it may be wrong. */
+/**
+ * Explains a certificate that was rejected because of its validity period, with its name and dates. Includes this
+ * machine's time, because its clock may be wrong.
+ */
 function dateFault(code: string, { subject, validFrom, validTo }: X509Certificate): string | undefined {
 	const now = new Date();
 	const name = (subject ?? "").replaceAll("\n", ", ").slice(0, nameLengthMax) || "the certificate";
 	const clock = `and this machine's clock says ${minute(now)}`;
+
 	if (code === "CERT_NOT_YET_VALID" && Date.parse(validFrom) > now.getTime())
-		return `it is not valid yet: ${name} is valid from ${minute(validFrom)} on, ${clock}; set the clocks of both machines`;
+		return `it is not valid yet: ${name} is valid from ${minute(validFrom)}, ${clock}; check the clocks on both machines`;
 	if (code !== "CERT_HAS_EXPIRED") return undefined;
-	if (Date.parse(validTo) > now.getTime()) return `the authority of ${name} has expired; create a new authority`;
-	return `it has expired: ${name} was valid until ${minute(validTo)}, ${clock}; create a new one with disco tls cert create, unless the agent renews it by itself`;
+	if (Date.parse(validTo) > now.getTime()) return `the CA of ${name} has expired; create a new CA`;
+	return `it has expired: ${name} was valid until ${minute(validTo)}, ${clock}; create a new one with disco tls cert create, unless the agent renews it automatically`;
 }
 
 function minute(date: Date | string): string {
 	return `${new Date(date).toISOString().slice(0, 16)}Z`;
 }
 
-/** Returns why a handshake has failed, and what to do. */
+/** Explains why a handshake failed, and what to do. */
 export function handshakeFault(error: unknown): string {
 	const code = errorCode(error) ?? "";
 	if (Object.hasOwn(faults, code)) return certificateFault(code);
 	const known = Object.hasOwn(alerts, code) ? alerts[code] : undefined;
 	if (known !== undefined) return known;
-	// This message contains the names in the certificate.
-	if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return `its certificate has another name: ${errorMessage(error)}`;
+
+	// Node's message lists the names in the certificate.
+	if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return `its certificate is for a different name: ${errorMessage(error)}`;
 	const reason = typeof error === "object" && error !== null && "reason" in error ? error.reason : undefined;
 	return typeof reason === "string" ? reason : errorMessage(error);
 }
 
-/** Returns the code of the error in a peer's certificate. Node returns a string here, although its types say otherwise. */
+/**
+ * Returns the verification error code for a peer's certificate. Node returns a string here, although its types say
+ * otherwise.
+ */
 export function faultOf({ authorizationError }: TLSSocket): string {
 	return typeof authorizationError === "string" ? authorizationError : (errorCode(authorizationError) ?? "unknown");
 }

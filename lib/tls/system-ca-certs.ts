@@ -3,14 +3,14 @@ import { delimiter } from "node:path";
 import * as tls from "node:tls";
 import { certificateBlocks, filesBelow, readPemText } from "./pem.ts";
 
-/** The places in which a system keeps the authorities that it trusts. */
+/** The locations where a system keeps its trusted CAs. */
 export interface SystemStore {
-	/** Files with all authorities. Only the first one that exists is read. */
+	/** Bundle files that contain all CAs. Only the first one that exists is read. */
 	readonly bundles: readonly string[];
 	readonly folders: readonly string[];
 }
 
-/** The places of Debian, Red Hat, SUSE, Alpine and macOS. Go reads the same ones. */
+/** The locations on Debian, Red Hat, SUSE, Alpine and macOS. Go reads the same ones. */
 const usualStore: SystemStore = {
 	bundles: [
 		"/etc/ssl/certs/ca-certificates.crt",
@@ -25,15 +25,16 @@ const usualStore: SystemStore = {
 
 let known: readonly string[] | undefined;
 
-/** Returns the authorities (PEM) that a client trusts if none is configured. They are read once, at the first use. */
+/** Returns the CAs (PEM) that a client trusts if none are configured. They are read once, on first use. */
 export function systemCaCerts(): readonly string[] {
 	known ??= readSystemCaCerts(process.env, usualStore);
 	return known;
 }
 
 /**
- * Reads the system's authorities as Go does: `SSL_CERT_FILE` replaces the bundle, and `SSL_CERT_DIR` the folders. `NODE_EXTRA_CA_CERTS` adds
- * more. Slim images have no bundle, so Node's built-in list is used there, unless both variables replace the store.
+ * Reads the system's CAs as Go does: `SSL_CERT_FILE` replaces the bundle, and `SSL_CERT_DIR` replaces the directories.
+ * `NODE_EXTRA_CA_CERTS` adds more. Slim images have no bundle, so Node's built-in list is used there, unless both
+ * variables are set.
  */
 export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): readonly string[] {
 	const { SSL_CERT_FILE: file, SSL_CERT_DIR: dirs, NODE_EXTRA_CA_CERTS: extra } = env;
@@ -41,13 +42,14 @@ export function readSystemCaCerts(env: NodeJS.ProcessEnv, store: SystemStore): r
 	const inDirs = (dirs ? dirs.split(delimiter) : store.folders).flatMap((dir) => ifReadable(() => filesBelow(dir, 0)));
 	const paths = new Set([file || bundle, ...inDirs, extra]);
 	const texts = [...paths].flatMap((path) => (path ? ifReadable(() => [readPemText(path)]) : []));
+
 	const builtIn = file && dirs ? [] : [...(bundle === undefined ? tls.rootCertificates : []), ...keychain()];
 	const blocks = [...texts, ...builtIn].flatMap(certificateBlocks);
-	// Most authorities are both in the bundle and in a folder.
+	// Remove duplicates, because most CAs are both in the bundle and in a directory.
 	return [...new Map(blocks.map((block) => [block.replace(/\s/g, ""), block])).values()];
 }
 
-/** Returns the authorities that macOS and Windows keep outside of files. Node can read them since 22.15. */
+/** Returns the CAs that macOS and Windows keep in their certificate stores. Node can read them since 22.15. */
 function keychain(): readonly string[] {
 	const { getCACertificates } = tls as { readonly getCACertificates?: (type: "system") => readonly string[] };
 	return process.platform === "linux" ? [] : (getCACertificates?.("system") ?? []);
@@ -57,7 +59,8 @@ function ifReadable(read: () => string[]): string[] {
 	try {
 		return read();
 	} catch {
-		// Every system lacks some of the places, and its folders may have other files. Go and OpenSSL skip them, too.
+		// Every system lacks some of these locations, and the directories may contain other files. Go and OpenSSL skip them
+		// too.
 		return [];
 	}
 }

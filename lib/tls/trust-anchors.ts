@@ -6,10 +6,11 @@ import { certificateBlocks } from "./pem.ts";
 const anyUsage = "2.5.29.37.0";
 
 /**
- * Returns authorities (PEM) for Node's option `ca`, so that a chain may end at each of them, as in Go.
+ * Prepares CAs (PEM) for Node's `ca` option so that a chain may end at any of them, as in Go.
  *
- * OpenSSL ends a chain at an intermediate authority only if its certificate is followed by the usages for which it is trusted. This is the
- * format of `openssl x509 -addtrust`. Node's option `allowPartialTrustChain` is no alternative, because Node's servers ignore it.
+ * OpenSSL ends a chain at an intermediate CA only if its certificate is followed by the usages for which it is trusted.
+ * This is the format of `openssl x509 -addtrust`. Node's `allowPartialTrustChain` option would not work, because Node's
+ * servers ignore it.
  */
 export function trustAnchors(caCerts: readonly string[]): string[] {
 	return caCerts.flatMap(certificateBlocks).flatMap((block) => {
@@ -17,7 +18,8 @@ export function trustAnchors(caCerts: readonly string[]): string[] {
 		try {
 			return [isSelfIssued(der) ? block : trusted(new X509Certificate(der))];
 		} catch {
-			// A damaged certificate in the system's store must not hide the others. Configured files were checked when they were read.
+			// A damaged certificate in the system's store must not hide the others. Configured files were checked when they
+			// were read.
 			return [];
 		}
 	});

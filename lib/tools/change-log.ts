@@ -6,7 +6,10 @@ const changesMax = 100;
 
 type Mutable<Value> = { -readonly [Key in keyof Value]: Value[Key] };
 
-/** The times of the last changes of services that a tool handled. Times in arguments are those of `clock.monotonicMs()`. */
+/**
+ * Records the timing of the most recent service changes that a tool handled. Time arguments come from
+ * `clock.monotonicMs()`.
+ */
 export class ChangeLog {
 	readonly #clock: Clock;
 	#changes: Mutable<ToolChange>[] = [];
@@ -20,7 +23,10 @@ export class ChangeLog {
 		return this.#changes;
 	}
 
-	/** Adds a change whose steps follow each other. `timesMs` has the start of the first step, and the end of each. Returns a function that adds a further step, which ends now. */
+	/**
+	 * Adds a change with consecutive steps. `timesMs` holds the start of the first step, followed by the end of each
+	 * step. Returns a function that appends another step, which ends at the time of the call.
+	 */
 	add(
 		change: Partial<Omit<ToolChange, "Steps">> & Pick<ToolChange, "Service">,
 		names: readonly TraceStepName[],
@@ -28,6 +34,7 @@ export class ChangeLog {
 	): (name: TraceStepName) => void {
 		const offsetMs = this.#clock.nowMs() - this.#clock.monotonicMs();
 		const microseconds = (ms: number) => Math.round((offsetMs + ms) * 1000);
+
 		const made: Mutable<ToolChange> = {
 			Instance: "",
 			Target: "",
@@ -41,6 +48,7 @@ export class ChangeLog {
 			})),
 		};
 		this.#changes = [...this.#changes.slice(1 - changesMax), made];
+
 		return (name) => {
 			const last = made.Steps.at(-1)?.EndUs ?? microseconds(this.#clock.monotonicMs());
 			const end = Math.max(last, microseconds(this.#clock.monotonicMs()));

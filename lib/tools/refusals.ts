@@ -1,27 +1,29 @@
 import { errorCode } from "../errors.ts";
 
 /**
- * Decides which refusals by access control are worth a line in the log. A program repeats a refused read until the token may do it, and
- * several reads may be refused for the same reason.
+ * Decides which ACL denials are worth logging. A program retries a denied read until the token is allowed to make it,
+ * and several reads may be denied for the same reason.
  */
 export interface Refusals {
-	/** Returns false if the error is a refusal whose reason was already reported. */
+	/** Returns false if the error is a denial whose reason has already been reported. */
 	isNews(id: string, error: Error): boolean;
-	/** Records that a read has succeeded, so that a later refusal is reported again. */
+	/** Records that a read has succeeded, so that a later denial is reported again. */
 	answered(id: string): void;
 }
 
 export function createRefusals(): Refusals {
-	/** The reads that were refused, by the reason. */
+	/** The IDs of the denied reads, by reason. */
 	const refused = new Map<string, Set<string>>();
 	const answered = (id: string) => {
 		for (const [reason, ids] of refused) if (ids.delete(id) && ids.size === 0) refused.delete(reason);
 	};
+
 	return {
 		answered,
 		isNews(id, error) {
 			const reason = refusalOf(error);
 			if (reason === undefined) return true;
+
 			const known = refused.get(reason);
 			if (known === undefined) answered(id);
 			refused.set(reason, (known ?? new Set()).add(id));
@@ -30,7 +32,10 @@ export function createRefusals(): Refusals {
 	};
 }
 
-/** Returns the agent's text of an answer with status 403, or why an empty answer was not accepted. */
+/**
+ * Returns the agent's message from a 403 response, or the reason why an empty response was rejected. Returns undefined
+ * for other errors.
+ */
 function refusalOf(error: Error): string | undefined {
 	if (errorCode(error) === "READ_DENIED") return error.message;
 	if (errorCode(error) !== "HTTP_STATUS" || !("status" in error) || error.status !== 403) return undefined;

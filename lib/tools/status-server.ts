@@ -13,14 +13,14 @@ export interface Page {
 export interface StatusServerOptions {
 	readonly host: string;
 	readonly port: number;
-	/** Returns the page for a path other than `/metrics`, also for a path that does not exist. */
+	/** Returns the page for any path other than `/metrics`, including paths that do not exist. */
 	readonly page: (path: string) => Page | Promise<Page>;
 	readonly metrics: () => readonly MetricFamily[] | Promise<readonly MetricFamily[]>;
-	/** Returns the page for a method other than GET and HEAD. The default is a plain text. */
+	/** Returns the page for a method other than GET and HEAD. The default is a plain-text 405. */
 	readonly wrongMethod?: (method: string) => Page;
-	/** Converts the reason why the address cannot be used to the program's error. */
+	/** Converts a failure to listen into the program's own error. */
 	readonly listenError: (cause: Error) => Error;
-	/** Gets errors of the server and of pages. */
+	/** Receives errors from the server and from pages. */
 	readonly logger: Pick<Logger, "error">;
 }
 
@@ -31,9 +31,9 @@ export interface StatusServer {
 	close(): Promise<void>;
 }
 
-/** Time-out after which a client that has not sent its request is disconnected. */
+/** A client that has not sent its request within this time is disconnected. */
 const requestMsMax = 10_000;
-/** Maximum number of connections; further ones are refused. */
+/** Maximum number of connections. Additional ones are refused. */
 const connectionsMax = 100;
 
 export function plainPage(status: number, body: string): Page {
@@ -51,6 +51,7 @@ export async function serveStatus(options: StatusServerOptions): Promise<StatusS
 		});
 	});
 	server.maxConnections = connectionsMax;
+
 	await new Promise<void>((resolve, reject) => {
 		const fail = (error: Error) => reject(options.listenError(error));
 		server.once("error", fail);
@@ -60,6 +61,7 @@ export async function serveStatus(options: StatusServerOptions): Promise<StatusS
 		});
 	});
 	server.unref();
+
 	return {
 		url: `http://${host.includes(":") ? `[${host}]` : host}:${(server.address() as AddressInfo).port}`,
 		close: () =>
@@ -73,13 +75,14 @@ export async function serveStatus(options: StatusServerOptions): Promise<StatusS
 async function pageOf(method: string, url: string, options: StatusServerOptions): Promise<Page> {
 	if (method !== "GET" && method !== "HEAD")
 		return options.wrongMethod?.(method) ?? plainPage(405, "only GET and HEAD are supported\n");
+
 	const [path = "", query] = url.split("?", 2);
 	try {
 		if (path !== "/metrics") return await options.page(path);
 		const format = formatOfQuery(query);
 		return { status: 200, type: contentTypes[format], body: metricsText(await options.metrics(), format) };
 	} catch (error) {
-		options.logger.error(`answering ${url} failed: ${errorMessage(error)}`);
+		options.logger.error(`failed to serve ${url}: ${errorMessage(error)}`);
 		return plainPage(500, `${errorMessage(error)}\n`);
 	}
 }

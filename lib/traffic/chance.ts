@@ -5,8 +5,8 @@ export interface Share {
 }
 
 /**
- * Returns the probability that chance alone puts exactly this many of all hits into the first group. This is the first term of
- * Fisher's exact test, and close to its result if the groups differ a lot.
+ * Returns the probability that exactly this many of all hits fall into the first group by chance alone. This is the
+ * first term of Fisher's exact test, and is close to the full result if the groups differ a lot.
  */
 export function chanceOfSplit(own: Share, others: Share): number {
 	const thisSplit = logChoose(own.total, own.hits) + logChoose(others.total, others.hits);
@@ -18,7 +18,7 @@ function logChoose(n: number, k: number): number {
 	return logFactorial(n) - logFactorial(k) - logFactorial(n - k);
 }
 
-/** Uses Stirling's series, so that the time does not depend on the number of requests. */
+/** Uses Stirling's series, so that the running time does not depend on the number of requests. */
 function logFactorial(n: number): number {
 	return n <= 1 ? 0 : n * Math.log(n) - n + Math.log(2 * Math.PI * n) / 2 + 1 / (12 * n);
 }

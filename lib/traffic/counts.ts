@@ -12,7 +12,10 @@ export const noCounts: TrafficCounts = {
 	Waiting: 0,
 };
 
-/** Returns the counts of the period between two readings. If the counters were restarted, it begins at the restart. */
+/**
+ * Returns the counts for the period between two readings. If the counters were reset in between, the period starts at
+ * the reset.
+ */
 export function countsSince(earlier: TrafficCounts | undefined, now: TrafficCounts): TrafficCounts {
 	if (earlier === undefined || now.Requests < earlier.Requests || now.Responses < earlier.Responses) return now;
 
@@ -51,12 +54,12 @@ export function finishedRequests({ Responses, Broken }: TrafficCounts): number {
 	return Responses + Broken;
 }
 
-/** Returns the number of requests that still wait for a response, or whose clients have given up. */
+/** Returns the number of requests that are still waiting for a response, or whose clients have given up. */
 export function unansweredRequests(counts: TrafficCounts): number {
 	return Math.max(0, counts.Requests - finishedRequests(counts));
 }
 
-/** Returns the share of the finished requests that got 2xx or 3xx; undefined if none has finished. */
+/** Returns the share of finished requests that got a 2xx or 3xx response, or undefined if none have finished. */
 export function servedShare(counts: TrafficCounts): number | undefined {
 	const finished = finishedRequests(counts);
 	return finished === 0
@@ -64,7 +67,7 @@ export function servedShare(counts: TrafficCounts): number | undefined {
 		: Math.max(0, counts.Responses - counts.ClientErrors - counts.ServerErrors) / finished;
 }
 
-/** Returns 0 without a response. */
+/** Returns 0 if there were no responses. */
 export function meanResponseMs({ ResponseMs, Responses }: TrafficCounts): number {
 	return Responses === 0 ? 0 : ResponseMs / Responses;
 }

@@ -12,39 +12,46 @@ import {
 
 export interface BadJudgement {
 	readonly state: "bad";
-	/** `unanswered` describes one moment, which may be the middle of a burst. Callers act on it only if it lasts. */
+	/**
+	 * `unanswered` is a snapshot, which may have been taken in the middle of a burst. Callers act on it only if it
+	 * persists.
+	 */
 	readonly reason: "errors" | "unanswered" | "slow";
-	/** Follows the instance's name: "failed 5 of 5 requests". */
+	/** A phrase to follow the instance's name, such as "failed 5 of 5 requests". */
 	readonly text: string;
 	/** The same figure for the siblings: "0 of 11". */
 	readonly siblingsText: string;
 }
 
-/** `good` means no worse than the siblings, and `unknown` that there was too little traffic. */
+/** `good` means no worse than the siblings. `unknown` means that there was too little traffic to tell. */
 export type Judgement = { readonly state: "good" | "unknown" } | BadJudgement;
 
 interface Options {
-	/** Set if the siblings had failures before the period. An instance then needs more failures to be bad. */
+	/** Set if the siblings had failures before this period. An instance then needs more failures to count as bad. */
 	readonly expectsFailures?: boolean;
 }
 
 const requestsMin = 5;
 const failuresMin = 5;
 const delaysMin = 8;
-/** A bad instance has this many times its siblings' share of a symptom, plus a margin. */
+/** An instance is bad if its rate of a symptom exceeds this multiple of its siblings' rate, plus a margin. */
 const factor = 4;
 const margins = { errors: 0.1, unanswered: 0.4, slow: 0.2, slowMs: 250, served: 0.05 };
-/** How rarely chance may explain a difference. A route that always has some failures is judged all day, and needs the lowest limit. */
+/**
+ * The maximum probability that a difference is due to chance. A route that always has some failures is judged all day
+ * long, so it needs the lowest limit.
+ */
 const chances = { firstFailures: 2.5e-4, delays: 1e-6, usualFailures: 1e-9 };
 
 /**
- * Judges each instance of a route by comparing it with the others, so that a page that fails everywhere counts against none.
- * All counts must cover the same period. Missing counts give `unknown`.
+ * Judges each instance of a route by comparing it with the others, so that a page that fails everywhere does not count
+ * against any instance. All counts must cover the same period. An instance without counts is `unknown`.
  */
 export function judge(instances: readonly (TrafficCounts | undefined)[], options: Options = {}): readonly Judgement[] {
 	const known = instances.filter(isValid);
 	const byHealth = known.filter(hasTraffic).sort((a, b) => troubleShare(a) - troubleShare(b));
-	// Several bad instances would hide each other, so a larger group is compared with its better half.
+	// Several bad instances would mask each other, so in a larger group each instance is compared with the healthier
+	// half.
 	const betterHalf = sum(byHealth.slice(0, Math.ceil(byHealth.length / 2)));
 
 	return instances.map((own) => {
@@ -54,13 +61,16 @@ export function judge(instances: readonly (TrafficCounts | undefined)[], options
 		const siblings = isLarge ? betterHalf : sum(byHealth.filter((_, at) => at !== byHealth.indexOf(own)));
 		const judgement = judgeAgainst(own, siblings, isLarge ? { expectsFailures: true } : options);
 
-		// An instance that fails some requests is still better than siblings that return 404 for most.
+		// An instance that fails some requests is still better than siblings that return 404 for most of them.
 		const failsSome = judgement.state === "bad" && judgement.reason === "errors";
 		return failsSome && !servesAsMany(siblings, own, 0) ? { state: "unknown" } : judgement;
 	});
 }
 
-/** Judges one instance against the sum of others, such as the previous version. Without their traffic, it is never `bad`. */
+/**
+ * Judges one instance against the summed counts of others, such as those of the previous version. If the others had no
+ * traffic, it is never `bad`.
+ */
 export function judgeAgainst(own: TrafficCounts, siblings: TrafficCounts, options: Options = {}): Judgement {
 	if (!isValid(own) || !isValid(siblings)) return { state: "unknown" };
 
@@ -80,7 +90,10 @@ export function hasSymptoms(counts: TrafficCounts): boolean {
 	);
 }
 
-/** Returns whether most requests have failed. It needs no siblings, so it also judges a whole route or its only instance. */
+/**
+ * Returns whether most requests have failed. This needs no siblings, so it also works for a whole route or a route's
+ * only instance.
+ */
 export function failsMostRequests(counts: TrafficCounts): boolean {
 	const { hits, total } = failures(counts);
 	return hits >= failuresMin && hits > total / 2;
@@ -96,20 +109,24 @@ function judgeErrors(own: TrafficCounts, siblings: TrafficCounts, options: Optio
 	return { state: "bad", reason: "errors", text: `failed ${describe(mine)} requests`, siblingsText: describe(theirs) };
 }
 
-/** Errors are fast, so times are compared only with siblings that serve as many pages. */
+/** Error responses are fast, so response times are compared only with siblings that have a similar success rate. */
 function judgeDelays(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
 	if (!servesAsMany(siblings, own, margins.served)) return undefined;
 	return judgeUnanswered(own, siblings) ?? judgeTime(own, siblings);
 }
 
-/** An instance without any response may be about to serve its pages, so its siblings must serve most of theirs. */
+/**
+ * Returns whether the siblings' success rate is at least that of the instance. An instance with no responses yet may be
+ * about to succeed, so its siblings must succeed for most of their requests.
+ */
 function servesAsMany(siblings: TrafficCounts, own: TrafficCounts, margin: number): boolean {
 	return (servedShare(siblings) ?? 0) + margin >= (servedShare(own) ?? 0.5);
 }
 
 function judgeUnanswered(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | undefined {
 	const mine = { hits: unansweredRequests(own), total: own.Requests };
-	// Long polls from before the period count for the siblings, because they show that waiting is normal on this route.
+	// Long polls from before this period count in the siblings' total, because they show that waiting is normal on this
+	// route.
 	const waiting = Math.max(unansweredRequests(siblings), siblings.Waiting);
 	const theirs = { hits: Math.min(waiting, siblings.Requests), total: siblings.Requests };
 	if (!isDelayed(mine, theirs, margins.unanswered)) return undefined;
@@ -122,7 +139,8 @@ function judgeTime(own: TrafficCounts, siblings: TrafficCounts): BadJudgement | 
 	const [ownMs, siblingsMs] = [meanResponseMs(own), meanResponseMs(siblings)];
 	if (ownMs <= factor * siblingsMs + margins.slowMs) return undefined;
 
-	// One long poll can raise a mean. The sum of the times, divided by the longest one, says how many requests it took at least.
+	// A single long poll can inflate the mean. The total time divided by the longest time is a lower bound on the number
+	// of requests that contributed to it.
 	const slowestMs = Math.max(own.SlowestMs, ownMs);
 	const mine = { hits: Math.floor(own.ResponseMs / slowestMs), total: own.Responses };
 	const theirs = {
@@ -147,7 +165,10 @@ function failures(counts: TrafficCounts): Share {
 	return { hits: failedRequests(counts), total: finishedRequests(counts) };
 }
 
-/** Orders instances from healthy to unhealthy. A mean response time of ten seconds weighs like failing every request. */
+/**
+ * Returns a score that orders instances from healthy to unhealthy. A mean response time of ten seconds counts as much
+ * as failing every request.
+ */
 function troubleShare(counts: TrafficCounts): number {
 	const unanswered = ratio({ hits: unansweredRequests(counts), total: counts.Requests });
 	const unserved = 1 - (servedShare(counts) ?? 1);

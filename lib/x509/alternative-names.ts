@@ -2,7 +2,7 @@ import { isIPv4, isIPv6 } from "node:net";
 import { context, sequence } from "./der.ts";
 import { derElements } from "./der-reader.ts";
 
-/** The names of a subject that programs check (RFC 5280 §4.2.1.6). */
+/** The subject alternative names that programs check (RFC 5280 §4.2.1.6). */
 export interface AlternativeNames {
 	readonly dnsNames?: readonly string[];
 	readonly uris?: readonly string[];
@@ -11,7 +11,7 @@ export interface AlternativeNames {
 
 const tags = { dnsName: 0x82, uri: 0x86, ipAddress: 0x87 } as const;
 
-/** Returns the content of the extension. */
+/** Encodes the names as the content of a subjectAltName extension. */
 export function encodeNames({ dnsNames = [], uris = [], ipAddresses = [] }: AlternativeNames): Buffer {
 	return sequence(
 		...dnsNames.map((name) => context(2, false, Buffer.from(name, "latin1"))),
@@ -20,13 +20,17 @@ export function encodeNames({ dnsNames = [], uris = [], ipAddresses = [] }: Alte
 	);
 }
 
-/** Reads the content of the extension. `others` counts the names of other kinds, such as e-mail addresses. Throws if it is malformed. */
+/**
+ * Decodes the content of a subjectAltName extension. `others` counts the names of other kinds, such as email addresses.
+ * Throws if it is malformed.
+ */
 export function decodeNames(extension: Uint8Array): Required<AlternativeNames> & { readonly others: number } {
 	const [outer] = derElements(extension);
 	const names = derElements(outer?.content ?? new Uint8Array());
 	const textsOf = (tag: number) =>
 		names.filter((each) => each.tag === tag).map(({ content }) => Buffer.from(content).toString("latin1"));
 	const known: ReadonlySet<number> = new Set(Object.values(tags));
+
 	return {
 		dnsNames: textsOf(tags.dnsName),
 		uris: textsOf(tags.uri),
@@ -39,6 +43,7 @@ export function decodeNames(extension: Uint8Array): Required<AlternativeNames> &
 function addressOctets(address: string): Buffer {
 	if (isIPv4(address)) return Buffer.from(address.split(".").map(Number));
 	if (!isIPv6(address)) throw new Error(`${address} is not an IP address`);
+
 	// The URL parser returns the canonical form of an IPv6 address.
 	const [head = "", tail] = new URL(`http://[${address}]/`).hostname.slice(1, -1).split("::");
 	const left = head === "" ? [] : head.split(":");
@@ -49,7 +54,7 @@ function addressOctets(address: string): Buffer {
 
 function addressOf(octets: Uint8Array): string {
 	if (octets.length === 4) return octets.join(".");
-	if (octets.length !== 16) throw new Error("it has an IP address with a wrong length");
+	if (octets.length !== 16) throw new Error("it contains an IP address of invalid length");
 	const hex = Buffer.from(octets).toString("hex");
 	return new URL(`http://[${hex.replace(/(?<=.)(?=(?:.{4})+$)/g, ":")}]/`).hostname.slice(1, -1);
 }

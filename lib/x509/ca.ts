@@ -17,7 +17,7 @@ export interface Subject {
 	readonly ipAddresses?: readonly string[];
 }
 
-/** Creates a self-signed authority with a new key (P-256). */
+/** Creates a self-signed CA with a new P-256 key. */
 export function createCa(subject: Subject, validity: { readonly days: number; readonly nowMs: number }): Ca {
 	const { privateKey, publicKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
 	const certificate = createCertificate(
@@ -29,12 +29,14 @@ export function createCa(subject: Subject, validity: { readonly days: number; re
 		},
 		privateKey,
 	);
+
 	return { certificate, privateKey: pemOf(privateKey) };
 }
 
 /**
- * Signs another authority with this public key (PEM). It can only sign certificates whose DNS names are in `permittedDomains`, and no further
- * authorities. It expires with its issuer. Returns its certificate in PEM; throws if the key cannot be read.
+ * Issues an intermediate CA certificate for this public key (PEM). The new CA can only sign certificates whose DNS
+ * names are in `permittedDomains`, and cannot sign other CAs. It expires together with its issuer. Returns the
+ * certificate in PEM, and throws if the key cannot be read.
  */
 export function signCa(
 	ca: Ca,
@@ -47,12 +49,13 @@ export function signCa(
 ): string {
 	const { publicKey, commonName, permittedDomains, nowMs } = request;
 	const issuer = new X509Certificate(ca.certificate);
+
 	return createCertificate(
 		{
 			...subjectFields({ commonName }),
 			days: (Date.parse(issuer.validTo) - nowMs) / dayMs,
 			nowMs,
-			issuer: issuer,
+			issuer,
 			publicKey: createPublicKey(publicKey),
 			authority: { permittedDomains, isLast: true },
 		},
@@ -72,14 +75,15 @@ export function createKeyPair(): { readonly publicKey: string; readonly privateK
 }
 
 /**
- * Creates a certificate for servers and clients with this public key (PEM), signed by the authority. Returns it in PEM; throws if
- * the key cannot be read.
+ * Issues a certificate for this public key (PEM) that is valid for both servers and clients. Returns it in PEM, and
+ * throws if the key cannot be read.
  */
 export function signCertificate(
 	ca: Ca,
 	request: { readonly publicKey: string; readonly subject: Subject; readonly days: number; readonly nowMs: number },
 ): string {
 	const { publicKey, subject, days, nowMs } = request;
+
 	return createCertificate(
 		{
 			...subjectFields(subject),

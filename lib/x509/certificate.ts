@@ -16,10 +16,10 @@ import {
 import { statedKeyId, subjectOf } from "./issuer.ts";
 
 const dayMs = 86_400_000;
-/** Certificates are valid from a minute ago, so that peers whose clocks are a little behind accept them. */
+/** Certificates are backdated by a minute, so that peers whose clocks are slightly behind accept them. */
 const backdateMs = 60_000;
 
-/** Parts of a subject's name, in the order in which a certificate contains them. */
+/** One component of a subject's name. A certificate contains the components in the order listed here. */
 export type NamePart = readonly ["C" | "ST" | "L" | "O" | "STREET" | "POSTAL" | "CN", string];
 
 /** The content of a certificate. */
@@ -31,8 +31,9 @@ export interface CertificateContent {
 	readonly days: number;
 	readonly nowMs: number;
 	/**
-	 * Set if the certificate can sign others. `permittedDomains` lists the DNS domains for which it can sign; empty means all. With `isLast`, it
-	 * cannot sign other authorities. With `excludesAddresses`, an authority with permitted domains cannot sign for IP addresses.
+	 * Set if the certificate is a CA. `permittedDomains` lists the DNS domains that it can sign for, and an empty list
+	 * allows all. With `isLast`, it cannot sign other CAs. With `excludesAddresses`, a CA with permitted domains cannot
+	 * sign for IP addresses.
 	 */
 	readonly authority?: {
 		readonly permittedDomains: readonly string[];
@@ -67,14 +68,18 @@ const oid = {
 	ed25519: "1.3.101.112",
 } as const;
 
-/** Creates a version 3 certificate (RFC 5280) in PEM, signed by an EC or RSA key with SHA-256, or by an Ed25519 key (RFC 8410). */
+/**
+ * Creates a version 3 certificate (RFC 5280) in PEM, signed by an EC or RSA key with SHA-256, or by an Ed25519 key (RFC
+ * 8410).
+ */
 export function createCertificate(content: CertificateContent, signer: KeyObject): string {
 	const subject = nameElement(content.subject);
 	const signature = signatureAlgorithm(signer);
+
 	const toSign = sequence(
 		context(0, true, unsignedInteger(Buffer.from([2]))),
-		// The serial number must be positive and have at most 20 octets (RFC 5280 §4.1.2.2). It is random, so that two
-		// authorities never use the same one.
+		// The serial number must be positive and have at most 20 octets (RFC 5280 §4.1.2.2). It is random, so that two CAs
+		// never use the same one.
 		unsignedInteger(Buffer.concat([Buffer.from([0x01]), randomBytes(15)])),
 		signature,
 		content.issuer === undefined ? subject : subjectOf(content.issuer),
@@ -83,12 +88,13 @@ export function createCertificate(content: CertificateContent, signer: KeyObject
 		publicKeyInfo(content.publicKey),
 		context(3, true, sequence(...extensions(content))),
 	);
+
 	const certificate = sequence(toSign, signature, bitString(sign(digestOf(signer), toSign, signer)));
 	const lines = certificate.toString("base64").match(/.{1,64}/g) ?? [];
 	return `-----BEGIN CERTIFICATE-----\n${lines.join("\n")}\n-----END CERTIFICATE-----\n`;
 }
 
-/** Returns the identifier of the algorithm with which a key signs. */
+/** Returns the encoded identifier of a key's signature algorithm. */
 export function signatureAlgorithm({ asymmetricKeyType }: KeyObject): Buffer {
 	if (asymmetricKeyType === "ed25519") return sequence(objectIdentifier(oid.ed25519));
 	if (asymmetricKeyType === "ec") return sequence(objectIdentifier(oid.ecdsaWithSha256));
@@ -97,7 +103,7 @@ export function signatureAlgorithm({ asymmetricKeyType }: KeyObject): Buffer {
 	return sequence(objectIdentifier(oid.rsaWithSha256), Buffer.from([0x05, 0x00]));
 }
 
-/** Returns the digest for a signature; null for Ed25519, which hashes the data itself. */
+/** Returns the digest to use when signing with a key, or null for Ed25519, which hashes the data itself. */
 export function digestOf({ asymmetricKeyType }: KeyObject): "sha256" | null {
 	return asymmetricKeyType === "ed25519" ? null : "sha256";
 }
@@ -115,33 +121,43 @@ function extensions(content: CertificateContent): Buffer[] {
 	const list: Buffer[] = [];
 	const add = (id: string, critical: boolean, value: Uint8Array) =>
 		list.push(sequence(objectIdentifier(id), ...(critical ? [boolean(true)] : []), octetString(value)));
+
 	// Bits from the left (RFC 5280 §4.2.1.3): 0 digitalSignature, 2 keyEncipherment, 5 keyCertSign, 6 cRLSign.
 	if (authority === undefined) add(oid.keyUsage, true, bitString(Buffer.from([0b1010_0000]), 5));
 	else add(oid.keyUsage, true, bitString(Buffer.from([0b1000_0110]), 1));
 	if (usages.length > 0)
 		add(oid.extendedKeyUsage, false, sequence(...usages.map((each) => objectIdentifier(oid[each]))));
+
 	const lengthMax = authority?.isLast === true ? [unsignedInteger(Buffer.of(0))] : [];
 	add(oid.basicConstraints, true, authority === undefined ? sequence() : sequence(boolean(true), ...lengthMax));
+
 	add(oid.subjectKeyId, false, octetString(keyId(content.publicKey)));
-	// OpenSSL finds the issuer only by the value that its certificate states (RFC 5280 §4.2.1.2), and each program computes another one.
+	// Copy the key ID from the issuer's certificate. OpenSSL finds the issuer only by that value (RFC 5280 §4.2.1.2), and
+	// every program computes it differently.
 	const issuerId = content.issuer === undefined ? keyId(content.publicKey) : statedKeyId(content.issuer);
 	if (issuerId !== undefined) add(oid.authorityKeyId, false, sequence(context(0, false, issuerId)));
+
 	if (dnsNames.length + ipAddresses.length + uris.length > 0) {
 		add(oid.subjectAltName, false, encodeNames({ dnsNames, uris, ipAddresses }));
 	}
+
 	if (authority !== undefined && authority.permittedDomains.length > 0) {
 		const permitted = authority.permittedDomains.map((domain) =>
 			sequence(context(2, false, Buffer.from(domain, "latin1"))),
 		);
-		// An address and a mask of zeros cover all of IPv4 or IPv6.
+		// An all-zero address and mask cover all of IPv4 or IPv6.
 		const networks = [8, 32].map((octets) => sequence(context(7, false, Buffer.alloc(octets))));
 		const excluded = authority.excludesAddresses === true ? [context(1, true, ...networks)] : [];
 		add(oid.nameConstraints, true, sequence(context(0, true, ...permitted), ...excluded));
 	}
+
 	return list;
 }
 
-/** Exporting a key takes several times as long as signing, and an authority uses the same keys for many certificates. */
+/**
+ * Caches exported keys, because exporting takes several times as long as signing, and a CA uses the same keys for many
+ * certificates.
+ */
 const exportedKeys = new WeakMap<KeyObject, Buffer>();
 
 function publicKeyInfo(key: KeyObject): Buffer {
@@ -150,7 +166,10 @@ function publicKeyInfo(key: KeyObject): Buffer {
 	return exported;
 }
 
-/** Returns a hash of the public key, with which a certificate refers to its issuer's (RFC 5280 §4.2.1.2, with SHA-256). */
+/**
+ * Returns the hash of a public key, which certificates use to refer to their issuer's key (RFC 5280 §4.2.1.2, with
+ * SHA-256).
+ */
 export function keyId(key: KeyObject): Buffer {
 	return createHash("sha256").update(publicKeyInfo(key)).digest().subarray(0, 20);
 }

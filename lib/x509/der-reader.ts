@@ -7,10 +7,10 @@ export interface DerElement {
 	readonly bytes: Uint8Array;
 }
 
-/** Lengths with more octets do not occur in any input that fits into memory. */
+/** A length with more octets could not describe any input that fits in memory. */
 const lengthOctetsMax = 4;
 
-/** Splits bytes into the elements that follow each other in them. Throws if they do not end with an element. */
+/** Splits bytes into consecutive elements. Throws if the last element is incomplete. */
 export function derElements(bytes: Uint8Array): readonly DerElement[] {
 	const found: DerElement[] = [];
 	for (let at = 0; at < bytes.length; ) {
@@ -21,7 +21,7 @@ export function derElements(bytes: Uint8Array): readonly DerElement[] {
 	return found;
 }
 
-/** Returns the elements inside an element; none if it is missing. */
+/** Returns the elements nested in an element, or an empty list if it is undefined. */
 export function childrenOf(element: DerElement | undefined): readonly DerElement[] {
 	return element === undefined ? [] : derElements(element.content);
 }
@@ -31,6 +31,7 @@ function contentOf(bytes: Uint8Array, at: number): { readonly start: number; rea
 	const octets = first < 0x80 ? 0 : first & 0x7f;
 	let length = first < 0x80 ? first : 0;
 	for (let index = 0; index < octets; index++) length = length * 256 + (bytes[at + 2 + index] ?? 0);
+
 	const start = at + 2 + octets;
 	const isIndefinite = first === 0x80;
 	if (isIndefinite || octets > lengthOctetsMax || start + length > bytes.length)
@@ -48,6 +49,7 @@ export function dottedIdentifier(content: Uint8Array): string {
 		arcs.push(arc);
 		arc = 0;
 	}
+
 	const [joined = 0, ...rest] = arcs;
 	const first = Math.min(2, Math.floor(joined / 40));
 	return [first, joined - first * 40, ...rest].join(".");

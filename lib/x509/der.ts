@@ -1,6 +1,6 @@
 /**
- * Writes the Distinguished Encoding Rules (ITU-T X.690), as far as certificates need them. Each function returns one complete
- * element.
+ * Implements as much of the Distinguished Encoding Rules (ITU-T X.690) as is needed to write certificates. Each
+ * function returns one complete element.
  */
 
 /** Returns an element with any tag and content. */
@@ -9,7 +9,10 @@ function element(tag: number, ...content: readonly Uint8Array[]): Buffer {
 	return Buffer.concat([Buffer.from([tag]), lengthOctets(body.length), body]);
 }
 
-/** Returns a length (X.690 §8.1.3): up to 127 in one octet, otherwise the number of octets that follow, and then these. */
+/**
+ * Encodes a length (X.690 §8.1.3). A length up to 127 takes one octet. A larger one is written as the number of length
+ * octets, followed by those octets.
+ */
 function lengthOctets(length: number): Buffer {
 	if (length < 0x80) return Buffer.from([length]);
 	const octets: number[] = [];
@@ -25,8 +28,8 @@ export const utf8String = (text: string): Buffer => element(0x0c, Buffer.from(te
 export const printableString = (text: string): Buffer => element(0x13, Buffer.from(text, "latin1"));
 
 /**
- * Returns an unsigned integer from its octets, the most significant first. A leading zero is added if it would otherwise be
- * negative.
+ * Encodes an unsigned integer from its big-endian octets. A leading zero is added if the value would otherwise be read
+ * as negative.
  */
 export function unsignedInteger(magnitude: Uint8Array): Buffer {
 	let start = 0;

@@ -5,18 +5,21 @@ const versionTag = 0xa0;
 const extensionsTag = 0xa3;
 const subjectKeyId = "2.5.29.14";
 
-/** Returns the fields of a certificate after its version: serial, signature, issuer, validity, subject, key and more (RFC 5280 §4.1). */
+/**
+ * Returns the fields of a certificate after its version: serial, signature, issuer, validity, subject, key and more
+ * (RFC 5280 §4.1).
+ */
 function fieldsOf(der: Uint8Array): readonly DerElement[] {
 	const [signed] = childrenOf(derElements(der)[0]);
 	return childrenOf(signed).filter(({ tag }) => tag !== versionTag);
 }
 
-/** Returns the subject of a certificate byte for byte (DER), because certificates must repeat their issuer's name exactly. */
+/** Returns a certificate's subject as raw DER, because a certificate must repeat its issuer's name byte for byte. */
 export function subjectOf(certificate: X509Certificate): Buffer {
 	return Buffer.from(fieldsOf(certificate.raw)[4]?.bytes ?? []);
 }
 
-/** Returns the identifier that a certificate states for its own key; undefined if it states none. */
+/** Returns a certificate's subject key identifier, or undefined if it has none. */
 export function statedKeyId(certificate: X509Certificate): Uint8Array | undefined {
 	const [extensions] = childrenOf(fieldsOf(certificate.raw).find(({ tag }) => tag === extensionsTag));
 	const found = childrenOf(extensions)
@@ -25,7 +28,10 @@ export function statedKeyId(certificate: X509Certificate): Uint8Array | undefine
 	return childrenOf(found?.at(-1))[0]?.content;
 }
 
-/** Returns whether a certificate (DER) names itself as its issuer. This is much faster than parsing it. Throws if it is damaged. */
+/**
+ * Returns whether a certificate (DER) is its own issuer. This is much faster than parsing it fully. Throws if it is
+ * corrupt.
+ */
 export function isSelfIssued(der: Uint8Array): boolean {
 	const [, , issuer, , subject] = fieldsOf(der);
 	return issuer !== undefined && subject !== undefined && Buffer.compare(issuer.bytes, subject.bytes) === 0;

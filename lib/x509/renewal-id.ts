@@ -4,8 +4,8 @@ const caKeyId = "2.5.29.35";
 const tags = { integer: 0x02, keyIdentifier: 0x80, extensions: 0xa3 } as const;
 
 /**
- * Returns the name by which an ACME authority knows a certificate (RFC 9773 §4.1): its issuer's key identifier and its serial number.
- * Returns undefined if the certificate (DER) has no such identifier.
+ * Returns the ID by which an ACME CA identifies a certificate (RFC 9773 §4.1): the issuer's key identifier and the
+ * serial number. Returns undefined if the certificate (DER) has no such key identifier.
  */
 export function renewalId(certificate: Uint8Array): string | undefined {
 	const fields = childrenOf(childrenOf(derElements(certificate)[0])[0]);
@@ -14,6 +14,7 @@ export function renewalId(certificate: Uint8Array): string | undefined {
 		.map(childrenOf)
 		.find(([id]) => id !== undefined && dottedIdentifier(id.content) === caKeyId);
 	const key = childrenOf(childrenOf(extension?.at(-1))[0]).find(({ tag }) => tag === tags.keyIdentifier);
+
 	if (serial === undefined || key === undefined) return undefined;
 	return [key, serial].map(({ content }) => Buffer.from(content).toString("base64url")).join(".");
 }

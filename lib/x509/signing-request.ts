@@ -5,7 +5,10 @@ import { digestOf, signatureAlgorithm } from "./certificate.ts";
 import { bitString, context, objectIdentifier, octetString, sequence, set, unsignedInteger } from "./der.ts";
 import { childrenOf, type DerElement, derElements, dottedIdentifier } from "./der-reader.ts";
 
-/** A request for a certificate (PKCS #10, RFC 2986). Its sender has the private key of `publicKey`. */
+/**
+ * A certificate signing request (PKCS #10, RFC 2986). Its sender has proven that it holds the private key for
+ * `publicKey`.
+ */
 export interface SigningRequest extends Required<AlternativeNames> {
 	/** PEM. */
 	readonly publicKey: string;
@@ -26,11 +29,15 @@ const digests: Readonly<Record<string, string | null>> = {
 	"1.3.101.112": null,
 };
 
-/** Reads a request in PEM. Fails with `SIGNING_REQUEST_INVALID`, also if its sender does not have the private key. */
+/**
+ * Parses a PEM signing request. Fails with `SIGNING_REQUEST_INVALID` if it is malformed or its signature does not match
+ * its key.
+ */
 export function readSigningRequest(pem: string): SigningRequest {
 	if (pem.length > lengthMax) throw invalid("it is too long");
 	const body = /-----BEGIN CERTIFICATE REQUEST-----([\s\w+/=]+)-----END CERTIFICATE REQUEST-----/.exec(pem)?.[1];
-	if (body === undefined) throw invalid("it is not a PEM text with -----BEGIN CERTIFICATE REQUEST-----");
+	if (body === undefined) throw invalid("expected PEM text containing -----BEGIN CERTIFICATE REQUEST-----");
+
 	try {
 		return decode(Buffer.from(body, "base64"));
 	} catch (error) {
@@ -42,6 +49,7 @@ function decode(bytes: Uint8Array): SigningRequest {
 	const [info, algorithm, signature] = childrenOf(derElements(bytes)[0]);
 	const [, , key, attributes] = childrenOf(info);
 	if (info === undefined || key === undefined || signature === undefined) throw new Error("it is incomplete");
+
 	const publicKey = createPublicKey({ key: Buffer.from(key.bytes), format: "der", type: "spki" });
 	const algorithmId = dottedIdentifier(childrenOf(algorithm)[0]?.content ?? new Uint8Array());
 	const digest = Object.hasOwn(digests, algorithmId) ? digests[algorithmId] : undefined;
@@ -49,8 +57,9 @@ function decode(bytes: Uint8Array): SigningRequest {
 	// The first octet of a bit string is the number of unused bits.
 	if (!verify(digest, info.bytes, publicKey, signature.content.subarray(1)))
 		throw new Error("its signature was not made with the key that it contains");
+
 	const { others, ...names } = namesIn(attributes);
-	if (others > 0) throw new Error("it has names that are not DNS names, URIs or IP addresses");
+	if (others > 0) throw new Error("it contains names that are not DNS names, URIs or IP addresses");
 	return { ...names, publicKey: publicKey.export({ type: "spki", format: "pem" }).toString() };
 }
 
@@ -65,6 +74,7 @@ function namesIn(attributes: DerElement | undefined): ReturnType<typeof decodeNa
 				return decodeNames(value.content);
 		}
 	}
+
 	return { dnsNames: [], uris: [], ipAddresses: [], others: 0 };
 }
 
@@ -73,11 +83,12 @@ export function createSigningRequest(names: AlternativeNames, privateKey: KeyObj
 	const extension = sequence(objectIdentifier(subjectAltName), octetString(encodeNames(names)));
 	const info = sequence(
 		unsignedInteger(Buffer.from([0])),
-		// The subject has no other name.
+		// The subject is empty, because all names are in the extension.
 		sequence(),
 		createPublicKey(privateKey).export({ type: "spki", format: "der" }),
 		context(0, true, sequence(objectIdentifier(extensionRequest), set(sequence(extension)))),
 	);
+
 	const signature = bitString(sign(digestOf(privateKey), info, privateKey));
 	const lines =
 		sequence(info, signatureAlgorithm(privateKey), signature)

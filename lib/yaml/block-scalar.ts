@@ -2,23 +2,30 @@ import { char, isBlank, isLineEnd } from "./characters.ts";
 import type { Cursor } from "./cursor.ts";
 import { TextParts } from "./text-parts.ts";
 
-/** The characters after `|` or `>`. */
+/** The indicators that follow `|` or `>`. */
 interface Header {
-	/** Whether single line ends become spaces. */
+	/** Whether single line breaks are folded into spaces. */
 	readonly isFolded: boolean;
-	/** Which line ends at the end of the text are kept: all (`+`), none (`-`), or one. */
+	/** Which trailing line breaks are kept: all (`+`), none (`-`), or one. */
 	readonly keeps: "all" | "none" | "one";
-	/** Indentation of the lines, counted from that of the surrounding list or map; undefined if the first line decides. */
+	/**
+	 * The indentation of the lines relative to the enclosing list or map, or undefined if it is taken from the first
+	 * line.
+	 */
 	readonly indent: number | undefined;
 }
 
-/** Reads a text after `|` or `>`, whose lines are indented more than `indent`. Moves to the start of the line after it. */
+/**
+ * Reads a block scalar (`|` or `>`), whose lines are indented more than `indent`. Leaves the cursor at the start of the
+ * following line.
+ */
 export function readBlock(cursor: Cursor, indent: number): string {
 	const { isFolded, keeps, indent: added } = readHeader(cursor);
 	let lines = added === undefined ? undefined : Math.max(indent, 0) + added;
 	const parts = new TextParts();
 	let lineEnd = "";
 	let startedBlank = false;
+
 	for (;;) {
 		const empty = skipEmptyLines(cursor, lines);
 		lines ??= Math.max(empty.widest, indent + 1);
@@ -28,11 +35,13 @@ export function readBlock(cursor: Cursor, indent: number): string {
 			const end = keeps === "none" ? "" : lineEnd;
 			return parts.endWith(keeps === "all" ? end + "\n".repeat(empty.count) : end);
 		}
+
 		const startsBlank = isBlank(cursor.code);
 		if (!isFolded || startedBlank || startsBlank || lineEnd === "") parts.add(lineEnd);
 		else if (empty.count === 0) parts.add(" ");
 		if (empty.count > 0) parts.add("\n".repeat(empty.count));
 		startedBlank = startsBlank;
+
 		const from = cursor.at;
 		skipToLineEnd(cursor);
 		parts.add(cursor.text.slice(from, cursor.at));
@@ -45,11 +54,13 @@ function readHeader(cursor: Cursor): Header {
 	const start = cursor.at;
 	const [header = ""] = /^[|>](?:[+-][1-9]?|[1-9][+-]?)?/.exec(cursor.text.slice(start, start + 3)) ?? [];
 	cursor.at += header.length;
+
 	cursor.skipBlanks();
 	if (cursor.code === char.hash) skipToLineEnd(cursor);
 	if (isLineEnd(cursor.code)) cursor.skipLineEnd();
 	else if (cursor.code !== char.end)
-		cursor.fail(cursor.at, `expected the end of the line after ${header}; the text begins on the next line`);
+		cursor.fail(cursor.at, `expected the end of the line after ${header}; the text must begin on the next line`);
+
 	const keeps = /[+-]/.exec(header)?.[0];
 	const indent = /\d/.exec(header)?.[0];
 	return {
@@ -60,8 +71,8 @@ function readHeader(cursor: Cursor): Header {
 }
 
 /**
- * Skips lines that have only spaces, and the indentation of the next one: `indent` spaces, or all if it is undefined. Returns the number of
- * lines, and the most spaces that one of them or the next one has.
+ * Skips lines that contain only spaces, and then the indentation of the next line: `indent` spaces, or all of them if
+ * `indent` is undefined. Returns the number of skipped lines, and the widest indentation among them and the next line.
  */
 function skipEmptyLines(
 	cursor: Cursor,
@@ -69,6 +80,7 @@ function skipEmptyLines(
 ): { readonly count: number; readonly widest: number } {
 	let count = 0;
 	let widest = 0;
+
 	for (;;) {
 		while (cursor.code === char.space && (indent === undefined || cursor.column < indent)) cursor.at++;
 		const { code, column } = cursor;
@@ -77,6 +89,7 @@ function skipEmptyLines(
 			if (!isEmptyLine(cursor)) return { count, widest };
 			cursor.skipBlanks();
 		}
+
 		if (!isLineEnd(cursor.code)) return { count, widest };
 		cursor.skipLineEnd();
 		count++;

@@ -1,4 +1,4 @@
-/** The characters that have a meaning in YAML, as UTF-16 units. */
+/** The characters that are significant in YAML, as UTF-16 code units. */
 export const char = {
 	end: 0,
 	tab: 9,
@@ -38,12 +38,12 @@ export function isLineEnd(code: number): boolean {
 	return code === char.lineFeed || code === char.carriageReturn;
 }
 
-/** Returns whether the character separates words: a blank, a line end, or the end of the text. */
+/** Returns whether the character separates tokens: a blank, a line break, or the end of the text. */
 export function isSeparator(code: number): boolean {
 	return code <= char.space && (isBlank(code) || isLineEnd(code) || code === char.end);
 }
 
-/** Returns whether the character is one of those that form lists and maps in brackets. */
+/** Returns whether the character is part of the syntax of flow collections, that is, lists and maps in brackets. */
 export function isFlowIndicator(code: number): boolean {
 	return (
 		code === char.comma ||

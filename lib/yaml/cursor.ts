@@ -1,24 +1,30 @@
 import { char, isBlank, isLineEnd, isSeparator } from "./characters.ts";
 import type { Fail } from "./error.ts";
 
-/** Start of a line whose words are in no column of a list or map, because they are to the right of all. */
+/**
+ * A fake `lineStart` that puts a line's tokens to the right of every column, so that they never align with a list or
+ * map.
+ */
 const noColumn = -(2 ** 29);
 
-/** Matches empty lines and comments. It is several times as fast as a loop, but only for more than a few lines. */
+/** Matches empty lines and comments. It is several times faster than a loop, but only for more than a few lines. */
 const linesWithoutValues = /(?:[ \t]*(?:#[^\n\r]*)?(?:\r\n?|\n)){1,4096}/y;
 const fewLines = 8;
 
-/** A position in a YAML text. It moves over blanks, comments and line ends, and recognizes the marks between documents. */
+/** A position in a YAML text. It skips blanks, comments and line breaks, and recognizes document markers. */
 export class Cursor {
-	/** The text, followed by `char.end`, which does not occur in it. */
+	/** The text, followed by `char.end` as a sentinel, which cannot occur in the text itself. */
 	readonly text: string;
 	readonly fail: Fail;
 	at = 0;
 	/** Position of the first character of the current line. */
 	lineStart = 0;
-	/** Whether a list or map can start here without brackets: the line has only spaces and the marks `-`, `?` and `:` so far. */
+	/**
+	 * Whether a block list or map can start here, because the line contains only spaces and the indicators `-`, `?` and
+	 * `:` so far.
+	 */
 	isFresh = true;
-	/** Whether the cursor is inside of brackets, where indentation has no meaning. */
+	/** Whether the cursor is inside brackets, where indentation is not significant. */
 	isInFlow = false;
 
 	constructor(text: string, fail: Fail) {
@@ -36,19 +42,19 @@ export class Cursor {
 		return this.at - this.lineStart;
 	}
 
-	/** Returns whether the current character is this one, as a word of its own. */
+	/** Returns whether the cursor is at this character, followed by a separator. */
 	isMark(code: number): boolean {
 		return this.code === code && isSeparator(this.text.charCodeAt(this.at + 1));
 	}
 
-	/** Returns whether a document ends here: at the end of the text, and at `---` and `...`. */
+	/** Whether a document ends here: at the end of the text, at `---` or at `...`. */
 	get isDocumentEnd(): boolean {
 		return (
 			this.code === char.end || (this.at === this.lineStart && (this.isLineOf(char.minus) || this.isLineOf(char.point)))
 		);
 	}
 
-	/** Returns whether the character is here three times, as a word of its own. */
+	/** Returns whether the cursor is at three of these characters followed by a separator, as in `---` and `...`. */
 	isLineOf(code: number): boolean {
 		const { text, at } = this;
 		return (
@@ -59,7 +65,7 @@ export class Cursor {
 		);
 	}
 
-	/** Skips blanks, comments and line ends. */
+	/** Skips blanks, comments and line breaks. */
 	skip(): void {
 		const { text } = this;
 		for (let lines = 0; ; lines++) {
@@ -70,9 +76,10 @@ export class Cursor {
 				while (!isLineEnd(code) && code !== char.end) code = text.charCodeAt(++this.at);
 			}
 			if (!isLineEnd(code)) return;
+
 			this.skipLineEnd();
 			if (lines >= fewLines) this.#skipManyLines();
-			// Files that are put together have such marks between them.
+			// Concatenated files can have byte-order marks between them.
 			if (this.code === char.byteOrderMark) this.lineStart = ++this.at;
 			this.isFresh = !this.isInFlow;
 		}
@@ -89,11 +96,12 @@ export class Cursor {
 		this.at = this.lineStart = at + (isPair ? 2 : 1);
 	}
 
-	/** Skips a line end and the lines after it that have only blanks. Returns the number of line ends. */
+	/** Skips a line break and any blank lines after it. Returns the number of line breaks. */
 	skipLineEnds(): number {
 		const { text } = this;
 		let count = 0;
 		let lineStart = this.at;
+
 		for (let at = lineStart; ; at++) {
 			const code = text.charCodeAt(at);
 			if (code === char.space || code === char.tab) continue;
@@ -102,6 +110,7 @@ export class Cursor {
 			count++;
 			lineStart = at + 1;
 		}
+
 		this.at = this.lineStart = lineStart;
 		return count;
 	}
@@ -111,14 +120,16 @@ export class Cursor {
 		if (linesWithoutValues.test(this.text)) this.at = this.lineStart = linesWithoutValues.lastIndex;
 	}
 
-	/** Skips tabs, which can separate words but not indent them. Returns the next character. */
+	/** Skips tabs, which can separate tokens but cannot be used for indentation. Returns the next character. */
 	#skipTabs(): number {
 		const start = this.at;
 		this.skipBlanks();
 		const { code } = this;
+
 		if (!this.isFresh || isSeparator(code) || code === char.hash) return code;
 		if (start === this.lineStart) this.fail(start, "found a tab where the line must be indented by spaces");
-		// After `- ` and after spaces, a tab can come before a text, but not before the keys or items of a list or map.
+
+		// After `- ` or after spaces, a tab may precede a scalar, but not the keys or items of a block collection.
 		this.isFresh = false;
 		if (this.text.slice(this.lineStart, start).trim() === "") this.lineStart = noColumn;
 		return code;

@@ -6,7 +6,7 @@ export type Fail = (offset: number, message: string) => never;
 
 /** An error in a YAML text, with the code `YAML_INVALID`. */
 export class YamlError extends DiscoError {
-	/** Position in UTF-16 units. */
+	/** The position in UTF-16 code units. */
 	readonly offset: number;
 	/** The message without a position. */
 	readonly reason: string;
@@ -19,8 +19,8 @@ export class YamlError extends DiscoError {
 }
 
 /**
- * Returns a function that throws errors about a text. Messages begin with the text's name and the line, or without a name in the
- * format of Go's library.
+ * Returns a function that throws errors for positions in a text. Messages begin with `name` and the line number.
+ * Without a name, they follow the format of Go's yaml library.
  */
 export function failureOf(text: string, name: string | undefined): Fail {
 	return (offset, message) => {

@@ -6,7 +6,7 @@ import { readName, readProperties, startsProperties } from "./properties.ts";
 import { readQuoted } from "./quoted-scalar.ts";
 import type { Properties, Values, YamlMap, YamlValue } from "./values.ts";
 
-/** Reads the lists and maps in brackets of one document (YAML's flow style). */
+/** Reads the flow collections (lists and maps in brackets) of one document. */
 export class FlowReader {
 	readonly #cursor: Cursor;
 	readonly #values: Values;
@@ -25,10 +25,12 @@ export class FlowReader {
 		const cursor = this.#cursor;
 		const { at: start, isInFlow } = cursor;
 		const opened = this.#values.open(properties, start);
+
 		cursor.isInFlow = true;
 		const value = cursor.code === char.openList ? this.#list(start) : this.#map(start);
 		cursor.isInFlow = isInFlow;
 		this.#isAlias = false;
+
 		return this.#values.close(value, properties, opened);
 	}
 
@@ -44,11 +46,13 @@ export class FlowReader {
 				items.push(item as YamlValue);
 				continue;
 			}
+
 			if (!isPair && cursor.lineStart !== lineStart) cursor.fail(at, "did not find expected ',' or ']'");
 			const entries = new MapEntries(this.#values.rules, cursor.fail);
 			this.#entry(entries, isPair ? this.#key() : { value: item as YamlValue, text: undefined, isMerge: false, at });
 			items.push(entries.finish());
 		}
+
 		return items;
 	}
 
@@ -62,18 +66,20 @@ export class FlowReader {
 		return entries.finish();
 	}
 
-	/** Moves to the next item after a comma, or behind the closing bracket; returns false there. */
+	/** Moves to the next item and returns true, or moves past the closing bracket and returns false. */
 	#hasNext(start: number, close: number, isFirst: boolean): boolean {
 		const cursor = this.#cursor;
 		const bracket = String.fromCharCode(close);
 		if (isFirst) cursor.at++;
 		cursor.skip();
+
 		if (!isFirst && cursor.code === char.comma) {
 			cursor.at++;
 			cursor.skip();
 		} else if (!isFirst && cursor.code !== close && !cursor.isDocumentEnd)
 			cursor.fail(cursor.at, `did not find expected ',' or '${bracket}'`);
-		if (cursor.isDocumentEnd) cursor.fail(start, `did not find the '${bracket}' that belongs to this bracket`);
+
+		if (cursor.isDocumentEnd) cursor.fail(start, `did not find the '${bracket}' that closes this bracket`);
 		if (cursor.code !== close) return true;
 		cursor.at++;
 		return false;
@@ -103,25 +109,29 @@ export class FlowReader {
 	#key(): Key {
 		const cursor = this.#cursor;
 		const isMarked = cursor.isMark(char.question);
+
 		if (isMarked) {
 			cursor.at++;
 			cursor.skip();
 		}
+
 		const { code, at } = cursor;
 		if (isMarked && this.#isItemEnd()) return { value: null, text: "", isMerge: false, at };
 		const isPlain = startsPlain(cursor);
 		if (!isPlain && code !== char.doubleQuote && code !== char.singleQuote)
 			return { value: this.#value(), text: undefined, isMerge: false, at };
+
 		const text = isPlain ? readPlain(cursor, -1) : readQuoted(cursor);
 		const value = this.#values.scalar(text, isPlain, undefined, at);
 		return { value, text, isMerge: isPlain && text === mergeKey, at };
 	}
 
-	/** Reads a value. It is null if there are only its properties, or if a colon comes instead. */
+	/** Reads a value. The value is null if it consists only of properties, or if a colon comes first. */
 	#value(): YamlValue {
 		const cursor = this.#cursor;
 		const properties = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		if (properties !== undefined) cursor.skip();
+
 		const { code, at } = cursor;
 		this.#isAlias = code === char.asterisk;
 		switch (code) {
@@ -134,6 +144,7 @@ export class FlowReader {
 			case char.singleQuote:
 				return this.#values.scalar(readQuoted(cursor), false, properties, at);
 		}
+
 		if (startsPlain(cursor)) return this.#values.scalar(readPlain(cursor, -1), true, properties, at);
 		if (properties === undefined && code !== char.colon && !cursor.isDocumentEnd)
 			cursor.fail(at, "did not find expected node content");

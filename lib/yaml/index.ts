@@ -1,8 +1,8 @@
 /**
- * Reads and writes YAML as Go's yaml does, which consul-template, Docker Compose and others use.
+ * Reads and writes YAML the way Go's yaml library does, which consul-template, Docker Compose and others use.
  *
- * The parser is our own because the package `yaml` is many times slower with large files, and because
- * `js-yaml` 5 refuses lists and texts that end in the column of their key, which Compose files often have.
+ * We have our own parser because the `yaml` package is many times slower on large files, and because `js-yaml` 5
+ * rejects lists and strings that end in the same column as their key, which is common in Compose files.
  */
 export { YamlError } from "./error.ts";
 export { type PlainYaml, plainYaml } from "./plain.ts";

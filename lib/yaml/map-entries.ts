@@ -2,13 +2,13 @@ import type { Fail } from "./error.ts";
 import type { YamlRules, YamlScalar } from "./scalar.ts";
 import type { YamlMap, YamlValue } from "./values.ts";
 
-/** The key that adds the entries of other maps. */
+/** The key that merges in the entries of other maps. */
 export const mergeKey = "<<";
 
-/** A key of a map as it is written. */
+/** A map key as written in the source. */
 export interface Key {
 	readonly value: YamlValue;
-	/** The text of a scalar; undefined for aliases. */
+	/** The text of a scalar key, or undefined for aliases. */
 	readonly text: string | undefined;
 	/** Whether the key is `mergeKey` without quotes. */
 	readonly isMerge: boolean;
@@ -20,9 +20,9 @@ export class MapEntries {
 	readonly #rules: YamlRules;
 	readonly #fail: Fail;
 	readonly #entries = new Map<YamlScalar, YamlValue>();
-	/** Texts of the keys that are not strings, because `1` and `"1"` are the same key. */
+	/** The source text of the non-string keys, because `1` and `"1"` count as the same key. */
 	#otherTexts: Set<string> | undefined;
-	/** The maps whose entries are added at the end, because the map's own entries override them. */
+	/** The merged maps. Their entries are added last, and only where the map does not have its own. */
 	#merged: YamlMap[] | undefined;
 
 	constructor(rules: YamlRules, fail: Fail) {
@@ -30,12 +30,12 @@ export class MapEntries {
 		this.#fail = fail;
 	}
 
-	/** Adds an entry. `isAlias` is whether the value is written as an alias. */
+	/** Adds an entry. `isAlias` says whether the value was written as an alias. */
 	add(key: Key, value: YamlValue, isAlias: boolean): void {
 		if (this.#rules === "v3") this.#refuseDuplicate(key);
 		if (key.isMerge) this.#merge(value, isAlias, key.at);
 		else if (typeof key.value === "object" && key.value !== null)
-			this.#fail(key.at, "invalid map key: it is a list or a map");
+			this.#fail(key.at, "invalid map key: a key cannot be a list or a map");
 		else this.#entries.set(key.value as YamlScalar, value);
 	}
 
@@ -50,6 +50,7 @@ export class MapEntries {
 		const maps = Array.isArray(value) && !isAlias ? (value as readonly YamlValue[]) : [value];
 		if (!maps.every((map) => map instanceof Map))
 			this.#fail(at, "map merge requires map or sequence of maps as the value");
+
 		const found = maps as readonly YamlMap[];
 		if (this.#rules === "v3") this.#merged = [...(this.#merged ?? []), ...found];
 		else for (const map of found.toReversed()) for (const [key, item] of map) this.#entries.set(key, item);
@@ -59,6 +60,7 @@ export class MapEntries {
 		if (text === undefined) return;
 		const isKnown = this.#entries.has(text) || this.#otherTexts?.has(text) === true;
 		if (isKnown) this.#fail(at, `mapping key ${JSON.stringify(text)} already defined`);
+
 		if (!isMerge && value === text) return;
 		this.#otherTexts ??= new Set();
 		this.#otherTexts.add(text);

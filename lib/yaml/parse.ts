@@ -9,7 +9,7 @@ import { readDirectives, readName, readProperties, startsProperties } from "./pr
 import { readQuoted } from "./quoted-scalar.ts";
 import { type Properties, type ValueOptions, Values, type YamlMap, type YamlValue } from "./values.ts";
 
-/** As in Go's yaml, the colon must follow within this many characters after the start of a key. */
+/** As in Go's yaml, a key's colon must come within this many characters of the start of the key. */
 const keyLengthMax = 1024;
 
 const noHandles: ReadonlyMap<string, string> = new Map();
@@ -18,6 +18,7 @@ const noHandles: ReadonlyMap<string, string> = new Map();
 export function parseDocuments(text: string, options: ValueOptions, fail: Fail, countMax: number): YamlValue[] {
 	const cursor = new Cursor(text, fail);
 	const documents: YamlValue[] = [];
+
 	while (documents.length < countMax) {
 		cursor.skip();
 		while (cursor.column === 0 && cursor.isLineOf(char.point)) {
@@ -26,6 +27,7 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 			cursor.skip();
 			if (!cursor.isFresh && cursor.code !== char.end) fail(cursor.at, "expected the end of the line after ...");
 		}
+
 		const handles = readDirectives(cursor);
 		const isMarked = cursor.column === 0 && cursor.isLineOf(char.minus);
 		if (!isMarked && handles !== undefined) fail(cursor.at, "expected --- after the lines that begin with %");
@@ -34,14 +36,16 @@ export function parseDocuments(text: string, options: ValueOptions, fail: Fail, 
 			cursor.at += 3;
 			cursor.isFresh = false;
 		}
+
 		documents.push(new BlockReader(cursor, new Values(options, cursor), handles ?? noHandles).document());
 	}
+
 	return documents;
 }
 
 /**
- * Reads one document in block style, in which indentation forms lists and maps. In all functions, `indent` is the column of the surrounding
- * list or map; -1 if there is none.
+ * Reads one document in block style, where indentation defines lists and maps. In all methods, `indent` is the column
+ * of the enclosing list or map, or -1 if there is none.
  */
 class BlockReader {
 	readonly #cursor: Cursor;
@@ -64,19 +68,25 @@ class BlockReader {
 		return this.#cursor.isDocumentEnd ? value : this.#failHere();
 	}
 
-	/** Reads a value. `mayBeLevel` allows a list in the column of the surrounding map; `before` are properties on earlier lines. */
+	/**
+	 * Reads a value. `mayBeLevel` allows a list to start in the same column as the enclosing map. `before` holds the
+	 * properties from earlier lines.
+	 */
 	#value(indent: number, mayBeLevel: boolean, before: Properties | undefined): YamlValue {
 		const cursor = this.#cursor;
 		cursor.skip();
 		this.#isAlias = false;
+
 		const { at, column, isFresh } = cursor;
 		const isItem = cursor.isMark(char.minus);
 		const isOutside = column < indent || (column === indent && !(isItem && mayBeLevel));
 		if (isOutside || cursor.isDocumentEnd) return this.#values.scalar("", true, before, at);
+
 		if (isItem)
 			return isFresh ? this.#list(before) : cursor.fail(at, "block sequence entries are not allowed in this context");
 		if (isFresh && (cursor.isMark(char.question) || cursor.isMark(char.colon)))
 			return this.#map(column, undefined, before);
+
 		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
 		if (own !== undefined && (isLineEnd(code) || code === char.hash || code === char.end))
@@ -86,12 +96,16 @@ class BlockReader {
 		return this.#inline({ indent, column, isFresh, at, before, own });
 	}
 
-	/** Reads a value that can be the first key of a map, if a colon follows on the same line. */
+	/**
+	 * Reads a value that starts on the current line. If a colon follows on the same line, the value becomes the first key
+	 * of a map.
+	 */
 	#inline(start: Start): YamlValue {
 		const cursor = this.#cursor;
 		const { at, before, own, isFresh } = start;
 		const { lineStart, code } = cursor;
 		cursor.isFresh = false;
+
 		const isText = code !== char.openList && code !== char.openMap && code !== char.asterisk;
 		const isPlain = isText && code !== char.doubleQuote && code !== char.singleQuote;
 		let text: string | undefined;
@@ -99,9 +113,11 @@ class BlockReader {
 		if (isPlain) text = this.#plain(start.indent);
 		else if (isText) text = readQuoted(cursor);
 		else value = this.#other(own ?? before);
+
 		cursor.skipBlanks();
 		if (!cursor.isMark(char.colon))
 			return text === undefined ? value : this.#values.scalar(text, isPlain, this.#all(before, own), at);
+
 		if (!isFresh || cursor.lineStart !== lineStart || cursor.at - at > keyLengthMax)
 			cursor.fail(cursor.at, "mapping values are not allowed in this context");
 		return this.#map(start.column, this.#key(text, isPlain, own, value, at), before);
@@ -132,6 +148,7 @@ class BlockReader {
 		const cursor = this.#cursor;
 		const { column, at } = cursor;
 		const opened = this.#values.open(properties, at);
+
 		const items: YamlValue[] = [];
 		do {
 			cursor.at++;
@@ -139,21 +156,24 @@ class BlockReader {
 			items.push(this.#value(column, false, undefined));
 			cursor.skip();
 		} while (cursor.column === column && cursor.isMark(char.minus));
+
 		this.#isAlias = false;
 		return this.#values.close(items, properties, opened);
 	}
 
-	/** Reads the map in this column. The first key may have been read already; then its colon comes next. */
+	/** Reads the map in this column. If its first key has already been read, the cursor is at that key's colon. */
 	#map(column: number, first: Key | undefined, properties: Properties | undefined): YamlMap {
 		const cursor = this.#cursor;
 		const opened = this.#values.open(properties, cursor.at);
 		const entries = new MapEntries(this.#values.rules, cursor.fail);
+
 		let key = first;
 		do {
 			this.#entry(entries, column, key);
 			key = undefined;
 			cursor.skip();
 		} while (cursor.column === column && !cursor.isDocumentEnd);
+
 		this.#isAlias = false;
 		return this.#values.close(entries.finish(), properties, opened);
 	}
@@ -162,6 +182,7 @@ class BlockReader {
 		const cursor = this.#cursor;
 		let key = first;
 		let hasValue = true;
+
 		if (key === undefined && cursor.isMark(char.question)) {
 			const { at } = cursor;
 			cursor.at++;
@@ -173,12 +194,13 @@ class BlockReader {
 			hasValue = cursor.column === column && cursor.isMark(char.colon);
 		}
 		key ??= this.#keyOnLine();
+
 		this.#isAlias = false;
 		if (hasValue) cursor.at++;
 		entries.add(key, hasValue ? this.#value(column, true, undefined) : null, this.#isAlias);
 	}
 
-	/** Reads a key that is on one line with its colon, and moves to the colon. */
+	/** Reads a key that is on the same line as its colon, and moves to the colon. */
 	#keyOnLine(): Key {
 		const cursor = this.#cursor;
 		const { at, lineStart } = cursor;
@@ -186,6 +208,7 @@ class BlockReader {
 		cursor.isFresh = false;
 		const own = startsProperties(cursor) ? readProperties(cursor, this.#handles) : undefined;
 		const { code } = cursor;
+
 		let key: Key;
 		if (code === char.doubleQuote || code === char.singleQuote)
 			key = this.#key(readQuoted(cursor), false, own, null, at);
@@ -193,12 +216,13 @@ class BlockReader {
 			key = this.#key(undefined, false, own, this.#other(own), at);
 		else if (cursor.isMark(char.colon) || startsPlain(cursor)) key = this.#key(readLine(cursor), true, own, null, at);
 		else return this.#failHere();
+
 		cursor.skipBlanks();
 		const isKey = cursor.isMark(char.colon) && cursor.lineStart === lineStart && cursor.at - at <= keyLengthMax;
 		return isKey ? key : cursor.fail(at, "could not find expected ':'");
 	}
 
-	/** Combines the properties that are on several lines. */
+	/** Combines properties that are spread over several lines. */
 	#all(before: Properties | undefined, own: Properties | undefined): Properties | undefined {
 		if (before === undefined || own === undefined) return own ?? before;
 		const isTwice = Object.keys(own).some((kind) => Object.hasOwn(before, kind));
@@ -207,7 +231,7 @@ class BlockReader {
 			: { ...before, ...own };
 	}
 
-	/** Fails because of a character that cannot continue the document. */
+	/** Throws an error for a character that cannot continue the document. */
 	#failHere(): never {
 		const { text, at, fail, code } = this.#cursor;
 		const isStart = startsPlain(this.#cursor) || code === char.doubleQuote || code === char.singleQuote;
@@ -216,7 +240,7 @@ class BlockReader {
 	}
 }
 
-/** The start of a value, and its properties (`own` are those on the same line). */
+/** The start of a value, and its properties: `own` are on the same line, and `before` on earlier lines. */
 interface Start {
 	readonly indent: number;
 	readonly column: number;

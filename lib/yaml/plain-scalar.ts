@@ -2,10 +2,11 @@ import { char, isBlank, isFlowIndicator, isLineEnd, isSeparator } from "./charac
 import type { Cursor } from "./cursor.ts";
 import { TextParts } from "./text-parts.ts";
 
-/** Returns whether a text without quotes can start at the cursor. */
+/** Returns whether a plain (unquoted) scalar can start at the cursor. */
 export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
 	const code = text.charCodeAt(at);
 	const next = text.charCodeAt(at + 1);
+
 	switch (code) {
 		case char.minus:
 			return !isSeparator(next);
@@ -34,7 +35,7 @@ export function startsPlain({ text, at, isInFlow }: Cursor): boolean {
 	}
 }
 
-/** Reads a text without quotes. It continues on lines that are indented more than `indent`; in brackets on all lines. */
+/** Reads a plain scalar. It continues on lines that are indented more than `indent`, or on any line inside brackets. */
 export function readPlain(cursor: Cursor, indent: number): string {
 	let deps: TextParts | undefined;
 	for (;;) {
@@ -46,10 +47,11 @@ export function readPlain(cursor: Cursor, indent: number): string {
 	}
 }
 
-/** Reads the part of a text that is on the current line, without blanks at its end. */
+/** Reads the part of a plain scalar that is on the current line, without trailing blanks. */
 export function readLine(cursor: Cursor): string {
 	const { text, at: start, isInFlow } = cursor;
 	let end = start;
+
 	for (let at = start; ; at++) {
 		const code = text.charCodeAt(at);
 		if (code > char.colon) {
@@ -64,16 +66,18 @@ export function readLine(cursor: Cursor): string {
 		} else if (code === char.comma && isInFlow) break;
 		end = at + 1;
 	}
+
 	cursor.at = end;
 	return text.slice(start, end);
 }
 
 /**
- * Moves to the next line with a part of the text, and returns the number of line ends before it. Returns 0, and does not move, if
- * the text has ended.
+ * Moves to the line on which the scalar continues, and returns the number of line breaks before it. If the scalar has
+ * ended, returns 0 and does not move.
  */
 function continuation(cursor: Cursor, indent: number): number {
 	const { at, lineStart } = cursor;
+
 	cursor.skipBlanks();
 	let lineEnds = 0;
 	if (isLineEnd(cursor.code)) {
@@ -84,6 +88,7 @@ function continuation(cursor: Cursor, indent: number): number {
 		if (column <= indent && cursor.column > column && !isSeparator(cursor.code) && cursor.code !== char.hash)
 			cursor.fail(cursor.lineStart + column, "found a tab where the line must be indented by spaces");
 	}
+
 	const { code } = cursor;
 	const isEnd =
 		lineEnds === 0 ||
@@ -93,6 +98,7 @@ function continuation(cursor: Cursor, indent: number): number {
 		(cursor.isInFlow && isFlowIndicator(code)) ||
 		endsKey(cursor);
 	if (!isEnd) return lineEnds;
+
 	cursor.at = at;
 	cursor.lineStart = lineStart;
 	return 0;

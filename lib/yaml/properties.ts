@@ -3,18 +3,22 @@ import type { Cursor } from "./cursor.ts";
 import { endsKey } from "./plain-scalar.ts";
 import type { Properties } from "./values.ts";
 
-/** The prefix of YAML's own types, which `!!` stands for. */
+/** The prefix of YAML's built-in types, which `!!` stands for. */
 const ownTypes = "tag:yaml.org,2002:";
 
-/** Returns whether marks such as `&name` and `!!int` begin at the cursor. */
+/** Returns whether node properties such as `&name` and `!!int` start at the cursor. */
 export function startsProperties({ code }: Cursor): boolean {
 	return code === char.ampersand || code === char.exclamation;
 }
 
-/** Reads the marks before a value on the current line, and the blanks after them. `handles` are those of `%TAG` directives. */
+/**
+ * Reads the properties before a value on the current line, and the blanks after them. `handles` come from `%TAG`
+ * directives.
+ */
 export function readProperties(cursor: Cursor, handles: ReadonlyMap<string, string>): Properties {
 	let anchor: string | undefined;
 	let tag: string | undefined;
+
 	while (startsProperties(cursor)) {
 		const { at } = cursor;
 		if (cursor.code === char.ampersand) {
@@ -26,6 +30,7 @@ export function readProperties(cursor: Cursor, handles: ReadonlyMap<string, stri
 		}
 		cursor.skipBlanks();
 	}
+
 	return { ...(anchor === undefined ? {} : { anchor }), ...(tag === undefined ? {} : { tag }) };
 }
 
@@ -43,10 +48,12 @@ function readTag(cursor: Cursor, handles: ReadonlyMap<string, string>): string {
 	const isWhole = text.charCodeAt(start + 1) === 60; // `!<tag:...>`
 	while (!isSeparator(cursor.code) && (isWhole || !isFlowIndicator(cursor.code))) cursor.at++;
 	const written = text.slice(start, cursor.at);
+
 	if (isWhole) {
-		if (!written.endsWith(">")) cursor.fail(start, "the tag has no >");
+		if (!written.endsWith(">")) cursor.fail(start, "the tag is missing its closing >");
 		return shortTag(written.slice(2, -1));
 	}
+
 	const handleEnd = written.indexOf("!", 1) + 1;
 	const handle = written.slice(0, handleEnd || 1);
 	const prefix = handles.get(handle) ?? (handle === "!!" ? ownTypes : handle === "!" ? "!" : undefined);
@@ -59,8 +66,8 @@ function shortTag(tag: string): string {
 }
 
 /**
- * Reads the lines before a document that begin with `%`. Returns the prefixes of its `%TAG` lines by handle, or undefined if it has no
- * such lines. Others do not matter to us.
+ * Reads the directives (lines that begin with `%`) before a document. Returns the `%TAG` prefixes by handle, or
+ * undefined if there are no directives. Other directives are ignored.
  */
 export function readDirectives(cursor: Cursor): ReadonlyMap<string, string> | undefined {
 	let handles: Map<string, string> | undefined;

@@ -25,24 +25,26 @@ const escapes: Readonly<Record<string, string>> = {
 	P: "\u2029",
 };
 
-/** The characters that can follow a backslash before a number in hexadecimal digits, and how many digits it has. */
+/** The escape letters that introduce a hexadecimal code point, and the number of digits for each. */
 const numberLengths: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
-/** Reads a text in single or double quotes. It can continue on further lines, in any column. */
+/** Reads a single- or double-quoted scalar. It can continue on additional lines, at any indentation. */
 export function readQuoted(cursor: Cursor): string {
 	const { text, at: start } = cursor;
 	const quote = cursor.code;
 	const isDouble = quote === char.doubleQuote;
+
 	let deps: TextParts | undefined;
 	for (cursor.at++; ; ) {
 		const from = cursor.at;
 		const code = skipUnchanged(cursor, quote);
 		const { at } = cursor;
-		if (code === char.end) cursor.fail(start, "the text in quotes has no end");
+		if (code === char.end) cursor.fail(start, "unterminated quoted string");
 		if (code === quote && (isDouble || text.charCodeAt(at + 1) !== quote)) {
 			cursor.at++;
 			return deps?.endWith(text.slice(from, at)) ?? text.slice(from, at);
 		}
+
 		deps ??= new TextParts();
 		if (code === quote) {
 			deps.add(text.slice(from, at + 1));
@@ -52,7 +54,7 @@ export function readQuoted(cursor: Cursor): string {
 	}
 }
 
-/** Moves to the next character that has a meaning inside of these quotes, and returns it. */
+/** Moves to the next character that is significant inside these quotes, and returns it. */
 function skipUnchanged(cursor: Cursor, quote: number): number {
 	const { text } = cursor;
 	for (let { at } = cursor; ; at++) {
@@ -70,7 +72,10 @@ function withoutBlanksAtEnd(text: string, from: number, to: number): string {
 	return text.slice(from, end);
 }
 
-/** Moves to the next line with text, and returns what joins it to the line before: a space, or the empty lines between them. */
+/**
+ * Moves to the next non-empty line, and returns what joins it to the previous line: a space, or one line break for each
+ * empty line in between.
+ */
 function joined(cursor: Cursor, start: number): string {
 	const emptyLines = skipEmptyLines(cursor, start);
 	return emptyLines === 0 ? " " : "\n".repeat(emptyLines);
@@ -80,7 +85,7 @@ function joined(cursor: Cursor, start: number): string {
 function skipEmptyLines(cursor: Cursor, start: number): number {
 	const lineEnds = cursor.skipLineEnds();
 	if (cursor.isDocumentEnd && cursor.code !== char.end)
-		cursor.fail(start, "the text in quotes has no end before the next document");
+		cursor.fail(start, "unterminated quoted string before the next document");
 	cursor.skipBlanks();
 	return lineEnds - 1;
 }
@@ -90,18 +95,22 @@ function readEscape(cursor: Cursor, start: number): string {
 	const letter = text.charAt(at + 1);
 	const digits = numberLengths[letter];
 	cursor.at += 2;
+
 	if (digits !== undefined) {
 		const number = text.slice(at + 2, at + 2 + digits);
 		const value = /^[0-9a-f]+$/i.test(number) && number.length === digits ? Number.parseInt(number, 16) : Number.NaN;
-		if (!(value <= 0x10ffff)) cursor.fail(at, `\\${letter} must be followed by the ${digits} digits of a character`);
+		if (!(value <= 0x10ffff))
+			cursor.fail(at, `\\${letter} must be followed by a valid code point of ${digits} hex digits`);
 		cursor.at += digits;
 		return String.fromCodePoint(value);
 	}
+
 	if (isLineEnd(text.charCodeAt(at + 1))) {
 		cursor.at = at + 1;
 		return "\n".repeat(skipEmptyLines(cursor, start));
 	}
+
 	const meaning = escapes[letter];
-	if (meaning === undefined) return cursor.fail(at, `\\${letter} has no meaning; write \\\\ for a backslash`);
+	if (meaning === undefined) return cursor.fail(at, `unknown escape sequence \\${letter}; use \\\\ for a backslash`);
 	return meaning;
 }

@@ -3,22 +3,24 @@ import { parseDocuments } from "./parse.ts";
 import type { ValueOptions, YamlValue } from "./values.ts";
 
 export interface YamlOptions extends ValueOptions {
-	/** Name of the file in errors. */
+	/** The file name to use in errors. */
 	readonly name?: string;
 }
 
-/** Returns the first document of a YAML text, null if it is empty. Errors: `YAML_INVALID`, with the line. */
+/**
+ * Returns the first document of a YAML text, or null if the text is empty. Throws `YAML_INVALID` with the line number.
+ */
 export function readYaml(text: string, options: YamlOptions = {}): YamlValue {
 	const [first = null] = documentsOf(text, options, 1);
 	return first;
 }
 
-/** Returns all documents of a YAML text. Errors are those of `readYaml`. */
+/** Returns all documents of a YAML text. Throws the same errors as `readYaml`. */
 export function readYamlDocuments(text: string, options: YamlOptions = {}): YamlValue[] {
 	return documentsOf(text, options, Number.POSITIVE_INFINITY);
 }
 
-/** Matches the characters that are allowed. The length of a match is limited, because V8 needs stack for each character. */
+/** Matches a run of allowed characters. The run's length is limited, because V8 uses stack space for each character. */
 const allowed = /[\t\n\r -~\u0085\u00a0-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]{1,32768}/uy;
 
 function documentsOf(text: string, options: YamlOptions, countMax: number): YamlValue[] {

@@ -1,4 +1,4 @@
-/** Selects which scalars without quotes are recognized as other types than strings; `v2` also includes the words of YAML 1.1. */
+/** Selects which plain scalars are parsed as non-string types. `v2` also recognizes the boolean words of YAML 1.1. */
 export type YamlRules = "v2" | "v3";
 
 /** A value that is not a collection. Integers are `bigint`, floats `number`. */
@@ -16,16 +16,19 @@ const float = /^[-+]?(?:\.[0-9]+|[0-9]+(?:\.[0-9]*)?)(?:[eE][-+]?[0-9]+)?$/;
 const integerMax = 2n ** 64n - 1n;
 const signedMax = 2n ** 63n;
 
-/** Whether a scalar that begins with this ASCII character can be something else than a string. */
+/** For each ASCII character, whether a scalar that begins with it can be anything other than a string. */
 const canBeTyped = Uint8Array.from({ length: 128 }, (_, code) =>
 	Number(/[-+.~\dfnoty]/i.test(String.fromCharCode(code))),
 );
-/** The longest word with a meaning is `false`. */
+/** The longest keyword is `false`. */
 const wordLengthMax = 5;
 
-/** Returns the value of a scalar without quotes. Times, dates, addresses and everything else that is not recognized are strings. */
+/**
+ * Returns the value of a plain scalar. Times, dates, addresses and anything else that is not recognized are strings.
+ */
 export function plainScalar(text: string, rules: YamlRules): YamlScalar {
 	if (text !== "" && canBeTyped[text.charCodeAt(0)] !== 1) return text;
+
 	if (text.length <= wordLengthMax) {
 		if (nulls.has(text)) return null;
 		if (truths.has(text)) return true;
@@ -33,32 +36,39 @@ export function plainScalar(text: string, rules: YamlRules): YamlScalar {
 		if (rules === "v2" && yes.test(text)) return true;
 		if (rules === "v2" && no.test(text)) return false;
 	}
+
 	return numberOf(text) ?? text;
 }
 
-/** Matches the integers that most numbers are. */
+/** Matches short decimal integers, which are the most common numbers. */
 const shortInteger = /^(?:0|[1-9]\d{0,14})$/;
-/** An integer with more digits after its leading zeros does not fit in 64 bits. Converting a long one takes a time that grows faster than its length. */
+/**
+ * An integer with more significant digits than this does not fit in 64 bits. Checking this first avoids converting a
+ * long one, which takes superlinear time.
+ */
 const digitsMax = 64;
 
 function numberOf(text: string): number | bigint | undefined {
 	if (shortInteger.test(text)) return BigInt(Number(text));
+
 	const special = /^([+-]?)\.(inf|Inf|INF)$/.exec(text);
 	if (special !== null) return special[1] === "-" ? Number.NEGATIVE_INFINITY : Number.POSITIVE_INFINITY;
 	if (/^\.(?:nan|NaN|NAN)$/.test(text)) return Number.NaN;
 	if (text.startsWith(".")) return finite(text);
+
 	if (!/^[-+0-9]/.test(text)) return undefined;
 	const digits = text.replaceAll("_", "");
 	return integerOf(digits) ?? finite(digits);
 }
 
 /**
- * Returns an integer; undefined for anything that does not fit in 64 bits. A decimal number that is too large is then read as a
- * float.
+ * Parses an integer. Returns undefined for anything that does not fit in 64 bits, so a decimal number that is too large
+ * is then read as a float.
  */
 function integerOf(text: string): bigint | undefined {
 	const [, sign = "", digits = ""] = integer.exec(text) ?? [];
 	if (digits === "" || digits.replace(/^0[xXbBoO]?0*/, "").length > digitsMax) return undefined;
+
 	const value = BigInt(/^0[0-7]/.test(digits) ? `0o${digits}` : digits);
 	if (sign === "-") return value <= signedMax ? -value : undefined;
 	return value <= (sign === "+" ? signedMax - 1n : integerMax) ? value : undefined;

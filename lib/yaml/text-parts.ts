@@ -1,6 +1,9 @@
 const partsPerPiece = 1024;
 
-/** Collects the parts of a text. It joins them as they come, because joining a hundred thousand at the end would be one long step. */
+/**
+ * Builds a string from parts. It joins them in batches as they arrive, because joining a hundred thousand parts at the
+ * end would be one long blocking step.
+ */
 export class TextParts {
 	#joined = "";
 	readonly #parts: string[] = [];
@@ -9,7 +12,7 @@ export class TextParts {
 		if (this.#parts.push(part) === partsPerPiece) this.#joined += this.#parts.splice(0).join("");
 	}
 
-	/** Returns the whole text, which ends with this part. */
+	/** Returns the whole string, with `last` appended. */
 	endWith(last: string): string {
 		return this.#joined + this.#parts.join("") + last;
 	}

@@ -3,33 +3,36 @@ import type { Fail } from "./error.ts";
 import { plainScalar, type YamlRules, type YamlScalar } from "./scalar.ts";
 
 /**
- * A value of a YAML text. Integers are `bigint` and floats `number`, so that `8` and `8.0` differ and long integers keep all
- * digits.
+ * A parsed YAML value. Integers are `bigint` and floats are `number`, so that `8` and `8.0` differ and long integers
+ * keep all their digits.
  */
 export type YamlValue = YamlScalar | readonly YamlValue[] | YamlMap;
 export interface YamlMap extends ReadonlyMap<YamlScalar, YamlValue> {}
 
 export interface ValueOptions {
 	/**
-	 * The version of Go's yaml whose rules apply. `v3` (default) is used by Docker Compose: `yes`, `no`, `on` and `off` are
-	 * strings, duplicate keys are refused, and a map's own keys override merged ones. `v2` is used by consul-template: these
-	 * words are booleans, and the last of several equal keys is used.
+	 * The version of Go's yaml library whose rules apply. Docker Compose uses `v3` (default): `yes`, `no`, `on` and `off`
+	 * are strings, duplicate keys are rejected, and a map's own keys override merged ones. consul-template uses `v2`:
+	 * those words are booleans, and the last duplicate key wins.
 	 */
 	readonly rules?: YamlRules;
 	/** With `source`, every scalar that is not null is returned as written: `010`, `1.10`. */
 	readonly scalars?: "typed" | "source";
 }
 
-/** The marks before a value: its name for aliases (`&name`), and its type (`!!int`, without the prefix of YAML's own types). */
+/**
+ * The properties before a value: its anchor (`&name`) and its tag (`!!int`, stored without the prefix of YAML's
+ * built-in types).
+ */
 export interface Properties {
 	readonly anchor?: string | undefined;
 	readonly tag?: string | undefined;
 }
 
-/** Maximum nesting of lists and maps. Deeper texts are refused, so that they cannot use up the stack. */
+/** Maximum nesting of lists and maps. Deeper documents are rejected, so that they cannot overflow the stack. */
 const yamlDepthMax = 1_000;
 
-/** Maximum number of values that aliases can repeat; and also at most `aliasRatioMax` times the number of values in the text. */
+/** Aliases may repeat at most this many values, and at most `aliasRatioMax` times the number of values in the text. */
 const aliasedMax = 400_000;
 const aliasRatioMax = 99;
 /** Up to this number of repeated values, the ratio is not checked. */
@@ -41,13 +44,16 @@ interface Counted {
 	readonly size: number;
 }
 
-/** Makes the values of one document, and remembers those that aliases repeat. */
+/** Creates the values of one document, and remembers anchored values for aliases. */
 export class Values {
 	readonly rules: YamlRules;
 	readonly #asSource: boolean;
 	readonly #fail: Fail;
 	#depth = 0;
-	/** An entry is undefined while its value is being read. The map is made when it is needed, because a text can have many documents. */
+	/**
+	 * The anchored values. An entry is undefined while its value is being read. The map is created lazily, because a text
+	 * can contain many documents.
+	 */
 	#anchored: Map<string, Counted | undefined> | undefined;
 	#size = 0;
 	#aliased = 0;
@@ -58,7 +64,7 @@ export class Values {
 		this.#fail = cursor.fail;
 	}
 
-	/** Returns the value of a text. `isPlain` means that it is written without quotes. */
+	/** Returns the value of a scalar. `isPlain` means that it was written without quotes. */
 	scalar(text: string, isPlain: boolean, properties: Properties | undefined, at: number): YamlScalar {
 		this.#size++;
 		if (properties === undefined) return isPlain ? this.#plain(text) : text;
@@ -90,6 +96,7 @@ export class Values {
 					: `unknown anchor '${name}' referenced`,
 			);
 		}
+
 		this.#size += found.size;
 		this.#aliased += found.size;
 		const most = Math.max(aliasedFree, Math.min(aliasedMax, aliasRatioMax * (this.#size - this.#aliased)));
@@ -111,6 +118,7 @@ export class Values {
 		if (tag === undefined || (tag === "!" && this.rules === "v3")) return isPlain ? this.#plain(text) : text;
 		if (tag === "binary") return this.#binary(text, at);
 		if (!/^(?:null|bool|int|float)$/.test(tag)) return text;
+
 		const value = plainScalar(text, this.rules);
 		const kind = kindOf(value);
 		if (kind === "int" && tag === "float") return Number(value);

@@ -2,18 +2,18 @@ import { plainScalar } from "./scalar.ts";
 
 /** The position at which a string is written. */
 export interface ScalarPlace {
-	/** Indentation of its further lines. */
+	/** The indentation of its continuation lines. */
 	readonly indent: number;
 	/** Column of its first character. */
 	readonly column: number;
-	/** Keys are never divided into several lines. */
+	/** Keys are never split across lines. */
 	readonly isKey: boolean;
 }
 
-/** A line ends at the first single space after this column. */
+/** A long line is broken at the first single space after this column. */
 const widthMax = 80;
 
-/** Returns a string as a scalar that every YAML reader reads back unchanged. A block scalar ends with a line end. */
+/** Formats a string as a scalar that every YAML reader reads back unchanged. A block scalar ends with a line break. */
 export function scalarLines(text: string, place: ScalarPlace): string {
 	if (needsEscapes(text)) return folded(doubleQuoted(text), place, "double");
 	if (text.includes("\n")) return literal(text, place.indent);
@@ -23,8 +23,8 @@ export function scalarLines(text: string, place: ScalarPlace): string {
 }
 
 /**
- * Returns whether the text contains unprintable characters, line ends that only YAML 1.1 recognizes, or spaces that a block
- * scalar would lose.
+ * Returns whether the text contains unprintable characters, line breaks that only YAML 1.1 recognizes, or spaces that a
+ * block scalar would lose.
  */
 function needsEscapes(text: string): boolean {
 	return (
@@ -33,7 +33,9 @@ function needsEscapes(text: string): boolean {
 	);
 }
 
-/** Times, dates and numbers of YAML 1.1. Go's yaml reads them as strings, but others, such as Python's, do not. */
+/**
+ * Times, dates and numbers in YAML 1.1. Go's yaml reads them as strings, but other libraries, such as Python's, do not.
+ */
 const otherKinds = [
 	/^(?:<<|=)$/,
 	/^\d{4}-\d{1,2}-\d{1,2}(?:$|[Tt]|[ \t]+\d)/,
@@ -88,16 +90,18 @@ function doubleQuoted(text: string): string {
 	return `"${escaped}"`;
 }
 
-/** Divides a long text into lines at single spaces. */
+/** Splits a long scalar into lines at single spaces. */
 function folded(
 	written: string,
 	{ indent, column: start, isKey }: ScalarPlace,
 	style: "plain" | "single" | "double",
 ): string {
 	if (isKey || start + written.length <= widthMax) return written;
+
 	const runes = [...written];
-	// The quotes are not part of the text. Its first and last character are never moved to another line.
+	// The quotes are not part of the text, and the text's first and last characters are never used as break points.
 	const [first, last] = style === "plain" ? [0, runes.length - 1] : [1, runes.length - 2];
+
 	let lines = "";
 	let column = start;
 	for (const [position, rune] of runes.entries()) {
@@ -112,5 +116,6 @@ function folded(
 			column++;
 		}
 	}
+
 	return lines;
 }

@@ -1,6 +1,6 @@
 import { type ScalarPlace, scalarLines } from "./write-scalar.ts";
 
-/** A number or another word that is written unchanged. */
+/** A number or other token that is written verbatim. */
 export class PlainWord {
 	readonly text: string;
 
@@ -14,8 +14,8 @@ export type YamlOutput = string | boolean | null | PlainWord | Uint8Array | read
 export interface YamlOutputMap extends ReadonlyMap<YamlOutput, YamlOutput> {}
 
 /**
- * Returns a value as YAML, byte for byte as Go's yaml.v2 writes it. The only exceptions are strings that some reader of YAML 1.1
- * or 1.2 would read differently: they are written in double quotes.
+ * Serializes a value as YAML, byte for byte as Go's yaml.v2 does. The only exceptions are strings that some YAML 1.1 or
+ * 1.2 readers would interpret differently, which are written in double quotes.
  */
 export function writeYaml(value: YamlOutput): string {
 	const output = new Output();
@@ -23,7 +23,7 @@ export function writeYaml(value: YamlOutput): string {
 	return output.text.endsWith("\n") ? output.text : `${output.text}\n`;
 }
 
-/** Longer keys, and keys with line ends, are written as `? key`. */
+/** Longer keys, and keys with line breaks, are written as `? key`. */
 const simpleKeyBytesMax = 128;
 const indentStep = 2;
 
@@ -49,6 +49,7 @@ class Writer {
 
 	#list(items: readonly YamlOutput[], indent: number, place: Place): void {
 		if (items.length === 0) this.#output.put(place === "value" ? " []" : "[]");
+
 		// A list below a key is not indented.
 		const own = place === "value" ? indent : indent + indentStep;
 		for (const [position, item] of items.entries()) {
@@ -60,11 +61,13 @@ class Writer {
 
 	#map(map: YamlOutputMap, indent: number, place: Place): void {
 		if (map.size === 0) this.#output.put(place === "value" ? " {}" : "{}");
+
 		const own = indent + indentStep;
 		let isFirst = place === "inline";
 		for (const [key, value] of map) {
 			if (!isFirst) this.#output.line(own);
 			isFirst = false;
+
 			if (isSimpleKey(key)) {
 				this.#scalar(key, own, true);
 				this.#output.put(":");
@@ -101,13 +104,13 @@ function isSimpleKey(key: YamlOutput): boolean {
 	);
 }
 
-/** Returns bytes as base64. Go's yaml divides long ones into lines of 70 characters. */
+/** Encodes bytes as base64. Like Go's yaml, it splits long output into lines of 70 characters. */
 function base64Lines(bytes: Uint8Array): string {
 	const text = Buffer.from(bytes).toString("base64");
 	return text.length < 70 ? text : text.replace(/.{1,70}/g, "$&\n");
 }
 
-/** The text that was written so far, and the length of its last line. */
+/** The text written so far, and the length of its last line. */
 class Output {
 	text = "";
 	column = 0;

@@ -8,7 +8,7 @@ test.each([[["-consul", "agent:8500"]], [["--consul=agent:8500"]]])("%j sets the
 
 	expect(parseCommandLine(args)).toEqual({
 		...current,
-		warnings: ["option -consul is deprecated; write -consul-addr"],
+		warnings: ["option -consul is deprecated; use -consul-addr"],
 	});
 });
 

@@ -189,7 +189,7 @@ describe("disco kv", () => {
 		]) {
 			const { exitCode, stderr } = await kv(args, { NODE_OPTIONS: "--max-old-space-size=256" });
 			expect(exitCode).toBe(1);
-			expect(stderr).toMatch(/^Error: .*big has \d+ bytes; the limit is \d+\n$/);
+			expect(stderr).toMatch(/^Error: .*big is \d+ bytes; the limit is \d+\n$/);
 		}
 	});
 

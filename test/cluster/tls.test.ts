@@ -137,7 +137,7 @@ describe("agents that verify everything", () => {
 		await said(
 			servers,
 			new RegExp(
-				String.raw`\[WARN\] +agent\.tls: failed to connect to a server over TLS: server=${prefix}.6:8300 .*(?:another name|other role)`,
+				String.raw`\[WARN\] +agent\.tls: failed to connect to a server over TLS: server=${prefix}.6:8300 .*(?:different name|wrong role)`,
 			),
 		);
 		await expect(plain.client.kv.raw("of/s1")).rejects.toThrow();

@@ -105,7 +105,7 @@ describe.each(["haproxy", "nginx"])("translated routes with %s", (kind) => {
 		await addRouter(`z-${name}`, `Host(\`z.${name}.example.com\`)`);
 		await addRouter(`x-${name}`, `Host(\`x.${name}.example.com\`)`);
 		await addRouter(name, `HostRegexp(\`${pattern}\`)`, { middlewares: "lan" });
-		await says(`http://x.${name}.example.com`, `x-${name}`, `the router ${name} may refuse`);
+		await says(`http://x.${name}.example.com`, `x-${name}`, `router ${name} may reject`);
 		await balancer.until(`http://x.${name}.example.com/`, 503);
 		await balancer.until(`http://z.${name}.example.com/`, "app");
 	});

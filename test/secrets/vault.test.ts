@@ -239,7 +239,7 @@ it("lets no secret leave by another way than its file and its child", async () =
 		expect(text, name).toMatch(/\w/);
 		expect(text, name).not.toMatch(new RegExp(`${marker}|${rootToken}|PRIVATE KEY`));
 	}
-	expect(outputs.templateLog?.match(/good has secrets, and all users can read it/g)).toHaveLength(1);
+	expect(outputs.templateLog?.match(/good contains secrets and is readable by all users/g)).toHaveLength(1);
 	expect([outputs.keys, outputs.cache]).toEqual([expect.stringContaining("blue"), expect.stringContaining("blue")]);
 	expect((await run("plan", "-show-secrets", ...access, ...planned)).stdout).toContain(`+blue ${marker}-new`);
 });
@@ -325,7 +325,7 @@ if (process.env["DISCO_LONG"] !== undefined) {
 				return saved("jwt", `${signed}.${sign("sha256", Buffer.from(signed), privateKey).toString("base64url")}\n`);
 			};
 			expect(await logIn("jwt", { role: "app", path: jwtFile("other") })).toMatch(
-				/^failed.*auth\/jwt\/login with the role "app".*subject/s,
+				/^failed.*auth\/jwt\/login with role "app".*subject/s,
 			);
 			const jwtPath = jwtFile("app");
 			expect([await logIn("jwt", { role: "app", path: jwtPath }), existsSync(jwtPath)]).toEqual(["read", false]);

@@ -26,8 +26,11 @@ const failures: readonly (readonly [template: string, report: string])[] = [
 	['contents = "{{ key \\"a\\" }}" command = "/no/such/command"', 'command "/no/such/command": no such program'],
 	['contents = "{{ key \\"a\\" }}" command = "exit 3"', "non-zero status 3"],
 	['contents = "{{ key \\"a\\" }}" command = "kill -9 $$"', "ended by SIGKILL"],
-	['contents = "{{ key \\"a\\" }}" command = "sleep 5" command_timeout = "100ms"', "did not end within its time limit"],
-	['contents = "{{ key \\"a\\" }}" check = "false {{.Src}}"', "the old file stays"],
+	[
+		'contents = "{{ key \\"a\\" }}" command = "sleep 5" command_timeout = "100ms"',
+		"did not finish within its time limit",
+	],
+	['contents = "{{ key \\"a\\" }}" check = "false {{.Src}}"', "keeping the old file"],
 	['contents = "{{ key \\"a\\" }}" user = "no-such-user"', "unknown user no-such-user"],
 ];
 
@@ -47,6 +50,6 @@ test("one failing template never affects another", async () => {
 		await eventually(`the good file has ${value}`, () => content("good") === value);
 	}
 	for (const [, report] of failures) await eventually(report, () => program.output().includes(report));
-	expect(program.output()).toContain("folder: is a folder");
+	expect(program.output()).toContain("folder: is a directory");
 	expect(program.child.exitCode).toBeNull();
 });

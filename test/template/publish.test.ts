@@ -34,7 +34,7 @@ describe("check, swap, verify, roll back", () => {
 			"  -good 1\n",
 			"  +bad\n",
 			`${path("out")}: check: command`,
-			"non-zero status 4: no good; the old file stays",
+			"non-zero status 4: no good; keeping the old file",
 		];
 		for (const text of said) await eventually(text, () => started.output().includes(text));
 		expect(content("out")).toBe("good 1\n");
@@ -45,10 +45,10 @@ describe("check, swap, verify, roll back", () => {
 	});
 
 	test.each([
-		["min_bytes = 100", "has 2 bytes, min_bytes is 100"],
-		['min_matches { pattern = "^server " count = 2 }', '"^server " matches 0 times, min_matches is 2'],
-		['check = ["grep", "-q", "good", "{{ .Src }}"]', "ended with the non-zero status 1; the old file stays"],
-		['check = "sleep 60; true {{.Src}}" check_timeout = "100ms"', "did not end within its time limit of 100ms"],
+		["min_bytes = 100", "is 2 bytes long, but min_bytes is 100"],
+		['min_matches { pattern = "^server " count = 2 }', '"^server " matches 0 times, but min_matches is 2'],
+		['check = ["grep", "-q", "good", "{{ .Src }}"]', "exited with non-zero status 1; keeping the old file"],
+		['check = "sleep 60; true {{.Src}}" check_timeout = "100ms"', "did not finish within its time limit of 100ms"],
 	])("%s", async (limit, reason) => {
 		await put("x");
 		config(limit);

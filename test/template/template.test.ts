@@ -144,7 +144,7 @@ describe.each(agentKinds)("with %s", (_name, start) => {
 		await agent.client.kv.put("e2e/value", "1");
 		file("t", '{{ key "e2e/value" }}');
 		const started = daemon(...at, "-template", `${path("t")}:${path("out")}:exit 3`);
-		await eventually("report", () => started.output().includes('command "exit ..." ended with the non-zero status 3'));
+		await eventually("report", () => started.output().includes('command "exit ..." exited with non-zero status 3'));
 		await agent.client.kv.put("e2e/value", "2");
 		await shows("out", "2");
 	});
@@ -273,7 +273,7 @@ describe("errors are one line with the problem and its place", () => {
 		file("plain", "old");
 		const result = await once("-template", `${path("t.ctmpl")}:${path("plain/out")}`);
 		expect(result).toMatchObject({ exitCode: 14 });
-		expect(result.stderr).toContain(`cannot write ${path("plain/out")}: a part of the path is a file`);
+		expect(result.stderr).toContain(`cannot write ${path("plain/out")}: part of the path is a file`);
 		expect(readdirSync(dir).sort()).toEqual(["plain", "t.ctmpl"]);
 		expect(content("plain")).toBe("old");
 	});
@@ -305,7 +305,7 @@ describe("errors are one line with the problem and its place", () => {
 			...["-template", `${path("t.ctmpl")}:${path("b")}:echo ran > ${path("log")}`],
 		);
 		expect(result).toMatchObject({ exitCode: 14 });
-		expect(result.stderr).toContain('command "exit ..." ended with the non-zero status 3');
+		expect(result.stderr).toContain('command "exit ..." exited with non-zero status 3');
 		expect([content("a"), content("b"), content("log")]).toEqual(["new", "new", "ran\n"]);
 	});
 });

@@ -12,20 +12,20 @@ export const hourMs = 3_600_000;
 type Reply = readonly [status: number, body: object];
 
 /**
- * A model of Vault for tests with lifetimes of hours, because the real one cannot follow a simulated clock. It has KV engines at
- * `secret/` (version 2) and `old/`, and creates leases at `db/creds/app`. Leases and the tokens of logins last for an hour, and can
- * be renewed for ten.
+ * A model of Vault for tests that span hours, because the real one cannot run on a simulated clock. It has KV engines
+ * at `secret/` (version 2) and `old/`, and creates leases at `db/creds/app`. Leases and login tokens last for an hour,
+ * and can be renewed for up to ten hours.
  */
 export class SimulatedVault {
 	readonly clock = new FakeClock(Date.now());
 	readonly lines: string[] = [];
 	readonly requests: { readonly path: string; readonly token: string; readonly body: Record<string, unknown> }[] = [];
 	readonly data = new Map<string, object>();
-	/** Replaces the answer to some requests; `away` refuses the connection. */
+	/** Overrides the response to selected requests. `away` refuses the connection. */
 	override: (path: string) => Reply | "away" | undefined = () => undefined;
-	/** The errors for a token that does not exist. OpenBao has only the first one. */
+	/** The errors for a token that does not exist. OpenBao returns only the first one. */
 	tokenErrors = ["permission denied", "invalid token"];
-	/** The client certificates that requests have shown. */
+	/** The client certificates that were presented in requests. */
 	readonly certificates = new Set<string | undefined>();
 	readonly #grants = new Map<string, { readonly maxMs: number; endMs: number }>();
 
@@ -44,6 +44,7 @@ export class SimulatedVault {
 			},
 			close() {},
 		});
+
 		return new Vault(this.settings(config), {
 			clock,
 			random: { next: () => 0.5 },
@@ -68,6 +69,7 @@ export class SimulatedVault {
 			onTrouble() {},
 			onFailure: ({ message }: Error) => void failures.push(message),
 		};
+
 		await vault.follow(request, listener, stop.signal);
 		await this.clock.advanceAsync(0);
 		return { values, failures, stop: () => stop.abort() };
@@ -89,6 +91,7 @@ export class SimulatedVault {
 		const path = target.slice("/v1/".length);
 		const [token, body] = [headers["X-Vault-Token"] ?? "", JSON.parse(text)];
 		this.requests.push({ path, token, body });
+
 		const reply = this.override(path) ?? this.#reply(path, token, method === "PUT" ? body : undefined);
 		if (reply === "away") throw new DiscoError("SERVER_UNREACHABLE", "cannot reach Vault", { retryable: true });
 		return { status: reply[0], headers: {}, text: JSON.stringify(reply[1]) };
@@ -98,9 +101,11 @@ export class SimulatedVault {
 		const isLogin = token.startsWith("login");
 		if (path.endsWith("/login")) return [200, { auth: this.#auth(this.#create("login")) }];
 		if (isLogin && !this.isValid(token)) return [403, { errors: this.tokenErrors }];
+
 		if (path === "auth/token/lookup-self") return [200, { data: { ttl: 0 } }];
 		if (path === "auth/token/renew-self")
 			return isLogin ? [200, { auth: this.#auth(token) }] : [400, { errors: ["invalid lease ID"] }];
+
 		if (path.startsWith("sys/internal/ui/mounts/")) {
 			const mount = path.split("/")[4];
 			const options = { version: mount === "secret" ? "2" : "1" };
@@ -109,6 +114,7 @@ export class SimulatedVault {
 				{ data: { path: `${mount}/`, type: mount === "secret" || mount === "old" ? "kv" : "other", options } },
 			];
 		}
+
 		const lease = path === "db/creds/app" ? this.#create("lease") : body?.["lease_id"];
 		if (lease !== undefined) {
 			if (!this.isValid(lease)) return [400, { errors: ["lease not found"] }];
@@ -117,6 +123,7 @@ export class SimulatedVault {
 				{ lease_id: lease, renewable: true, lease_duration: this.#extend(lease), data: { password: lease } },
 			];
 		}
+
 		if (body !== undefined) return [200, { data: { version: 1 } }];
 		const data = this.data.get(path);
 		return data === undefined
@@ -131,7 +138,7 @@ export class SimulatedVault {
 		return name;
 	}
 
-	/** Returns the seconds that are granted. */
+	/** Extends a grant, and returns its new duration in seconds. */
 	#extend(name: string): number {
 		const nowMs = this.clock.monotonicMs();
 		const grant = this.#grants.get(name) ?? { endMs: 0, maxMs: 0 };

@@ -10,17 +10,18 @@ export interface TestPair {
 }
 
 export interface TestCa extends TestPair {
-	/** Creates a certificate signed by this authority. It is valid for two days, which began `agedDays` days ago (default: now). */
+	/** Creates a certificate signed by this CA. It is valid for two days, starting `agedDays` days ago (default: now). */
 	issue(
 		names: readonly string[],
 		options?: { readonly usages?: readonly ("server" | "client")[]; readonly agedDays?: number },
 	): TestPair;
 }
 
-/** Creates an authority for tests, with `name` as its common name. It is self-signed, or an intermediate authority of `parent`. */
+/** Creates a CA for tests, with `name` as its common name. It is self-signed, or an intermediate CA under `parent`. */
 export function testCa(name: string, parent?: TestPair): TestCa {
 	const { publicKey, privateKey } = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
 	const pem = (key: KeyObject) => key.export({ type: "pkcs8", format: "pem" }).toString();
+
 	const cert = createCertificate(
 		{
 			subject: [["CN", name]],
@@ -32,12 +33,14 @@ export function testCa(name: string, parent?: TestPair): TestCa {
 		},
 		parent === undefined ? privateKey : createPrivateKey(parent.key),
 	);
+
 	return {
 		cert,
 		key: pem(privateKey),
 		issue(names, options = {}) {
 			const { usages = ["server", "client"] as const, agedDays = 0 } = options;
 			const own = generateKeyPairSync("ec", { namedCurve: "prime256v1" });
+
 			const issued = createCertificate(
 				{
 					subject: [["CN", names[0] ?? ""]],
